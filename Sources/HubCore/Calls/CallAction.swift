@@ -21,9 +21,9 @@ package enum CallAction: Hashable, Sendable {
 
 /// What the registry says about where a process is.
 package enum Routing: Hashable, Sendable {
-    /// No child of this id is wished for.
+    /// No child of this id is desired.
     case unknownProcess
-    /// It is wished for and runs nowhere yet, as far as is known.
+    /// It is desired and runs nowhere yet, as far as is known.
     case noHost
     /// It is on its way there: whoever had it said so. Its new host has yet to say that it runs.
     case coming(Route)

@@ -47,7 +47,7 @@ package enum HubEffect: Hashable, Sendable {
 
     /// Keep it where it outlives the node, if the settings say that something does. What is answered after it is told once it
     /// is kept.
-    case record(WishRecords)
+    case record(DesiredRecords)
     case ask(AuthorityAction)
     /// Ask the strategy, wherever that holds nothing up; it is answered by `placed`.
     case place(PlacementQuestion)
@@ -206,7 +206,7 @@ package struct ReadRow: Hashable, Sendable {
     package enum Content: Hashable, Sendable {
         /// Wished for; `hosts` are its activations, the one to call first.
         case wished(ProcessKind, metadata: [String: MetadataValue], tags: Set<String>, hosts: [Route])
-        /// No longer wished for: calls fail at once.
+        /// No longer desired: calls fail at once.
         case gone
     }
 }

@@ -238,7 +238,7 @@ extension HubMachine {
         if let since, since <= registry.horizon { return say(.outdated(registry.horizon), place, &step) }
         // A node of a version that asks no strategy leaves it to the owner.
         let nodes = item.placedOn.isEmpty && candidates.isRecorded ? [node] : item.placedOn
-        let content = Wish.Content.running(item.child, placedOn: nodes)
+        let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let wished = registry.wish(
             content, since: since, for: item.child.id, at: found, origin: request.operation, step.now,
             into: &step.actions)
@@ -265,7 +265,7 @@ extension HubMachine {
             guard registry.routes(of: slot).isEmpty, isOurs || existing == .keep else {
                 return startExisting(slot, item, existing, request, place, &step)
             }
-            if isOurs { endWish(of: slot, &step) }
+            if isOurs { stopDesiring(of: slot, &step) }
             stamp = registry.stamp(of: slot)
         }
         say(.decided(.failed(.startFailed(.unknownKind, on: node)), stamp: stamp), place, &step)
@@ -283,13 +283,13 @@ extension HubMachine {
     private mutating func revise(
         _ slot: Slot, _ item: StartItem, _ request: OperationRequest, _ step: inout HubStep
     ) {
-        let content = Wish.Content.running(item.child, placedOn: registry.placedOn(slot))
+        let content = DesiredChild.Content.running(item.child, placedOn: registry.placedOn(slot))
         _ = registry.wish(
             content, since: registry.since(of: slot), for: item.child.id, origin: request.operation, at: step.now,
             into: &step.actions)
     }
 
-    /// The child is wished for already: by this very operation, or by somebody else.
+    /// The child is desired already: by this very operation, or by somebody else.
     private mutating func startExisting(
         _ slot: Slot, _ item: StartItem, _ existing: StartOptions.ExistingPolicy, _ request: OperationRequest,
         _ place: ItemPlace, _ step: inout HubStep
@@ -301,7 +301,7 @@ extension HubMachine {
             let route = registry.routes(of: slot).first
             return say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &step)
         }
-        // Told again, whoever wished for it: the answer says how many hold it.
+        // Told again, whoever desired it: the answer says how many hold it.
         let mark = registry.tellAgain(slot).number
         let state = ItemState.starting(
             stamp: registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared)
@@ -352,7 +352,7 @@ extension HubMachine {
     }
 
     private mutating func watchStop(
-        _ slot: Slot, _ stamp: Stamp, _ mark: WishMark, _ place: ItemPlace, _ step: inout HubStep
+        _ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, _ place: ItemPlace, _ step: inout HubStep
     ) {
         let hosts = possibleHosts(of: slot)
         for host in hosts { registry.tellDirectly(host, at: step.now) }
@@ -413,7 +413,7 @@ extension HubMachine {
     }
 
     private mutating func watchMove(
-        _ slot: Slot, _ stamp: Stamp, _ mark: WishMark, to host: NodeName, _ place: ItemPlace, _ step: inout HubStep
+        _ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, to host: NodeName, _ place: ItemPlace, _ step: inout HubStep
     ) {
         decided.set(.moving(stamp: stamp, mark: mark.number, to: host), of: place, slot: slot)
         watch(slot, place)

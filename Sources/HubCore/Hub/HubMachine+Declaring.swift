@@ -64,7 +64,7 @@ extension HubMachine {
                 let place = hosting.place(of: slot), phase(place) != .given
             else { continue }
             step.tell(.undeclared(child))
-            if settings.undeclared.stops { endWish(of: slot, &step) }
+            if settings.undeclared.stops { stopDesiring(of: slot, &step) }
         }
         if declarations.isWaiting { due.add(.undeclared, at: step.now.advanced(by: settings.undeclared.time)) }
     }

@@ -331,7 +331,7 @@ extension HubMachine {
             // It asked to be stopped while it was to move, or its node to leave.
             abandonMove(of: place, child, &step)
             drop(place, &step)
-            endWish(of: slot, sleeps: sleeps, &step)
+            stopDesiring(of: slot, sleeps: sleeps, &step)
         case .ending:
             if child.leaving != nil { return endedForMove(place, &step) }
             let isToRestart = child.isToRestart && drain == nil && registry.desired(of: slot) == .running
@@ -349,9 +349,9 @@ extension HubMachine {
     ) {
         guard registry.desired(of: slot) == .running else { return drop(place, &step) }
         switch ExitVerdict(registry.restart(of: slot), after: reason) {
-        case .endWish:
+        case .stopDesiring:
             drop(place, &step)
-            endWish(of: slot, sleeps: sleeps, &step)
+            stopDesiring(of: slot, sleeps: sleeps, &step)
         case .restart: supervise(place, isMade: isMade, &step)
         }
     }
@@ -454,7 +454,7 @@ extension HubMachine {
         }
         guard falls else { return }
         if let place = hosting.place(of: slot) { drop(place, &step) }
-        endWish(of: slot, &step)
+        stopDesiring(of: slot, &step)
     }
 }
 

@@ -23,7 +23,7 @@ extension HubMachine {
             guard !id.rawValue.isEmpty else { return }
             var row = ReadRow(child: id, content: .gone)
             if registry.desired(of: slot) == .stopped {
-                row.end = registry.origin(of: slot) == Wish.sleep ? .sleeps : .stopped(registry.stamp(of: slot))
+                row.end = registry.origin(of: slot) == DesiredChild.sleep ? .sleeps : .stopped(registry.stamp(of: slot))
             }
             step.publish(row)
             return
@@ -95,7 +95,7 @@ extension HubMachine {
         if hosting.place(of: slot) == nil {
             // Most children of other nodes end here.
             guard view?.standing == .serving || takesIn, registry.desired(of: slot) == .running else { return }
-            if isRefused(slot) { return endWish(of: slot, &step) }
+            if isRefused(slot) { return stopDesiring(of: slot, &step) }
             let named = self.owner(of: slot)
             guard named == node || isGivenToThisNode(slot) else { return }
             owner = named
@@ -128,7 +128,7 @@ extension HubMachine {
         case .arrived: arrived(slot, &step)
         case .activate(let isRestored): activate(slot, isRestored: isRestored, &step)
         case .count: count(slot, &step)
-        case .endWish: endWish(of: slot, &step)
+        case .stopDesiring: stopDesiring(of: slot, &step)
         }
     }
 
@@ -180,7 +180,7 @@ extension HubMachine {
         let isAtHome = drain == nil && (isCordoned || !candidates.movesOnJoin)
         let isPlaced = registry.isPlaced(slot) && !(isCordoned && registry.placedOn(slot).contains(node))
         var facts = ChildFacts(
-            node: node, wish: wishFact(slot), owner: owner, own: own, rivals: rivals,
+            node: node, wish: desiredFact(slot), owner: owner, own: own, rivals: rivals,
             isOnStranger: isOnStranger, serves: serves && drain == nil, takesIn: takesIn,
             mayStart: drain == nil && mayStart(at: now), mayGoOn: mayGoOn(at: now),
             movesToOwner: acts && (!isAtHome || isPlaced)
@@ -193,7 +193,7 @@ extension HubMachine {
     /// Whether somebody said where it is to run, and the strategy does not.
     func isPlacedByHand(_ slot: Slot) -> Bool { registry.isPlaced(slot) && !candidates.places }
 
-    private mutating func wishFact(_ slot: Slot) -> WishFact {
+    private mutating func desiredFact(_ slot: Slot) -> DesiredFact {
         guard registry.desired(of: slot) == .running else { return .notRunning }
         let isNew = decided.isWatched(slot) && registry.stamp(of: slot).incarnation == incarnation
         return .running(registry.restart(of: slot), isNew: isNew)
@@ -209,7 +209,7 @@ extension HubMachine {
         }
     }
 
-    /// Whether the start that wished for the child failed here, because no member can run it.
+    /// Whether the start that desired the child failed here, because no member can run it.
     private mutating func isRefused(_ slot: Slot) -> Bool {
         guard !refusals.isEmpty, registry.routes(of: slot).isEmpty else { return false }
         return refusals.contains(registry.id(of: slot), of: registry.origin(of: slot))
@@ -217,8 +217,8 @@ extension HubMachine {
 
     /// The one life of a temporary child is over. Nobody asked for that, so it ends only the start that it goes back to: a
     /// later one that this node has yet to hear of stands.
-    mutating func endWish(of slot: Slot, sleeps: Bool = false, _ step: inout HubStep) {
-        let origin = sleeps ? Wish.sleep : RequestID(caller: incarnation, sequence: 0)
+    mutating func stopDesiring(of slot: Slot, sleeps: Bool = false, _ step: inout HubStep) {
+        let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
         _ = registry.wish(.stopped, since: since, for: id, origin: origin, at: step.now, into: &step.actions)
     }

@@ -18,7 +18,7 @@ extension HubMachine {
     /// What an earlier life of this node recorded. Comes before the first view.
     ///
     /// - Parameter members: whom it knew last.
-    mutating func recall(_ records: WishRecords, _ members: [NodeName], _ step: inout HubStep) {
+    mutating func recall(_ records: DesiredRecords, _ members: [NodeName], _ step: inout HubStep) {
         guard !isBorn else { return }
         isRecalled = true
         registry.recall(records, at: step.now, into: &step.actions)

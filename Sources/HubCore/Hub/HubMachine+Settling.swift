@@ -35,7 +35,7 @@ extension HubMachine {
         }
         guard let route = activation(of: slot), !isToRestart(slot, after: route) else { return }
         decided.unwatch(slot, place)
-        hold(.started(route, holders: 1), stamp, WishMark(mark), slot, place, &step)
+        hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &step)
     }
 
     /// Whether the activation is one of this node's that ends, or has ended, for the next one.
@@ -53,7 +53,7 @@ extension HubMachine {
         }
         guard activation(of: slot)?.node == host else { return }
         decided.unwatch(slot, place)
-        hold(.changed(holders: 1), stamp, WishMark(mark), slot, place, &step)
+        hold(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &step)
     }
 
     /// A stop is done once whoever ran the child, or might have, holds the tombstone and shows no copy, or is gone.
@@ -69,13 +69,13 @@ extension HubMachine {
                 if isMember(known), !(isLetGo && known.node == node) { isShown = true }
             }
             let isUnknown = hosts.contains { host in
-                host != node && view?.contains(host) == true && !registry.holds(host, WishMark(mark))
+                host != node && view?.contains(host) == true && !registry.holds(host, DesiredMark(mark))
             }
             isRunning = isShown || isUnknown
             if isRunning { return waitForHosts(slot) }
         }
         decided.unwatch(slot, place)
-        hold(.stopped(hosts: hosts, holders: 1), stamp, WishMark(mark), slot, place, &step)
+        hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &step)
     }
 
     /// Where it runs, of several the highest epoch.
@@ -114,7 +114,7 @@ extension HubMachine {
 extension HubMachine {
     /// It is done: answered once enough members hold the wish.
     mutating func hold(
-        _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: WishMark, _ slot: Slot, _ place: ItemPlace,
+        _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: DesiredMark, _ slot: Slot, _ place: ItemPlace,
         _ step: inout HubStep
     ) {
         guard let asker = decided.asker(of: place.chunk) else { return }
@@ -125,17 +125,17 @@ extension HubMachine {
         holding.append(HolderQueue.Entry(item: place, slot: slot, mark: mark.number), asker: asker)
     }
 
-    private mutating func holders(_ mark: WishMark, _ asker: NodeName) -> Int {
+    private mutating func holders(_ mark: DesiredMark, _ asker: NodeName) -> Int {
         let known = registry.holders(of: mark)
         return asker == node || view?.contains(asker) != true || registry.holds(asker, mark) ? known : known + 1
     }
 
     /// The asking node counts: it tells its caller only once it holds the wish itself.
     private mutating func isHeld(_ mark: UInt64, _ asker: NodeName) -> Bool {
-        let (known, needed) = (registry.holders(of: WishMark(mark)), neededHolders)
+        let (known, needed) = (registry.holders(of: DesiredMark(mark)), neededHolders)
         if known >= needed { return true }
         // Only the asking node can make the difference of one.
-        return known + 1 == needed && holders(WishMark(mark), asker) >= needed
+        return known + 1 == needed && holders(DesiredMark(mark), asker) >= needed
     }
 
     mutating func answerHeld(_ step: inout HubStep) {
@@ -148,7 +148,7 @@ extension HubMachine {
             guard case .holding(let outcome, let stamp, let mark) = decided.state(of: entry.item),
                 let asker = decided.asker(of: entry.item.chunk)
             else { continue }
-            let held = outcome.held(by: holders(WishMark(mark), asker))
+            let held = outcome.held(by: holders(DesiredMark(mark), asker))
             say(.decided(held, stamp: stamp), entry.item, &step)
         }
     }

@@ -29,7 +29,7 @@ struct HubStep {
         var notes: [HubNote] = []
         var questions: [AuthorityAction] = []
         var placements: [PlacementQuestion] = []
-        var records: WishRecords?
+        var records: DesiredRecords?
         var drained: (moved: Int, failed: [ChildID])?
     }
 
@@ -73,7 +73,7 @@ struct HubStep {
     mutating func announce(_ note: HubNote) { openRest(); rest?.first.append(note) }
     mutating func ask(_ action: AuthorityAction) { openRest(); rest?.questions.append(action) }
     mutating func place(_ question: PlacementQuestion) { openRest(); rest?.placements.append(question) }
-    mutating func record(_ records: WishRecords) { openRest(); rest?.records = records }
+    mutating func record(_ records: DesiredRecords) { openRest(); rest?.records = records }
     mutating func drainEnded(moved: Int, failed: [ChildID]) { openRest(); rest?.drained = (moved, failed) }
     mutating func finish(_ operation: UInt64, isRolledBack: Bool) {
         openRest()

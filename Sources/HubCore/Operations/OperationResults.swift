@@ -15,11 +15,11 @@ package enum ChildOutcome: Hashable, Sendable {
 
 /// Why a start, a stop or a change did not do what was asked for one child.
 package enum ChildFault: Hashable, Sendable {
-    /// It is wished for already; where it runs, if it does.
+    /// It is desired already; where it runs, if it does.
     case alreadyStarted(Route?)
     /// The batch names it twice.
     case duplicate
-    /// No such child is wished for.
+    /// No such child is desired.
     case unknown
     case startFailed(StartFault, on: NodeName)
     /// No member takes the child.

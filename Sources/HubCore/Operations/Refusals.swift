@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// Children whose start this node refused because no member can run their kind: what a member had wished for that start,
+/// Children whose start this node refused because no member can run their kind: what a member had desired that start,
 /// before it knew that it cannot run it, falls when this node hears of it.
 package struct Refusals: Hashable, Sendable {
     private var operations: [ChildID: RequestID] = [:]

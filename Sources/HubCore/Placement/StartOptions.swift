@@ -8,7 +8,7 @@ public struct StartOptions: Hashable, Sendable {
     /// For the whole operation, however many nodes it concerns.
     public var deadline: Duration
     public var onFailure: FailurePolicy
-    /// Whether a child that is wished for already is an error; otherwise the start makes sure that it runs.
+    /// Whether a child that is desired already is an error; otherwise the start makes sure that it runs.
     public var existing: ExistingPolicy
     /// On which nodes children are to run, by preference, for a distribution that looks at it, as ``GuidedDistribution``
     /// does. Counts before what a child itself says.

@@ -3,7 +3,7 @@
 /// What a node knows about one child when it asks itself what to do about it.
 package struct ChildFacts: Hashable, Sendable {
     package var node: NodeName
-    package var wish: WishFact
+    package var wish: DesiredFact
     /// Whom the strategy names in the settled view; `nil` if nobody takes the child.
     package var owner: NodeName?
     package var own: OwnFact
@@ -27,7 +27,7 @@ package struct ChildFacts: Hashable, Sendable {
     package var isGranted = false
 
     package init(
-        node: NodeName, wish: WishFact, owner: NodeName?, own: OwnFact, rivals: [Rival], isOnStranger: Bool = false,
+        node: NodeName, wish: DesiredFact, owner: NodeName?, own: OwnFact, rivals: [Rival], isOnStranger: Bool = false,
         serves: Bool, takesIn: Bool, mayStart: Bool, mayGoOn: Bool, movesToOwner: Bool
     ) {
         self.node = node
@@ -44,7 +44,7 @@ package struct ChildFacts: Hashable, Sendable {
     }
 }
 
-package enum WishFact: Hashable, Sendable {
+package enum DesiredFact: Hashable, Sendable {
     /// Nothing is wished of it, or that it is stopped.
     case notRunning
     /// `isNew`: this node has just decided it, and nobody else can have started it.
@@ -106,7 +106,7 @@ package enum ReconcileOrder: Hashable, Sendable {
     /// Count the turns of the instance: it met another one, and lived state comes before what began anew.
     case count
     /// The child has had its one life: stop it everywhere.
-    case endWish
+    case stopDesiring
 
     package enum StopCause: Hashable, Sendable {
         case stopped

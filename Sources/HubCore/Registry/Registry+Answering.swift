@@ -100,7 +100,7 @@ extension Registry {
     ///
     /// - Returns: whether nothing has to be sent because of it.
     private mutating func lacks(
-        _ key: WishKey, _ theirs: Stamp, _ answer: inout BucketDifferences, _ room: inout MessageRoom
+        _ key: DesiredKey, _ theirs: Stamp, _ answer: inout BucketDifferences, _ room: inout MessageRoom
     ) -> Bool {
         if key.version.since <= horizon {
             if key.desired == .running { answer.covered.append(key) }

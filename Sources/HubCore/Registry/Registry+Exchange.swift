@@ -59,12 +59,12 @@ extension Registry {
         }
     }
 
-    func key(of slot: Slot) -> WishKey? {
+    func key(of slot: Slot) -> DesiredKey? {
         guard let desired = desired(of: slot) else { return nil }
-        return WishKey(id: id(of: slot), version: version(of: slot), desired: desired)
+        return DesiredKey(id: id(of: slot), version: version(of: slot), desired: desired)
     }
 
-    mutating func keys(inBucket bucket: Int) -> [WishKey] {
+    mutating func keys(inBucket bucket: Int) -> [DesiredKey] {
         table.slots(inBucket: bucket).compactMap { isAsleep($0) ? nil : key(of: $0) }
     }
 
@@ -91,7 +91,7 @@ extension Registry {
     /// Sends wishes that were asked for, in as many messages as they need.
     private mutating func send(_ wanted: [ChildID], to place: Int, into actions: inout [RegistryAction]) {
         var room = MessageRoom(rows: settings.messageRows)
-        var wishes: [Wish] = []
+        var wishes: [DesiredChild] = []
         for id in wanted {
             guard let slot = slot(of: id), let wish = wish(of: slot) else { continue }
             if !room.hasSpace {
@@ -131,7 +131,7 @@ extension Registry {
         raise(horizon, from: name, at: now, into: &actions)
         if mark > peers[place].exchangedMark {
             peers[place].exchangedMark = mark
-            actions.append(.held(name, upTo: WishMark(mark)))
+            actions.append(.held(name, upTo: DesiredMark(mark)))
         }
         actions.append(.exchanged(name))
         let isKnown = peers[place].isReady || peers.allSatisfy { !$0.isMember || $0.isExchanged }

@@ -41,7 +41,7 @@ extension Registry {
         !peers[place].isSuperseded
             && (peers[place].isTold
                 && (peers[place].own.sent < slices[Int(peers[place].own.slice)].number
-                    || peers[place].wishSent < log.last)
+                    || peers[place].desiredSent < log.last)
                 || !peers[place].relays.isEmpty || !peers[place].passing.isEmpty)
     }
 
@@ -75,7 +75,7 @@ extension Registry {
         for receiver in receivers {
             payReceipts(to: receiver, into: &actions)
             let flight = DeltaFlight(
-                number: delta.number, wishes: peers[receiver].wishSent, rows: rows, relay: relay, passed: passed)
+                number: delta.number, wishes: peers[receiver].desiredSent, rows: rows, relay: relay, passed: passed)
             peers[receiver].flights.append(flight)
             if peers[receiver].resendAt == nil {
                 peers[receiver].resendAt = now.advanced(by: resendDelay(receiver))
@@ -91,11 +91,11 @@ extension Registry {
 
     /// The peers after this one that are to be told the very same next, and have room for as much.
     private func abreast(of place: Int, _ rows: Int) -> [Int] {
-        let (own, wishSent) = (peers[place].own, peers[place].wishSent)
-        guard own.whole == nil, own.sent >= slices[Int(own.slice)].trimmed, wishSent >= log.trimmed
+        let (own, desiredSent) = (peers[place].own, peers[place].desiredSent)
+        guard own.whole == nil, own.sent >= slices[Int(own.slice)].trimmed, desiredSent >= log.trimmed
         else { return [] }
         return peers.indices.dropFirst(place + 1).filter { other in
-            !peers[other].isSuperseded && peers[other].isTold && peers[other].wishSent == wishSent
+            !peers[other].isSuperseded && peers[other].isTold && peers[other].desiredSent == desiredSent
                 && peers[other].own.isAbreast(of: own)
                 && peers[other].flights.count < Limits.windowMessages
                 && settings.windowRows - peers[other].rowsInFlight >= rows
@@ -113,7 +113,7 @@ extension Registry {
         addWishes(to: &delta, for: receivers, acknowledged: acknowledged, room: &room, at: now)
         for other in others {
             (peers[other].own.sent, peers[other].own.cursor) = (stream.sent, stream.cursor)
-            peers[other].wishSent = peers[first].wishSent
+            peers[other].desiredSent = peers[first].desiredSent
         }
     }
 
@@ -121,12 +121,12 @@ extension Registry {
         to delta: inout Delta, for receivers: [Int], acknowledged: UInt64, room: inout MessageRoom, at now: Instant
     ) {
         let place = receivers[0]
-        if peers[place].wishSent < log.trimmed { fallBehind(place, at: now) }
-        while room.hasSpace, let index = log.row(peers[place].wishSent + 1), !wishes[index].isWithheld {
-            peers[place].wishSent += 1
+        if peers[place].desiredSent < log.trimmed { fallBehind(place, at: now) }
+        while room.hasSpace, let index = log.row(peers[place].desiredSent + 1), !wishes[index].isWithheld {
+            peers[place].desiredSent += 1
             room.looked += 1
             guard table.isUsed(Slot(index)), let wish = wish(of: Slot(index)) else {
-                for receiver in receivers { leaveOut(peers[place].wishSent, for: receiver, at: now) }
+                for receiver in receivers { leaveOut(peers[place].desiredSent, for: receiver, at: now) }
                 continue
             }
             if let row = looseRow(of: Slot(index), beside: delta.slice, acknowledged: acknowledged) {
@@ -160,8 +160,8 @@ extension Registry {
     /// The log was trimmed beyond the peer: it takes an exchange, and then what is new.
     private mutating func fallBehind(_ place: Int, at now: Instant) {
         peers[place].base = log.last
-        peers[place].wishSent = log.last
-        peers[place].wishAcknowledged = log.last
+        peers[place].desiredSent = log.last
+        peers[place].desiredAcknowledged = log.last
         peers[place].exchangedMark = 0
         peers[place].round = nil
         peers[place].roundDue = now
@@ -183,7 +183,7 @@ extension Registry {
         guard log.count > 0 else { return }
         var held = settings.passesOn ? toldWishes : log.last
         for place in peers.indices where !peers[place].isSuperseded && peers[place].isTold {
-            held = min(held, peers[place].wishAcknowledged)
+            held = min(held, peers[place].desiredAcknowledged)
         }
         log.trim(upTo: held)
     }
@@ -199,7 +199,7 @@ extension Registry {
         }
         peers[place].flights = []
         peers[place].resendAt = nil
-        peers[place].wishSent = peers[place].wishAcknowledged
+        peers[place].desiredSent = peers[place].desiredAcknowledged
         peers[place].own = rewound(peers[place].own)
         for relay in peers[place].relays.indices {
             peers[place].relays[relay] = rewound(peers[place].relays[relay])
@@ -232,7 +232,7 @@ extension SliceRow {
     static var weight: Int { 64 }
 }
 
-extension Wish {
+extension DesiredChild {
     /// What it weighs in a message, about.
     var weight: Int {
         guard case .running(let child, let placedOn) = content else { return 64 }

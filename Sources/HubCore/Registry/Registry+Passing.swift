@@ -107,8 +107,8 @@ extension Registry {
 
     private mutating func beginToTell(_ place: Int) {
         peers[place].base = toldWishes
-        peers[place].wishSent = toldWishes
-        peers[place].wishAcknowledged = toldWishes
+        peers[place].desiredSent = toldWishes
+        peers[place].desiredAcknowledged = toldWishes
         peers[place].own = fromEnd(SliceStream(slice: Slice.own, acknowledged: toldCopies, restarted: lastNumber))
     }
 
@@ -163,7 +163,7 @@ extension Registry {
 
     /// Takes a wish, and passes it on if it is news: what comes in the first exchange with a peer may be new only here.
     mutating func learn(
-        _ wish: Wish, from place: Int, isExchange: Bool, at now: Instant, into actions: inout [RegistryAction]
+        _ wish: DesiredChild, from place: Int, isExchange: Bool, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
         let taken = take(wish, from: peers[place].name, at: now, into: &actions)
         if case .newer(let slot) = taken, passesOn(from: place), !isExchange || peers[place].isExchanged {

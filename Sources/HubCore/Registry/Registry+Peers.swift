@@ -62,13 +62,13 @@ extension Registry {
 
     /// Whether the member holds the wish as it was written there, or a later one.
     @inline(__always)
-    package func holds(_ name: NodeName, _ mark: WishMark) -> Bool {
+    package func holds(_ name: NodeName, _ mark: DesiredMark) -> Bool {
         peers.indices.contains { peers[$0].isMember && peers[$0].name == name && peers[$0].holds(mark) }
     }
 
     /// How many members of the view hold the wish, this node among them.
     @inline(__always)
-    package func holders(of mark: WishMark) -> Int {
+    package func holders(of mark: DesiredMark) -> Int {
         peers.indices.reduce(1) { $0 + (peers[$1].isMember && peers[$1].holds(mark) ? 1 : 0) }
     }
 

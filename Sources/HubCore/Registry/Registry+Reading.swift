@@ -66,8 +66,8 @@ extension Registry {
     }
 
     @inline(__always)
-    package func version(of slot: Slot) -> Wish.Version {
-        Wish.Version(since: since(of: slot), stamp: wishes[slot.index].stamp)
+    package func version(of slot: Slot) -> DesiredChild.Version {
+        DesiredChild.Version(since: since(of: slot), stamp: wishes[slot.index].stamp)
     }
 
     /// The operation that asked for the wish.
@@ -120,7 +120,7 @@ extension Registry {
         wishes[slot.index].extra == .none ? 0 : extras[wishes[slot.index].extra].revision
     }
 
-    /// The whole child, if it is wished for.
+    /// The whole child, if it is desired.
     package func child(of slot: Slot) -> Child? {
         let row = wishes[slot.index]
         guard row.state == .running else { return nil }
@@ -143,16 +143,16 @@ extension Registry {
         return child
     }
 
-    package func wish(of slot: Slot) -> Wish? {
+    package func wish(of slot: Slot) -> DesiredChild? {
         let row = wishes[slot.index]
         switch row.state {
         case .none: return nil
         case .stopped:
-            return Wish(
+            return DesiredChild(
                 id: id(of: slot), stamp: row.stamp, since: since(of: slot), origin: row.origin, content: .stopped)
         case .running:
             guard let child = child(of: slot) else { return nil }
-            return Wish(
+            return DesiredChild(
                 id: child.id, stamp: row.stamp, since: since(of: slot), origin: row.origin,
                 content: .running(child, placedOn: placedOn(slot)))
         }

@@ -56,7 +56,7 @@ extension Registry {
             // A tombstone stays where it is: there may be others to tell, and no horizon there covers it.
             let taken = learn(wish, from: place, isExchange: false, at: now, into: &actions)
             guard taken == .covered, wish.isRunning else { continue }
-            receipt.covered.append(WishKey(id: wish.id, version: wish.version, desired: .running))
+            receipt.covered.append(DesiredKey(id: wish.id, version: wish.version, desired: .running))
         }
         owe(receipt, to: place, isPatient: delta.isPatient, at: now, into: &actions)
     }
@@ -75,16 +75,16 @@ extension Registry {
         }
         // It has read them, and does not hold what its horizon covers.
         if !receipt.covered.isEmpty { leaveOut(peers[place].flights[flight].wishes, for: place, at: now) }
-        let before = peers[place].wishAcknowledged
+        let before = peers[place].desiredAcknowledged
         while let first = peers[place].flights.first, first.isAcknowledged {
-            peers[place].wishAcknowledged = max(peers[place].wishAcknowledged, first.wishes)
+            peers[place].desiredAcknowledged = max(peers[place].desiredAcknowledged, first.wishes)
             peers[place].flights.removeFirst()
         }
         peers[place].attempts = 0
         peers[place].resendAt = peers[place].flights.isEmpty ? nil : now.advanced(by: settings.resend)
         hasNews = true
-        if peers[place].wishAcknowledged > before {
-            actions.append(.held(peers[place].name, upTo: WishMark(peers[place].wishAcknowledged)))
+        if peers[place].desiredAcknowledged > before {
+            actions.append(.held(peers[place].name, upTo: DesiredMark(peers[place].desiredAcknowledged)))
         }
     }
 

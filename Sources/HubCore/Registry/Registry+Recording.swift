@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Wishes as they are kept where they outlive every node.
-package struct WishRecords: Hashable, Sendable {
+package struct DesiredRecords: Hashable, Sendable {
     /// New ones, and later ones of the same children.
-    package var wishes: [Wish] = []
+    package var wishes: [DesiredChild] = []
     /// Stops that nobody needs to know of any more.
-    package var forgotten: [WishKey] = []
+    package var forgotten: [DesiredKey] = []
     /// Stops at or below it may be forgotten.
     package var horizon = Stamp.zero
 
-    package init(wishes: [Wish] = [], forgotten: [WishKey] = [], horizon: Stamp = .zero) {
+    package init(wishes: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
         self.wishes = wishes
         self.forgotten = forgotten
         self.horizon = horizon
@@ -23,8 +23,8 @@ extension Registry {
     }
 
     /// What changed since the last time.
-    package mutating func takeRecords() -> WishRecords {
-        var records = WishRecords(forgotten: forgotten, horizon: horizon)
+    package mutating func takeRecords() -> DesiredRecords {
+        var records = DesiredRecords(forgotten: forgotten, horizon: horizon)
         forgotten = []
         recordedHorizon = horizon
         while let index = unrecorded.popFirst() {
@@ -36,7 +36,7 @@ extension Registry {
     }
 
     /// Takes in what was recorded in an earlier life, before anything else is known: work in proportion to all children.
-    package mutating func recall(_ records: WishRecords, at now: Instant, into actions: inout [RegistryAction]) {
+    package mutating func recall(_ records: DesiredRecords, at now: Instant, into actions: inout [RegistryAction]) {
         for wish in records.wishes {
             guard case .newer(let slot) = take(wish, from: node, at: now, into: &actions) else { continue }
             wishes[slot.index].isUnrecorded = false

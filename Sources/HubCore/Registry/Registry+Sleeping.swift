@@ -7,7 +7,7 @@
 extension Registry {
     @inline(__always)
     func isAsleep(_ slot: Slot) -> Bool {
-        wishes[slot.index].state == .stopped && wishes[slot.index].origin == Wish.sleep
+        wishes[slot.index].state == .stopped && wishes[slot.index].origin == DesiredChild.sleep
     }
 
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {

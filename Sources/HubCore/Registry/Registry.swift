@@ -18,8 +18,8 @@ package struct Registry: Sendable {
     var clock: StampClock
 
     var table = SlotTable(bits: Self.bucketBits)
-    var wishes = Column<WishRow>()
-    var extras = Pool<WishExtra>(blank: WishExtra())
+    var wishes = Column<DesiredRow>()
+    var extras = Pool<DesiredExtra>(blank: DesiredExtra())
     var kinds = KindNames()
     var tags = TagIndex()
 
@@ -79,7 +79,7 @@ package struct Registry: Sendable {
     var dirty = PiecedQueue<UInt32>()
     /// Those whose wish is to be recorded, and wishes that no longer are.
     var unrecorded = PiecedQueue<UInt32>()
-    var forgotten: [WishKey] = []
+    var forgotten: [DesiredKey] = []
     var recordedHorizon = Stamp.zero
 
     package internal(set) var work = WorkMeter()

@@ -6,7 +6,7 @@ package enum RegistryAction: Hashable, Sendable {
     /// The life that held this copy is over; the copy is out of every answer already. Before it goes, it is told.
     case copyLost(Slot, KnownCopy)
     /// The member holds what this node wished, up to this mark.
-    case held(NodeName, upTo: WishMark)
+    case held(NodeName, upTo: DesiredMark)
     /// The first full exchange is done, or there is nobody to have one with: wishes may be taken from now on.
     case becameReady
     /// A full exchange with the member was completed.
@@ -20,7 +20,7 @@ package enum RegistryAction: Hashable, Sendable {
 }
 
 /// Where in this life's own log a wish was written: whoever has acknowledged as much holds it.
-package struct WishMark: Hashable, Comparable, Sendable {
+package struct DesiredMark: Hashable, Comparable, Sendable {
     package let number: UInt64
     package init(_ number: UInt64) { self.number = number }
     package static func < (left: Self, right: Self) -> Bool { left.number < right.number }
@@ -30,9 +30,9 @@ package struct WishMark: Hashable, Comparable, Sendable {
 package struct Wished: Hashable, Sendable {
     package var slot: Slot
     package var stamp: Stamp
-    package var mark: WishMark
+    package var mark: DesiredMark
 
-    package init(slot: Slot, stamp: Stamp, mark: WishMark) {
+    package init(slot: Slot, stamp: Stamp, mark: DesiredMark) {
         self.slot = slot
         self.stamp = stamp
         self.mark = mark

@@ -27,7 +27,7 @@ package struct RegistryMessage: Hashable, Sendable {
         /// The answer to `keys`: what the sender of the keys lacks, what it should send, what it should drop.
         indirect case differences(BucketDifferences)
         /// Wishes that were asked for.
-        case wishes([Wish])
+        case wishes([DesiredChild])
         /// The exchange of this number is done: everything you and I hold was compared.
         case completed(round: UInt64, horizon: Stamp)
         /// Send me this slice from this number on.
@@ -65,7 +65,7 @@ extension RegistryMessage {
 package struct Delta: Hashable, Sendable {
     /// By which it is acknowledged.
     package var number: UInt64
-    package var wishes: [Wish]
+    package var wishes: [DesiredChild]
     package var slice: SliceRange?
     /// Of the sender's own slice.
     package var loose: [SliceRow]
@@ -73,7 +73,8 @@ package struct Delta: Hashable, Sendable {
     package var isPatient: Bool
 
     package init(
-        number: UInt64, wishes: [Wish] = [], slice: SliceRange? = nil, loose: [SliceRow] = [], isPatient: Bool = false
+        number: UInt64, wishes: [DesiredChild] = [], slice: SliceRange? = nil, loose: [SliceRow] = [],
+        isPatient: Bool = false
     ) {
         self.number = number
         self.wishes = wishes
@@ -126,9 +127,9 @@ package struct Receipt: Hashable, Sendable {
     /// Up to where the slice of the delta is held.
     package var slice: SlicePosition?
     /// Wishes of the delta that a collected tombstone covers: they were not taken, and the sender drops them too.
-    package var covered: [WishKey]
+    package var covered: [DesiredKey]
 
-    package init(to: Stamp, number: UInt64, slice: SlicePosition?, covered: [WishKey]) {
+    package init(to: Stamp, number: UInt64, slice: SlicePosition?, covered: [DesiredKey]) {
         self.to = to
         self.number = number
         self.slice = slice
@@ -201,12 +202,12 @@ package struct BucketDigest: Hashable, Sendable {
     }
 }
 
-package struct WishKey: Hashable, Sendable {
+package struct DesiredKey: Hashable, Sendable {
     package var id: ChildID
-    package var version: Wish.Version
+    package var version: DesiredChild.Version
     package var desired: Desired
 
-    package init(id: ChildID, version: Wish.Version, desired: Desired) {
+    package init(id: ChildID, version: DesiredChild.Version, desired: Desired) {
         self.id = id
         self.version = version
         self.desired = desired
@@ -226,9 +227,9 @@ package struct BucketKeys: Hashable, Sendable {
 
     package struct Bucket: Hashable, Sendable {
         package var index: UInt16
-        package var keys: [WishKey]
+        package var keys: [DesiredKey]
 
-        package init(index: UInt16, keys: [WishKey]) {
+        package init(index: UInt16, keys: [DesiredKey]) {
             self.index = index
             self.keys = keys
         }
@@ -241,13 +242,14 @@ package struct BucketDifferences: Hashable, Sendable {
     package var equal: [UInt16]
     /// Buckets that are to be compared again.
     package var unequal: [UInt16]
-    package var wishes: [Wish]
+    package var wishes: [DesiredChild]
     package var wanted: [ChildID]
-    package var covered: [WishKey]
+    package var covered: [DesiredKey]
 
     package init(
-        round: UInt64, equal: [UInt16] = [], unequal: [UInt16] = [], wishes: [Wish] = [], wanted: [ChildID] = [],
-        covered: [WishKey] = []
+        round: UInt64, equal: [UInt16] = [], unequal: [UInt16] = [], wishes: [DesiredChild] = [],
+        wanted: [ChildID] = [],
+        covered: [DesiredKey] = []
     ) {
         self.round = round
         self.equal = equal

@@ -22,9 +22,9 @@ struct RegistryPeer: Hashable, Sendable {
 
     /// The own log when the peer came, or when it fell behind it: what is older it gets by an exchange.
     var base: UInt64
-    var wishSent: UInt64
+    var desiredSent: UInt64
     /// Everything between the base and here is acknowledged.
-    var wishAcknowledged: UInt64
+    var desiredAcknowledged: UInt64
     /// Everything up to here was held when an exchange was completed.
     var exchangedMark: UInt64 = 0
     var own = SliceStream(slice: Slice.own)
@@ -58,8 +58,8 @@ struct RegistryPeer: Hashable, Sendable {
         self.name = name
         self.incarnation = incarnation
         self.base = base
-        wishSent = base
-        wishAcknowledged = base
+        desiredSent = base
+        desiredAcknowledged = base
         roundDue = now
         strangerUntil = now.advanced(by: Limits.strangerTime)
     }
@@ -75,7 +75,7 @@ struct RegistryPeer: Hashable, Sendable {
         var isCompleted = false
     }
 
-    func isDirect(at now: Instant) -> Bool { now < directUntil || wishAcknowledged < directMark }
+    func isDirect(at now: Instant) -> Bool { now < directUntil || desiredAcknowledged < directMark }
 
     var rowsInFlight: Int { flights.reduce(0) { $0 + ($1.isAcknowledged ? 0 : $1.rows) } }
 
@@ -89,8 +89,8 @@ struct RegistryPeer: Hashable, Sendable {
     @inline(never)
     mutating func completedAnswer() -> Answered? { answered?.isCompleted == true ? answered : nil }
 
-    func holds(_ mark: WishMark) -> Bool {
-        mark.number <= exchangedMark || (mark.number > base && mark.number <= wishAcknowledged)
+    func holds(_ mark: DesiredMark) -> Bool {
+        mark.number <= exchangedMark || (mark.number > base && mark.number <= desiredAcknowledged)
     }
 
     /// A copy leaves its place in the list: a stream that stands there stands before it from now on.

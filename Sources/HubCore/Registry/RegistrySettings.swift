@@ -9,7 +9,7 @@ package struct RegistrySettings: Hashable, Sendable {
     /// Tombstones beyond this number go before their time once they are told, the oldest first.
     package var tombstones: Int = Limits.tombstones
     /// Wishes written here that some member has not acknowledged; a member that lags behind more takes an exchange.
-    package var logRows: Int = Limits.wishLogRows
+    package var logRows: Int = Limits.desiredLogRows
     /// Copies gone from one slice that are remembered for those who lag; beyond, they take the whole slice. It is as many
     /// as the slice has copies, if that is more.
     package var removals: Int = Limits.sliceRemovals

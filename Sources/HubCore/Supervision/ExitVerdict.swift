@@ -5,11 +5,11 @@ package enum ExitVerdict: Hashable, Sendable {
     /// It is started again in place.
     case restart
     /// The child asked for it, or may not run twice: it is stopped everywhere.
-    case endWish
+    case stopDesiring
 
     package init(_ policy: RestartPolicy, after reason: ExitReason) {
         switch (policy, reason) {
-        case (_, .normal), (.temporary, _): self = .endWish
+        case (_, .normal), (.temporary, _): self = .stopDesiring
         case (.permanent, _), (.transient, _): self = .restart
         }
     }

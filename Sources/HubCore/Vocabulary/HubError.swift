@@ -109,7 +109,7 @@ extension HubError {
         public static let unsupportedKind = Code(.unsupportedKind)
         /// The method cannot be called through a reference: it is generic.
         public static let unsupportedMethod = Code(.unsupportedMethod)
-        /// No child of this id is wished for.
+        /// No child of this id is desired.
         public static let unknownProcess = Code(.unknownProcess)
         /// The kind is not registered on the node that should run it.
         public static let unknownKind = Code(.unknownKind)
@@ -157,7 +157,7 @@ extension HubError {
         public static let nodeStopped = Code(.nodeStopped)
         /// The node cannot listen on its address.
         public static let listenFailed = Code(.listenFailed)
-        /// The child is wished for already, or one request names it twice.
+        /// The child is desired already, or one request names it twice.
         public static let alreadyStarted = Code(.alreadyStarted)
         /// The initializer of the process threw; the cause says what.
         public static let startFailed = Code(.startFailed)

@@ -382,7 +382,7 @@ package enum Limits {
     /// Tombstones of one hub; beyond, the oldest are collected before their time.
     package static let tombstones = 1 << 20
     /// Wishes written here that a member may lag behind before it has to compare everything.
-    package static let wishLogRows = 1 << 17
+    package static let desiredLogRows = 1 << 17
     /// Copies gone from one slice that are told to those who lag.
     package static let sliceRemovals = 1 << 14
     /// Rows in one message between registries.

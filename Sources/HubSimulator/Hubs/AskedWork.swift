@@ -145,7 +145,7 @@ extension HostedHub {
 
     func start(_ children: [Child], _ options: StartOptions) {
         let number = ask(.start(options), children.map(\.id), Time(options.deadline))
-        // What is kept may have been wished for by somebody else, as one that ends its own wish.
+        // What is kept may have been desired by somebody else, as one that ends its own wish.
         let mayBeKept = options.existing == .keep
         operations[number]?.isFleeting = Set(
             children.filter {

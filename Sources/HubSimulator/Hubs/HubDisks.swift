@@ -10,14 +10,14 @@ struct HubDisks {
     }
 
     private struct Disk {
-        var wishes: [ChildID: Wish] = [:]
+        var wishes: [ChildID: DesiredChild] = [:]
         var horizon = Stamp.zero
         var members: [NodeName] = []
     }
 
     private var disks: [Place: Disk] = [:]
 
-    mutating func keep(_ records: WishRecords, of hub: HostedHub) {
+    mutating func keep(_ records: DesiredRecords, of hub: HostedHub) {
         let place = Place(hub: hub.id, seat: hub.seat)
         for wish in records.wishes { disks[place, default: Disk()].wishes[wish.id] = wish }
         for key in records.forgotten where disks[place]?.wishes[key.id]?.version == key.version {
@@ -31,9 +31,9 @@ struct HubDisks {
     }
 
     /// What the next life of a hub begins with.
-    func recalled(by hub: HostedHub) -> (records: WishRecords, members: [NodeName])? {
+    func recalled(by hub: HostedHub) -> (records: DesiredRecords, members: [NodeName])? {
         guard let disk = disks[Place(hub: hub.id, seat: hub.seat)] else { return nil }
         let wishes = disk.wishes.values.sorted { $0.id < $1.id }
-        return (WishRecords(wishes: wishes, horizon: disk.horizon), disk.members)
+        return (DesiredRecords(wishes: wishes, horizon: disk.horizon), disk.members)
     }
 }

@@ -39,7 +39,7 @@ final class HubWorld {
     /// The last epoch that the slow authority granted for a child.
     @exclusivity(unchecked) var granted: [HubChild: Epoch] = [:]
     @exclusivity(unchecked) var epochs = EpochBook()
-    @exclusivity(unchecked) var wishes = WishBook()
+    @exclusivity(unchecked) var wishes = DesiredBook()
     @exclusivity(unchecked) var disks = HubDisks()
     @exclusivity(unchecked) var calls = CallBook()
     /// Until when something happened that may cost calls.

@@ -6,7 +6,7 @@ internal import HubCore
 /// by the rules of the shipped read table.
 struct KnownRoutes {
     private struct Row {
-        var isWished = false
+        var isDesired = false
         var route: Route?
         var isComing = false
         /// Of the instance of this node.
@@ -28,12 +28,12 @@ struct KnownRoutes {
 
     mutating func publish(_ told: ReadRow) {
         guard case .wished(_, _, _, let hosts) = told.content else {
-            rows[told.child]?.isWished = false
+            rows[told.child]?.isDesired = false
             if rows[told.child]?.own == nil { rows[told.child] = nil }
             return
         }
         var row = rows[told.child] ?? Row()
-        row.isWished = true
+        row.isDesired = true
         if !Self.isBetter(row, than: hosts.first, told.isComing) { row.set(hosts.first, isComing: told.isComing) }
         rows[told.child] = row
     }
@@ -65,7 +65,7 @@ struct KnownRoutes {
         guard var row = rows[child], row.own == epoch else { return }
         row.own = nil
         if row.route?.epoch == epoch { row.set(successor, isComing: true) }
-        rows[child] = row.isWished ? row : nil
+        rows[child] = row.isDesired ? row : nil
     }
 
     /// The instance of this node goes on under another epoch.

@@ -132,11 +132,11 @@ extension Summary {
     }
 }
 
-extension WishKey {
+extension DesiredKey {
     fileprivate var words: String { "\(id)=\(desired)@\(version.stamp)" }
 }
 
-extension Wish {
+extension DesiredChild {
     fileprivate var words: String { "\(id)=\(isRunning ? "running" : "stopped")@\(stamp)" }
 }
 

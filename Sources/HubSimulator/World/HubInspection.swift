@@ -121,7 +121,7 @@ struct HubInspection {
         }
     }
 
-    private func survives(_ certain: WishBook.Certain) -> Bool {
+    private func survives(_ certain: DesiredBook.Certain) -> Bool {
         all.contains { certain.lives.contains($0.life) }
     }
 
@@ -135,7 +135,7 @@ struct HubInspection {
         }
         if let wish, wish.desired == .running { return checkWished(child, wish, hosts) }
         guard let host = hosts.first else { return checkRows(child, []) }
-        host.hub.complain(.orphan, "\(child) runs and is not wished for (S11)")
+        host.hub.complain(.orphan, "\(child) runs and is not desired (S11)")
     }
 
     private func checkWished(_ child: ChildID, _ wish: Known, _ hosts: [(hub: HostedHub, epoch: Epoch)]) {
@@ -146,7 +146,7 @@ struct HubInspection {
         guard wish.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
         let canRun = takers.contains { wish.behaviour.canRun(on: $0.seat) }
         guard let host = hosts.first else {
-            if canRun { takers[0].complain(.placement, "\(child) is wished for and runs nowhere (L1)") }
+            if canRun { takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)") }
             return
         }
         checkPlace(child, host.hub)

@@ -12,10 +12,10 @@ package final class Switchboard: Sendable {
         var hasStarted = false
         var isLeaving = false
         /// What was wanted before the node listens, which its hello tells.
-        var early: [Wish] = []
+        var early: [DesiredChild] = []
     }
 
-    private typealias Wish = @Sendable (inout LinkMachine, Instant) -> [LinkAction]
+    private typealias DesiredChild = @Sendable (inout LinkMachine, Instant) -> [LinkAction]
 
     private let settings: TransportSettings
     private let driver: LinkDriver
@@ -143,7 +143,7 @@ package final class Switchboard: Sendable {
 }
 
 extension Switchboard {
-    private func wish(_ wish: @escaping Wish) {
+    private func wish(_ wish: @escaping DesiredChild) {
         let isEarly = state.withLock { state in
             if !state.hasStarted, state.early.count < settings.limits.peers { state.early.append(wish) }
             return !state.hasStarted

@@ -77,7 +77,8 @@ extension ByteWriter {
     mutating func origin(of copy: FoundCopy) throws(WireFault) {
         guard let child = copy.child else { return }
         var field = ByteWriter()
-        let wish = Wish(id: child.id, stamp: .zero, origin: Wish.sleep, content: .running(child, placedOn: child.nodes))
+        let wish = DesiredChild(
+            id: child.id, stamp: .zero, origin: DesiredChild.sleep, content: .running(child, placedOn: child.nodes))
         try field.wishes([wish])
         extensionField(ByteReader.originField, field.bytes)
     }

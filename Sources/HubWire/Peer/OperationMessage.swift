@@ -140,7 +140,7 @@ extension OperationRequest {
             try writer.rowCount(items.count)
             try writer.column(items) { writer, item in writer.u8(item.place) }
             try writer.names(of: items) { $0.child.id }
-            try writer.column(items) { writer, item in writer.u8(WishTraits(item.child).rawValue) }
+            try writer.column(items) { writer, item in writer.u8(DesiredTraits(item.child).rawValue) }
             try writer.children(items.map(\.child))
         case .stop(let items):
             writer.u8(1)
@@ -202,7 +202,7 @@ extension ByteReader {
         let count = try rowCount()
         let places = try column(count) { reader throws(WireFault) in try reader.u8() }
         let ids: [ChildID] = try names(count)
-        let traits = try column(count) { reader throws(WireFault) in WishTraits(rawValue: try reader.u8()) }
+        let traits = try column(count) { reader throws(WireFault) in DesiredTraits(rawValue: try reader.u8()) }
         let children = try children(ids.indices.map { (ids[$0], traits[$0]) })
         return children.indices.map { StartItem(place: places[$0], child: children[$0]) }
     }

@@ -41,14 +41,14 @@ extension ByteWriter {
         }
     }
 
-    mutating func keys(_ keys: [WishKey]) throws(WireFault) {
+    mutating func keys(_ keys: [DesiredKey]) throws(WireFault) {
         if keys.isEmpty { return noRows(columns: 4) }
         try fields { writer throws(WireFault) in
             try writer.rowCount(keys.count)
             try writer.names(of: keys) { $0.id }
             try writer.stamps(of: keys) { $0.version.stamp }
             try writer.column(keys) { writer, key in
-                writer.u8(key.desired.rawValue | (key.hasSince ? WishKey.sinceBit : 0))
+                writer.u8(key.desired.rawValue | (key.hasSince ? DesiredKey.sinceBit : 0))
             }
             try writer.stamps(of: keys) { $0.hasSince ? $0.version.since : nil }
         }
@@ -116,7 +116,7 @@ extension ByteReader {
         }
     }
 
-    mutating func keys() throws(WireFault) -> [WishKey] {
+    mutating func keys() throws(WireFault) -> [DesiredKey] {
         var fields = try fields()
         let count = try fields.rowCount()
         if count == 0, fields.holdsNoRows() { return [] }
@@ -125,15 +125,15 @@ extension ByteReader {
         var traits = try fields.fields()
         var starts = StampColumn(try fields.fields())
         try fields.skipExtensionFields()
-        var keys: [WishKey] = []
+        var keys: [DesiredKey] = []
         keys.reserveCapacity(min(count, traits.remaining))
         for _ in 0..<count {
             let (id, stamp, trait): (ChildID, Stamp, UInt8) = (try ids.next(), try stamps.next(), try traits.u8())
-            let since = trait & WishKey.sinceBit == 0 ? stamp : try starts.nextStart(of: stamp)
+            let since = trait & DesiredKey.sinceBit == 0 ? stamp : try starts.nextStart(of: stamp)
             keys.append(
-                WishKey(
-                    id: id, version: Wish.Version(since: since, stamp: stamp),
-                    desired: Desired(rawValue: trait & ~WishKey.sinceBit) ?? .running))
+                DesiredKey(
+                    id: id, version: DesiredChild.Version(since: since, stamp: stamp),
+                    desired: Desired(rawValue: trait & ~DesiredKey.sinceBit) ?? .running))
         }
         try ids.reader.skipExtensionFields()
         try stamps.reader.skipExtensionFields()
@@ -151,7 +151,7 @@ extension StampColumn {
     }
 }
 
-extension WishKey {
+extension DesiredKey {
     /// Beside what is desired: the stamp from which the wish counts is not its own, and among those that follow.
     fileprivate static let sinceBit: UInt8 = 128
     fileprivate var hasSince: Bool { version.since != version.stamp }

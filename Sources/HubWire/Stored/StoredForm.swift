@@ -8,11 +8,11 @@ package enum StoredForm {
     /// Before each value.
     static let version: UInt8 = 1
 
-    package static func bytes(of wish: Wish) throws(WireFault) -> [UInt8] {
+    package static func bytes(of wish: DesiredChild) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in try writer.wishes([wish]) }
     }
 
-    package static func wish(from bytes: [UInt8]) throws(WireFault) -> Wish {
+    package static func wish(from bytes: [UInt8]) throws(WireFault) -> DesiredChild {
         let wishes = try read(bytes) { reader throws(WireFault) in try reader.wishes() }
         guard let wish = wishes.first else { throw WireFault(.invalidField, at: 0) }
         return wish

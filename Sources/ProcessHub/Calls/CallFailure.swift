@@ -7,7 +7,7 @@ extension HubError.Code {
     var words: String {
         switch self {
         case .deadlineExceeded: "the deadline passed"
-        case .unknownProcess: "no such process is wished for"
+        case .unknownProcess: "no such process is desired"
         case .overloaded: "too much waits for the peer already"
         case .processStopped: "the process was stopped"
         case .cancelled: "the caller was cancelled"

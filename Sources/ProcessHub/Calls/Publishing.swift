@@ -16,7 +16,7 @@ extension CallDriver {
         for row in rows { changed(ProcessID(hub: hub, child: row.child)) }
     }
 
-    /// A hub of this node has heard what runs: who waits for a child that nobody wished for is told.
+    /// A hub of this node has heard what runs: who waits for a child that nobody desired is told.
     func informed(of hub: HubID) {
         for process in waiting.processes where process.hub == hub { changed(process) }
     }

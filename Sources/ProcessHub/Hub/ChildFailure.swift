@@ -40,7 +40,7 @@ extension HubError {
         case .duplicate:
             self.init(.alreadyStarted, "the request names \(child) twice", outcome: .notExecuted)
         case .unknown:
-            self.init(.unknownProcess, "no child \(child) is wished for", outcome: .notExecuted)
+            self.init(.unknownProcess, "no child \(child) is desired", outcome: .notExecuted)
         case .startFailed(let fault, let node):
             self.init(fault, of: child, on: node)
         case .noOwner:

@@ -13,7 +13,7 @@ extension Hub {
     ///   ``HubError/Code/cancelled`` if the task is cancelled.
     public func whenReady() async throws(HubError) { try await runtime.whenReady() }
 
-    /// Where a child runs, of which kind it is, its tags and metadata; `nil` if none of this id is wished for, as far as
+    /// Where a child runs, of which kind it is, its tags and metadata; `nil` if none of this id is desired, as far as
     /// this node knows.
     ///
     /// A start that was awaited on this node is seen; what others did arrives within moments.
@@ -21,7 +21,7 @@ extension Hub {
         node.calls.table.listing(ProcessID(hub: self.id, child: id))
     }
 
-    /// Every child that is wished for, in no order.
+    /// Every child that is desired, in no order.
     public func children() -> [RegistryEntry] {
         node.calls.table.listings(of: id)
     }
@@ -43,7 +43,7 @@ extension Hub {
     }
 
     /// What a child is made from: its arguments, policies and the nodes that were recorded for it; `nil` if none of this id is
-    /// wished for. `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` gives the arguments as they were.
+    /// desired. `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` gives the arguments as they were.
     ///
     /// This asks what decides in the hub, and not what calls read: for many children use ``children()``.
     public func specification(of id: ChildID) -> Child? { runtime.child(id) }

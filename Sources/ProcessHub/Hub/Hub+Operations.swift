@@ -9,7 +9,7 @@ extension Hub {
     /// let counter = try await hub.start(Counter.self, id: "c-1", .init(start: 5), tags: ["billing"])
     /// ```
     ///
-    /// The child runs on the member that the hub's distribution names, which may be any, and is wished for from then on:
+    /// The child runs on the member that the hub's distribution names, which may be any, and is desired from then on:
     /// should its node be lost, it is started elsewhere. This node's own lookups show it when this returns. A task that is
     /// cancelled goes on waiting, and the start with it.
     ///
@@ -55,7 +55,7 @@ extension Hub {
     /// cancelled goes on waiting, and the stop with it. A process may stop itself: this returns, and it ends when the method
     /// that asked has returned.
     ///
-    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is wished for,
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/deadlineExceeded``, and others.
     public func stop(_ id: ChildID, options: StopOptions = StopOptions()) async throws(HubError) {
         _ = try await stop([id], options: options).result.get()
@@ -75,7 +75,7 @@ extension Hub {
     /// until that member leaves.
     ///
     /// - Parameter deadline: for the whole operation.
-    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is wished for,
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/invalidConfiguration`` if no member of this name takes children of its kind, and
     ///   ``HubError/Code/deadlineExceeded``: the place is recorded then, and the child goes there as soon as it can.
     public func move(
@@ -90,7 +90,7 @@ extension Hub {
     /// Any node may ask. Should it fail again, it is tried again as before.
     ///
     /// - Parameter deadline: for the whole operation.
-    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is wished for,
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``, and
     ///   others.
     public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
@@ -107,7 +107,7 @@ extension Hub {
     /// Changes metadata or tags of a child, for every node to see. `nil` leaves them as they are.
     ///
     /// - Parameter deadline: for the whole operation.
-    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is wished for, ``HubError/Code/tooLarge``,
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired, ``HubError/Code/tooLarge``,
     ///   ``HubError/Code/deadlineExceeded``, and others.
     public func update(
         _ id: ChildID, metadata: [String: MetadataValue]? = nil, tags: Set<String>? = nil,

@@ -6,7 +6,7 @@ public import HubCore
 public struct HubConfiguration: Sendable {
     /// The kinds that the hub may run on this node. Nothing else is ever decoded.
     public var processes: [any HubProcess.Type] = []
-    /// Children that the hub makes sure of: once its node is a member, those that are not wished for yet are started,
+    /// Children that the hub makes sure of: once its node is a member, those that are not desired yet are started,
     /// wherever they belong; those that are, are left as they are, unless their ``Child/revision`` is lower. Every member may name the same ones. One that was stopped
     /// stays so until somebody starts it, for as long as a member names it.
     public var children: [Child] = []

@@ -481,7 +481,7 @@ extension HubRuntime {
 // MARK: - Children that the configuration declares
 
 extension HubRuntime {
-    /// Makes sure of the declared children: again after a while, until each is wished for or cannot be started.
+    /// Makes sure of the declared children: again after a while, until each is desired or cannot be started.
     private func ensureDeclared() {
         guard !declared.isEmpty else { return }
         var options = StartOptions(existing: .keep)

@@ -26,7 +26,7 @@ struct ReadRows {
         static let nowhere = UInt16.max
 
         /// The hub's machine published it; otherwise only an instance stands here.
-        var isWished: Bool {
+        var isDesired: Bool {
             get { marks.contains(.wished) }
             set { marks.set(.wished, newValue) }
         }
@@ -159,7 +159,7 @@ extension ReadRows {
     var instances: [Instance] { rows.compactMap(\.instance) }
 
     func listing(_ slot: UInt32) -> RegistryEntry? {
-        guard rows[Int(slot)].isWished else { return nil }
+        guard rows[Int(slot)].isDesired else { return nil }
         var entry = RegistryEntry(
             id: rows[Int(slot)].child, kind: kinds[rows[Int(slot)].kind], host: route(slot).map(Host.init))
         if rows[Int(slot)].hasMore, let more = more[slot] {
@@ -176,7 +176,7 @@ extension ReadRows {
 
     func list(_ hub: HubID, on node: NodeName?, into entries: inout [RegistryEntry]) {
         guard let hub = hubs.number(of: hub) else { return }
-        for slot in rows.indices where rows[slot].isWished && rows[slot].hub == hub {
+        for slot in rows.indices where rows[slot].isDesired && rows[slot].hub == hub {
             guard let entry = listing(UInt32(slot)), node.map(entry.runs(on:)) ?? true else { continue }
             entries.append(entry)
         }
@@ -186,13 +186,13 @@ extension ReadRows {
     func tally(_ hub: HubID, into counts: inout ChildCounts) {
         guard let hub = hubs.number(of: hub) else { return }
         var places: [UInt32: Int] = [:]
-        for slot in rows.indices where rows[slot].isWished && rows[slot].hub == hub && rows[slot].node != Row.nowhere {
+        for slot in rows.indices where rows[slot].isDesired && rows[slot].hub == hub && rows[slot].node != Row.nowhere {
             places[UInt32(rows[slot].node) << 16 | UInt32(rows[slot].kind), default: 0] += 1
         }
         for (place, count) in places {
             counts.add(count, of: kinds[UInt16(truncatingIfNeeded: place)], on: nodes[UInt16(place >> 16)])
         }
-        for (slot, more) in more where rows[Int(slot)].isWished && rows[Int(slot)].hub == hub {
+        for (slot, more) in more where rows[Int(slot)].isDesired && rows[Int(slot)].hub == hub {
             for other in more.others { counts.add(1, of: kinds[rows[Int(slot)].kind], on: other.node) }
             if more.about.failures > 0, rows[Int(slot)].node == Row.nowhere { counts.failing += 1 }
         }
@@ -226,7 +226,7 @@ extension ReadRows {
             let number = kinds.number(of: kind) ?? kinds.add(kind)
         else { return }
         rows[Int(slot)].kind = number
-        rows[Int(slot)].isWished = true
+        rows[Int(slot)].isDesired = true
         if !isKnownBetter(than: whereabouts, slot) {
             setRoute(whereabouts.hosts.first, isComing: whereabouts.isComing, slot)
         }
@@ -245,7 +245,7 @@ extension ReadRows {
 
     mutating func forget(_ id: ProcessID, _ hash: UInt32) {
         guard let slot = slot(of: id, hash: hash) else { return }
-        rows[Int(slot)].isWished = false
+        rows[Int(slot)].isDesired = false
         keep(.nothing, others: [], of: slot)
         if rows[Int(slot)].instance == nil { remove(slot) }
     }
@@ -271,7 +271,7 @@ extension ReadRows {
         guard let slot = slot(of: instance.id, hash: hash), rows[Int(slot)].instance === instance else { return }
         rows[Int(slot)].instance = nil
         if route(slot)?.epoch == instance.epoch { setRoute(successor, isComing: true, slot) }
-        if !rows[Int(slot)].isWished { remove(slot) }
+        if !rows[Int(slot)].isDesired { remove(slot) }
     }
 
     private mutating func keep(_ about: About, others: [Route], of slot: UInt32) {

@@ -6,7 +6,7 @@ internal import Synchronization
 /// What this node knows of one child, as far as a call has to know it.
 struct ReadEntry: Sendable {
     var kind: ProcessKind
-    /// Where its activation is; `nil` while it is wished for and nobody runs it.
+    /// Where its activation is; `nil` while it is desired and nobody runs it.
     var route: Route?
     /// Nobody says yet that it runs there: it is on its way.
     var isComing = false
@@ -65,7 +65,7 @@ extension ReadTable {
         read(id) { rows, slot in rows.instance(slot) } ?? nil
     }
 
-    /// What lookups show of a child that is wished for.
+    /// What lookups show of a child that is desired.
     func listing(_ id: ProcessID) -> RegistryEntry? {
         read(id) { rows, slot in rows.listing(slot) } ?? nil
     }

@@ -2,7 +2,7 @@
 
 public import HubCore
 
-/// What this node knows of one child that is wished for.
+/// What this node knows of one child that is desired.
 public struct RegistryEntry: Hashable, Sendable {
     public let id: ChildID
     public let kind: ProcessKind

@@ -72,7 +72,7 @@ final class HubStorage: Sendable {
 
 extension HubStorage {
     /// - Parameter isMine: whether this node writes a wish; where all write to one store, one of them is enough.
-    func record(_ records: WishRecords, isMine: (Wish) -> Bool) {
+    func record(_ records: DesiredRecords, isMine: (DesiredChild) -> Bool) {
         for wish in records.wishes where !wish.isOfSleeper && (!isShared || isMine(wish)) {
             write(.child, wish.id, wish.version.bytes) { () throws(WireFault) in try StoredForm.bytes(of: wish) }
         }
@@ -95,9 +95,9 @@ extension HubStorage {
     }
 
     /// Reads all that is to run, and which members this node knew last.
-    func recall() async throws -> (records: WishRecords, members: [NodeName]) {
+    func recall() async throws -> (records: DesiredRecords, members: [NodeName]) {
         defer { logProblems() }
-        var records = WishRecords()
+        var records = DesiredRecords()
         var last: ChildID?
         while let page = try await page(after: last) {
             last = page.last?.key.child
@@ -207,14 +207,14 @@ extension FoundCopy {
     fileprivate var version: [UInt8] { state.gate.epoch.bytes + number.bytesInOrder }
 }
 
-extension Wish {
+extension DesiredChild {
     /// What begins when it is called stands in the store with its state alone: there may be millions.
     fileprivate var isOfSleeper: Bool {
-        if case .running(let child, _) = content { child.idle != nil } else { origin == Wish.sleep }
+        if case .running(let child, _) = content { child.idle != nil } else { origin == DesiredChild.sleep }
     }
 }
 
-extension Wish.Version {
+extension DesiredChild.Version {
     fileprivate var bytes: [UInt8] { Epoch(since).bytes + Epoch(stamp).bytes }
 }
 

@@ -6,7 +6,7 @@ enum StormFact: Codable, Hashable, Sendable {
     case stop(number: Int, ids: [String])
     /// These fail, wherever they run.
     case crash(ids: [String])
-    /// Say what is known here, and what runs here of these and of all that is wished for.
+    /// Say what is known here, and what runs here of these and of all that is desired.
     case survey(number: Int, ids: [String])
 }
 

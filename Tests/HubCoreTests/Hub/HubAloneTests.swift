@@ -93,7 +93,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that cannot be started fails alone, and is not wished for afterwards")
+    @Test("a child that cannot be started fails alone, and is not desired afterwards")
     func failing() {
         let cluster = cluster()
         let start = cluster.start([Child(id: "bad", kind: "fail"), Child(id: "good", kind: "ok")], on: "a")

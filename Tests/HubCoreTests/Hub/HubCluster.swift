@@ -42,12 +42,12 @@ final class HubCluster {
         var batchEvents = 0
 
         struct Disk {
-            var wishes: [ChildID: Wish] = [:]
+            var wishes: [ChildID: DesiredChild] = [:]
             var horizon = Stamp.zero
             var members: [NodeName] = []
         }
 
-        func record(_ records: WishRecords) {
+        func record(_ records: DesiredRecords) {
             for wish in records.wishes { disk.wishes[wish.id] = wish }
             for key in records.forgotten where disk.wishes[key.id]?.version == key.version { disk.wishes[key.id] = nil }
             disk.horizon = records.horizon
@@ -111,7 +111,7 @@ final class HubCluster {
         guard settings.registry.isRecorded, let disk else { return }
         node.disk = disk
         let wishes = disk.wishes.values.sorted { $0.id < $1.id }
-        post(.recalled(WishRecords(wishes: wishes, horizon: disk.horizon), members: disk.members), to: name)
+        post(.recalled(DesiredRecords(wishes: wishes, horizon: disk.horizon), members: disk.members), to: name)
     }
 
     func kill(_ name: NodeName) {

@@ -465,7 +465,7 @@ struct HubClusterTests {
         cluster.post(.drainAsked(deadline: .seconds(60)), to: "a")
         #expect(cluster.run(.seconds(1)) { cluster["a"].drained != nil })
         #expect(cluster["a"].drained?.moved == 0 && cluster["a"].drained?.failed.sorted() == all.sorted())
-        // They are wished for, and run again as soon as somebody takes them.
+        // They are desired, and run again as soon as somebody takes them.
         cluster.kill("a")
         cluster.view(of: ["b"])
         #expect(cluster.run(.seconds(10)) { cluster.runsOnceEverywhere(all) })

@@ -160,7 +160,7 @@ struct PlacingTests {
         cluster.view(of: ["a", "b"])
         cluster.run(.seconds(60))
         #expect(cluster["a"].running.isEmpty && cluster["b"].running.isEmpty)
-        // It is wished for all the same, and can be stopped.
+        // It is desired all the same, and can be stopped.
         let again = cluster.start([all[0]], on: "b")
         let stop = cluster.stop([all[1].id], on: "a")
         #expect(cluster.settles(in: .seconds(5)) { cluster.finished[stop] != nil && cluster.finished[again] != nil })

@@ -120,7 +120,7 @@ extension MoveWorld {
 
     private mutating func follow(_ order: ReconcileOrder, at node: Int) {
         switch order {
-        case .nothing, .move, .endWish: break
+        case .nothing, .move, .stopDesiring: break
         case .begin(let cause, _):
             nodes[node].child = HostedChild(slot: Self.slot, epoch: mint(), cause: cause)
             nodes[node].child?.phase = .starting

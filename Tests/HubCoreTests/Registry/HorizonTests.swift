@@ -76,7 +76,7 @@ struct HorizonTests {
         world.cuts = [[2, 0], [0, 2], [1, 2], [2, 1]]
         for number in 0..<4 {
             let id = ChildID(rawValue: "t\(number)")
-            let stop = Wish(
+            let stop = DesiredChild(
                 id: id, stamp: world.nodes[1].mint(at: world.now), origin: RegistryWorld.origin, content: .stopped)
             world.act(2) { _ = $0.take(stop, from: "n1", at: $1, into: &$2) }
         }
@@ -157,7 +157,7 @@ struct HorizonTests {
         #expect(world.nodes[0].horizon > .zero && world.nodes[0].counts.running == 1)
         world.cuts = []
         world.run(for: .seconds(20))
-        for node in 0..<3 { #expect(world.knowledge(of: node)["a"]?.contains { $0.hasPrefix("Wish") } != true) }
+        for node in 0..<3 { #expect(world.knowledge(of: node)["a"]?.contains { $0.hasPrefix("DesiredChild") } != true) }
         #expect(world.notes[2].contains(.dropped("a")))
         #expect(world.nodes.allSatisfy { $0.horizon == world.nodes[0].horizon })
         #expect(world.firstDifference() == nil && world.nodes[2].counts.running == 1)

@@ -14,9 +14,9 @@ struct RegistryTests {
         return world
     }
 
-    private func wish(_ id: ChildID, _ time: UInt64, since: UInt64? = nil, running: Bool = true) -> Wish {
+    private func wish(_ id: ChildID, _ time: UInt64, since: UInt64? = nil, running: Bool = true) -> DesiredChild {
         let life = Incarnation(rawValue: 5)
-        return Wish(
+        return DesiredChild(
             id: id, stamp: Stamp(time: time, incarnation: life),
             since: since.map { Stamp(time: $0, incarnation: life) }, origin: RegistryWorld.origin,
             content: running ? .running(Child(id: id, kind: "k"), placedOn: []) : .stopped)
@@ -44,7 +44,7 @@ struct RegistryTests {
     func stopOutlastsChange(order: [UInt64]) throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        let wishes: [UInt64: Wish] = [
+        let wishes: [UInt64: DesiredChild] = [
             1: wish("a", 1), 2: wish("a", 2, running: false), 3: wish("a", 3, since: 1),
         ]
         for time in order { _ = registry.take(try #require(wishes[time]), from: "x", at: .zero, into: &actions) }
@@ -249,7 +249,7 @@ struct RegistryTests {
         world.sent.removeAll()
         world.run(for: .seconds(16))
         #expect(world.firstDifference() == nil)
-        let wishes = world.sent.reduce(0) { $0 + $1.wishCount }
+        let wishes = world.sent.reduce(0) { $0 + $1.desiredCount }
         let keys = world.sent.reduce(0) { $0 + $1.keyCount }
         #expect(wishes == 1)
         #expect(keys <= 20)
@@ -400,7 +400,7 @@ struct RegistryTests {
 }
 
 extension RegistryMessage {
-    var wishCount: Int {
+    var desiredCount: Int {
         switch body {
         case .delta(let delta): delta.wishes.count
         case .differences(let differences): differences.wishes.count

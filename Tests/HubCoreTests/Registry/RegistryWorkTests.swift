@@ -62,7 +62,7 @@ struct RegistryWorkTests {
         #expect(world.dearest <= 4 * UInt64(Limits.batchWork), "\(world.dearest)")
         #expect(world.sent.allSatisfy { $0.rows <= 2 * Limits.messageRows })
         // Each wish and each copy crosses once, or nearly so.
-        let rows = world.sent.reduce(0) { $0 + $1.wishCount }
+        let rows = world.sent.reduce(0) { $0 + $1.desiredCount }
         #expect(rows <= Self.many * 21 / 20, "\(rows)")
     }
 

@@ -40,9 +40,10 @@ struct ExitVerdictTests {
     @Test(
         "the policy decides what an end means",
         arguments: [
-            (RestartPolicy.permanent, ExitReason.normal, ExitVerdict.endWish),
-            (.permanent, .failed("x"), .restart), (.transient, .normal, .endWish), (.transient, .failed("x"), .restart),
-            (.temporary, .normal, .endWish), (.temporary, .failed("x"), .endWish),
+            (RestartPolicy.permanent, ExitReason.normal, ExitVerdict.stopDesiring),
+            (.permanent, .failed("x"), .restart), (.transient, .normal, .stopDesiring),
+            (.transient, .failed("x"), .restart),
+            (.temporary, .normal, .stopDesiring), (.temporary, .failed("x"), .stopDesiring),
         ])
     func verdicts(policy: RestartPolicy, reason: ExitReason, verdict: ExitVerdict) {
         #expect(ExitVerdict(policy, after: reason) == verdict)

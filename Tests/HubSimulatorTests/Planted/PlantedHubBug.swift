@@ -139,7 +139,7 @@ extension BuggyHub {
                     continue
                 }
                 machine.decided.unwatch(slot, place)
-                machine.hold(.stopped(hosts: hosts, holders: 1), stamp, WishMark(mark), slot, place, &step)
+                machine.hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &step)
             }
         }
         machine.awaitingDue = 0

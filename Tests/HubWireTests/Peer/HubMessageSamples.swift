@@ -35,11 +35,12 @@ enum HubMessageSamples {
     }
 
     static let wishes = [
-        Wish(id: "c-1", stamp: stamp(1), origin: origin, content: .running(plain, placedOn: [])),
-        Wish(id: "c-2", stamp: stamp(2), origin: origin, content: .running(rich, placedOn: ["n-1", "n-2"])),
-        Wish(
+        DesiredChild(id: "c-1", stamp: stamp(1), origin: origin, content: .running(plain, placedOn: [])),
+        DesiredChild(id: "c-2", stamp: stamp(2), origin: origin, content: .running(rich, placedOn: ["n-1", "n-2"])),
+        DesiredChild(
             id: "gone", stamp: stamp(3), origin: RequestID(caller: life, sequence: 0), content: .stopped),
-        Wish(id: "c-3", stamp: stamp(9), since: stamp(2), origin: origin, content: .running(changed, placedOn: [])),
+        DesiredChild(
+            id: "c-3", stamp: stamp(9), since: stamp(2), origin: origin, content: .running(changed, placedOn: [])),
     ]
 
     static let rows: [SliceRow] = {
@@ -57,9 +58,9 @@ enum HubMessageSamples {
     }()
 
     static let keys = [
-        WishKey(id: "c-1", version: Wish.Version(since: stamp(1), stamp: stamp(1)), desired: .running),
-        WishKey(id: "c-22", version: Wish.Version(since: stamp(7), stamp: stamp(7)), desired: .stopped),
-        WishKey(id: "c-3", version: Wish.Version(since: stamp(2), stamp: stamp(9)), desired: .running),
+        DesiredKey(id: "c-1", version: DesiredChild.Version(since: stamp(1), stamp: stamp(1)), desired: .running),
+        DesiredKey(id: "c-22", version: DesiredChild.Version(since: stamp(7), stamp: stamp(7)), desired: .stopped),
+        DesiredKey(id: "c-3", version: DesiredChild.Version(since: stamp(2), stamp: stamp(9)), desired: .running),
     ]
 
     private static let summary = Summary(
@@ -201,7 +202,7 @@ enum HubMessageSamples {
     ]
 }
 
-extension Wish {
+extension DesiredChild {
     var child: Child? {
         if case .running(let child, _) = content { child } else { nil }
     }

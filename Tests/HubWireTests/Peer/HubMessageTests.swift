@@ -63,7 +63,9 @@ import Testing
             var writer = ByteWriter()
             try writer.wishes(list)
             #expect(try ByteReaderTests.read(writer.bytes) { try $0.wishes() } == list)
-            let keys = list.map { WishKey(id: $0.id, version: $0.version, desired: $0.isRunning ? .running : .stopped) }
+            let keys = list.map {
+                DesiredKey(id: $0.id, version: $0.version, desired: $0.isRunning ? .running : .stopped)
+            }
             writer = ByteWriter()
             try writer.keys(keys)
             #expect(try ByteReaderTests.read(writer.bytes) { try $0.keys() } == keys)
@@ -202,7 +204,7 @@ import Testing
     @Test("a thousand wishes of one kind take few bytes each")
     func compact() throws {
         let wishes = (0..<1_000).map { number in
-            Wish(
+            DesiredChild(
                 id: ChildID(rawValue: "child-\(100_000 + number)"), stamp: HubMessageSamples.stamp(UInt64(number) * 2),
                 origin: RequestID(caller: HubMessageSamples.life, sequence: 7),
                 content: .running(

@@ -173,7 +173,7 @@ struct HubTests {
         }
     }
 
-    @Test("stopping what nobody wished for is an error at once, beside those that are stopped (M05)")
+    @Test("stopping what nobody desired is an error at once, beside those that are stopped (M05)")
     func stopUnknown() async throws {
         try await hub { hub in
             _ = try await hub.start(Bench.self, id: "a", .init())

@@ -274,11 +274,11 @@ struct InstancesTests {
     func failedInit() async throws {
         try await hub { hub in
             let id = ProcessID(hub: "h", child: "s")
-            for isWished in [false, true] {
-                if isWished { hub.learn("s", kind: Subject.kind, at: nil) }
+            for isDesired in [false, true] {
+                if isDesired { hub.learn("s", kind: Subject.kind, at: nil) }
                 let error = await failure { try await hub.place("s", Subject.Script(throwsFromInit: true)) }
                 #expect(error?.code == .startFailed)
-                #expect((hub.node.calls.table[id] != nil) == isWished)
+                #expect((hub.node.calls.table[id] != nil) == isDesired)
                 #expect(hub.node.calls.table.instance(id) == nil)
             }
             let subject = try hub.process("s", as: Subject.self)

@@ -65,7 +65,7 @@ extension Hub {
         node.calls.publish([ReadRow(child: id, content: content)], of: self.id)
     }
 
-    /// Forgets a child that is wished for no longer: calls to it fail at once.
+    /// Forgets a child that is desired no longer: calls to it fail at once.
     func forget(_ id: ChildID) {
         node.calls.publish([ReadRow(child: id, content: .gone)], of: self.id)
     }

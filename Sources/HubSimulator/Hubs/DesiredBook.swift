@@ -6,7 +6,7 @@ internal import HubCore
 ///
 /// It says something about a child only where nothing else can have changed it meanwhile: an operation that nobody
 /// answered may still have its effect, within ``afterlife``.
-struct WishBook {
+struct DesiredBook {
     private var records: [HubChild: Record] = [:]
     /// Starts that were taken back, and said so in time.
     private(set) var undone: Set<RequestID> = []
@@ -29,7 +29,7 @@ struct WishBook {
     }
 
     struct Certain {
-        var version: Wish.Version
+        var version: DesiredChild.Version
         var lives: [Int]
     }
 
@@ -159,7 +159,7 @@ struct WishBook {
     // MARK: - S9
 
     /// A life begins with what an earlier one kept: it holds the tombstones that are in it.
-    mutating func recalled(_ kept: WishRecords, by hub: HostedHub) {
+    mutating func recalled(_ kept: DesiredRecords, by hub: HostedHub) {
         for wish in kept.wishes where !wish.isRunning {
             let key = HubChild(hub: hub.id, child: wish.id)
             guard let stopped = records[key]?.stopped, wish.version >= stopped.version else { continue }
@@ -210,7 +210,7 @@ final class HubRemains: MachineHolder {
 
 /// Who holds the wish that its node's caller was told about.
 private struct Holding {
-    var version: Wish.Version
+    var version: DesiredChild.Version
     var isRunning: Bool
     /// It does not end by itself.
     var isPermanent: Bool
@@ -226,13 +226,13 @@ private struct Holding {
     var smallestView = Int.max
 
     init?(of child: ChildID, by hub: HostedHub, _ registries: [HubRegistry]) {
-        guard let own = hub.look({ KnownWish(child, $0.registry) }) else { return nil }
+        guard let own = hub.look({ KnownDesired(child, $0.registry) }) else { return nil }
         version = own.version
         isRunning = own.isRunning
         isPermanent = isRunning && own.restart == .permanent && own.behaviour != .exit
         for known in registries {
             if known.isLiving { smallestView = min(smallestView, known.members) }
-            let (wish, horizon) = known.holder.look { (KnownWish(child, $0.registry), $0.registry.horizon) }
+            let (wish, horizon) = known.holder.look { (KnownDesired(child, $0.registry), $0.registry.horizon) }
             // A collected tombstone is held by the horizon that covers it.
             guard wish != nil || (!isRunning && horizon >= version.since) else { continue }
             var held = wish?.version ?? version
@@ -261,8 +261,8 @@ private struct Holding {
 }
 
 /// A wish as one registry has it.
-private struct KnownWish {
-    let version: Wish.Version
+private struct KnownDesired {
+    let version: DesiredChild.Version
     let origin: RequestID
     let isRunning: Bool
     let restart: RestartPolicy

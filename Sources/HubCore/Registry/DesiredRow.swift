@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One child in the registry's table: its wish, and where the chain of its copies begins.
-struct WishRow: Hashable, Sendable {
+struct DesiredRow: Hashable, Sendable {
     var stamp = Stamp.zero
     var origin = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
     var arguments = SmallBytes.none
@@ -34,7 +34,7 @@ struct WishRow: Hashable, Sendable {
 }
 
 /// What few children have.
-struct WishExtra: Hashable, Sendable {
+struct DesiredExtra: Hashable, Sendable {
     /// Of the start that a change goes back to, or of a request that was decided late; zero if the wish begins with its own.
     var since = Stamp.zero
     var metadata: [String: MetadataValue] = [:]
@@ -47,7 +47,7 @@ struct WishExtra: Hashable, Sendable {
 }
 
 /// The digest of one wish: the stamp names its content, for no two wishes share one.
-enum WishDigest {
+enum DesiredDigest {
     static func of(_ hash: UInt64, _ stamp: Stamp) -> UInt64 {
         Mix.finish(hash ^ Mix.finish(stamp.time ^ Mix.finish(stamp.incarnation.rawValue)))
     }

@@ -10,7 +10,7 @@ extension Registry {
     /// - Parameter since: the stamp of the start that is changed, or of the request of a start or a stop that is decided
     ///   late; `nil` if the wish begins with its own stamp.
     package mutating func wish(
-        _ content: Wish.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID, at now: Instant,
+        _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID, at now: Instant,
         into actions: inout [RegistryAction]
     ) -> Wished? {
         wish(content, since: since, for: id, at: find(id), origin: origin, now, into: &actions)
@@ -18,12 +18,12 @@ extension Registry {
 
     /// The same for a child that was just looked up.
     package mutating func wish(
-        _ content: Wish.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
+        _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
         _ now: Instant,
         into actions: inout [RegistryAction]
     ) -> Wished? {
         guard let slot = insert(id, found) else { return nil }
-        let wish = Wish(id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
+        let wish = DesiredChild(id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
         guard write(wish, to: slot, mark: log.last + 1, at: now) else {
             free(slot)
             return nil
@@ -33,7 +33,7 @@ extension Registry {
     }
 
     /// Tells all members once more what is wished, without a new stamp: for who wants to know that it is held.
-    package mutating func tellAgain(_ slot: Slot) -> WishMark { enter(slot) }
+    package mutating func tellAgain(_ slot: Slot) -> DesiredMark { enter(slot) }
 
     /// What became of a wish that came from elsewhere.
     package enum Taken: Hashable, Sendable {
@@ -50,7 +50,7 @@ extension Registry {
 
     /// Takes a wish that somebody else wrote, if it is later than what is here.
     package mutating func take(
-        _ wish: Wish, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
+        _ wish: DesiredChild, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
         let found = find(wish.id)
         if let slot = found.slot, wishes[slot.index].state != .none {
@@ -71,7 +71,7 @@ extension Registry {
     }
 
     /// Forgets a wish that a collected tombstone covers, unless it changed since. Who else has it hears of that soon.
-    mutating func drop(_ key: WishKey, at now: Instant, into actions: inout [RegistryAction]) {
+    mutating func drop(_ key: DesiredKey, at now: Instant, into actions: inout [RegistryAction]) {
         guard let slot = table.find(key.id.rawValue), wishes[slot.index].state != .none,
             wishes[slot.index].stamp == key.version.stamp
         else { return }
@@ -126,14 +126,14 @@ extension Registry {
     mutating func insert(_ id: ChildID, _ found: Found) -> Slot? {
         if let slot = found.slot { return slot }
         guard let slot = table.add(id.rawValue, hash: found.hash) else { return nil }
-        wishes.extend(to: table.capacity, with: WishRow())
+        wishes.extend(to: table.capacity, with: DesiredRow())
         return slot
     }
 
     /// Frees a slot of which nothing is known, which nobody keeps and which is not among the changed.
     package mutating func free(_ slot: Slot) {
         guard isUnused(slot), !wishes[slot.index].isDirty else { return }
-        wishes[slot.index] = WishRow()
+        wishes[slot.index] = DesiredRow()
         table.remove(slot)
     }
 
@@ -168,14 +168,14 @@ extension Registry {
         return nil
     }
 
-    private mutating func enter(_ slot: Slot) -> WishMark {
+    private mutating func enter(_ slot: Slot) -> DesiredMark {
         hasNews = true
         defer { log.trim(upTo: log.last - min(log.last, UInt64(settings.logRows))) }
-        return WishMark(log.append(slot.index))
+        return DesiredMark(log.append(slot.index))
     }
 
     /// - Returns: whether there was room for it.
-    private mutating func write(_ wish: Wish, to slot: Slot, mark: UInt64, at now: Instant) -> Bool {
+    private mutating func write(_ wish: DesiredChild, to slot: Slot, mark: UInt64, at now: Instant) -> Bool {
         var kind = wishes[slot.index].kind
         if case .running(let child, _) = wish.content {
             guard let number = kinds.number(of: child.kind) else { return false }
@@ -192,8 +192,8 @@ extension Registry {
         case .stopped:
             wishes[slot.index].state = .stopped
             // How long the instance that ends now may take is kept.
-            let extra = WishExtra(since: since, shutdown: shutdown)
-            if extra != WishExtra() { wishes[slot.index].extra = extras.insert(extra) }
+            let extra = DesiredExtra(since: since, shutdown: shutdown)
+            if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
             if isAsleep(slot) {
                 laySleeper(slot, wish.stamp, at: now)
@@ -215,11 +215,11 @@ extension Registry {
         wishes[slot.index].state = .running
         wishes[slot.index].arguments = SmallBytes(child.arguments)
         wishes[slot.index].restart = child.restart
-        let extra = WishExtra(
+        let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
             placedOn: placedOn, revision: child.revision, idle: child.idle)
         if !placedOn.isEmpty { counts.placed += 1 }
-        if extra != WishExtra() { wishes[slot.index].extra = extras.insert(extra) }
+        if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
     }
 
     /// Takes the wish out of its row; the copies stay.
@@ -234,7 +234,7 @@ extension Registry {
             if !extra.placedOn.isEmpty { counts.placed -= 1 }
             tags.remove(chain: extra.tags)
         }
-        wishes[slot.index] = WishRow(
+        wishes[slot.index] = DesiredRow(
             firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty)
     }
 
@@ -242,7 +242,7 @@ extension Registry {
     private mutating func account(_ slot: Slot, bucketCount: Int32) {
         if isAsleep(slot) { return }
         let bucket = table.bucket(of: slot)
-        let change = WishDigest.of(table.hash(of: slot), wishes[slot.index].stamp)
+        let change = DesiredDigest.of(table.hash(of: slot), wishes[slot.index].stamp)
         digests[bucket] ^= change
         digest ^= change
         digestCounts[bucket] = UInt32(truncatingIfNeeded: Int32(truncatingIfNeeded: digestCounts[bucket]) + bucketCount)

@@ -5,14 +5,14 @@ internal import HubCore
 // Wishes as columns: ids, stamps, origins, and of the running ones kinds, arguments and what few of them have.
 
 extension ByteWriter {
-    mutating func wishes(_ wishes: [Wish]) throws(WireFault) {
+    mutating func wishes(_ wishes: [DesiredChild]) throws(WireFault) {
         if wishes.isEmpty { return noRows(columns: 11) }
         try fields { writer throws(WireFault) in
             try writer.rowCount(wishes.count)
             try writer.names(of: wishes) { $0.id }
             try writer.stamps(of: wishes) { $0.stamp }
             try writer.stamps(of: wishes) { Stamp(time: $0.origin.sequence, incarnation: $0.origin.caller) }
-            try writer.column(wishes) { writer, wish in writer.u8(WishTraits(wish).rawValue) }
+            try writer.column(wishes) { writer, wish in writer.u8(DesiredTraits(wish).rawValue) }
             try writer.children(wishes.compactMap(\.child))
             try writer.column(wishes) { writer, wish throws(WireFault) in
                 guard case .running(_, let placedOn) = wish.content, !placedOn.isEmpty else { return }
@@ -69,7 +69,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func wishes() throws(WireFault) -> [Wish] {
+    mutating func wishes() throws(WireFault) -> [DesiredChild] {
         var fields = try fields()
         let count = try fields.rowCount()
         if count == 0, fields.holdsNoRows() { return [] }
@@ -83,12 +83,12 @@ extension ByteReader {
         var revisions = try RevisionColumn(from: &fields)
         var idleTimes = try IdleColumn(from: &fields)
         try fields.skipExtensionFields()
-        var wishes: [Wish] = []
+        var wishes: [DesiredChild] = []
         wishes.reserveCapacity(min(count, traits.remaining))
         for _ in 0..<count {
             let (id, stamp, origin): (ChildID, Stamp, Stamp) = (try ids.next(), try stamps.next(), try origins.next())
-            let trait = WishTraits(rawValue: try traits.u8())
-            var wish = Wish(
+            let trait = DesiredTraits(rawValue: try traits.u8())
+            var wish = DesiredChild(
                 id: id, stamp: stamp, origin: RequestID(caller: origin.incarnation, sequence: origin.time),
                 content: .stopped)
             if trait.contains(.isRunning) {
@@ -112,7 +112,7 @@ extension ByteReader {
     }
 
     /// The children of these ids, in their order.
-    mutating func children(_ rows: [(id: ChildID, traits: WishTraits)]) throws(WireFault) -> [Child] {
+    mutating func children(_ rows: [(id: ChildID, traits: DesiredTraits)]) throws(WireFault) -> [Child] {
         var columns = try ChildColumns(from: &self)
         var children: [Child] = []
         children.reserveCapacity(rows.count)
@@ -178,7 +178,7 @@ struct ChildColumns {
         others = try reader.fields()
     }
 
-    mutating func next(_ id: ChildID, _ traits: WishTraits) throws(WireFault) -> Child {
+    mutating func next(_ id: ChildID, _ traits: DesiredTraits) throws(WireFault) -> Child {
         let start = chosen.offset
         let kind = try chosen.varint()
         guard kind < UInt64(kinds.count) else { throw WireFault(.invalidField, at: start) }
@@ -199,28 +199,28 @@ struct ChildColumns {
 }
 
 /// What a wish is and has, in a byte.
-struct WishTraits: OptionSet {
+struct DesiredTraits: OptionSet {
     let rawValue: UInt8
 
-    static let isRunning = WishTraits(rawValue: 1)
-    static let hasMetadata = WishTraits(rawValue: 8)
-    static let hasTags = WishTraits(rawValue: 16)
-    static let hasShutdown = WishTraits(rawValue: 32)
-    static let hasPlacement = WishTraits(rawValue: 64)
-    static let hasSince = WishTraits(rawValue: 128)
+    static let isRunning = DesiredTraits(rawValue: 1)
+    static let hasMetadata = DesiredTraits(rawValue: 8)
+    static let hasTags = DesiredTraits(rawValue: 16)
+    static let hasShutdown = DesiredTraits(rawValue: 32)
+    static let hasPlacement = DesiredTraits(rawValue: 64)
+    static let hasSince = DesiredTraits(rawValue: 128)
 
     init(rawValue: UInt8) { self.rawValue = rawValue }
 
     init(_ child: Child) {
         // The second and third bit are the restart policy.
-        var traits = WishTraits(rawValue: 1 | child.restart.rawValue << 1)
+        var traits = DesiredTraits(rawValue: 1 | child.restart.rawValue << 1)
         if !child.metadata.isEmpty { traits.insert(.hasMetadata) }
         if !child.tags.isEmpty { traits.insert(.hasTags) }
         if child.shutdown != Limits.childShutdown { traits.insert(.hasShutdown) }
         self = traits
     }
 
-    init(_ wish: Wish) {
+    init(_ wish: DesiredChild) {
         if case .running(let child, let placedOn) = wish.content {
             self.init(child)
             if !placedOn.isEmpty { insert(.hasPlacement) }
@@ -234,7 +234,7 @@ struct WishTraits: OptionSet {
     var restart: RestartPolicy { RestartPolicy(rawValue: rawValue >> 1 & 3) ?? .permanent }
 }
 
-extension Wish {
+extension DesiredChild {
     fileprivate var hasSince: Bool { since != stamp }
 
     fileprivate var isRevised: Bool { if case .running(let child, _) = content { child.revision > 0 } else { false } }

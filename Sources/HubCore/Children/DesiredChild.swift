@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// What users want of one child, as every node holds it: the higher ``version`` wins.
-package struct Wish: Hashable, Sendable {
+package struct DesiredChild: Hashable, Sendable {
     package var id: ChildID
     package var stamp: Stamp
     /// Of a change the stamp of the start that it goes back to, so a stop that came after the start is the last word, also
