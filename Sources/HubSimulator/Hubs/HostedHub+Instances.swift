@@ -84,7 +84,7 @@ extension HostedHub {
         }
         if instance.stop != nil { return begin(ending: number, .stopped) }
         if let kept = instance.handed {
-            instances[number]?.gate = GateCore(continuing: kept, under: instance.id.epoch, as: .newLine)
+            instances[number]?.gate = Gate(continuing: kept, under: instance.id.epoch, as: .newLine)
         }
         run(number)
     }

@@ -101,7 +101,7 @@ extension HostedHub {
         rename(number, as: id)
         let gate = instance.handed ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
         let line: Continuation = order.activation == .handedOver ? .unbroken : .newLine
-        instances[number]?.gate = GateCore(continuing: gate, under: order.epoch, as: line)
+        instances[number]?.gate = Gate(continuing: gate, under: order.epoch, as: line)
         post(.instancesStarted([id]))
         run(number)
     }

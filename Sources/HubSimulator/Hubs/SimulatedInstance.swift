@@ -16,7 +16,7 @@ struct SimulatedInstance {
     /// Whether the hub is told of its end: not if it heard that it was never made.
     var isReported = true
     /// Which calls run, wait or were executed before.
-    var gate: GateCore
+    var gate: Gate
     /// What it holds.
     var state: CallBook.State = 0
     /// What the gate of its predecessor knew.
@@ -30,7 +30,7 @@ struct SimulatedInstance {
         id = order.instance
         behaviour = Behaviour(order.child.kind)
         isHidden = order.isHidden
-        gate = GateCore(epoch: order.epoch)
+        gate = Gate(epoch: order.epoch)
         if let kept = order.state { take(kept) }
     }
 

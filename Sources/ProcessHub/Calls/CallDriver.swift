@@ -8,7 +8,7 @@ internal import Synchronization
 
 /// Carries the calls of one node: those its code makes and those that reach its processes.
 ///
-/// The decisions are the core's, in ``GateCore`` and ``OutgoingCall``; this is what asks them and does what they say, never
+/// The decisions are the core's, in ``Gate`` and ``OutgoingCall``; this is what asks them and does what they say, never
 /// under a lock.
 @usableFromInline
 final class CallDriver: Sendable {

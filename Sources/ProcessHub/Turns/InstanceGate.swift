@@ -4,7 +4,7 @@ internal import HubCore
 
 /// The gate of an instance and who waits at it.
 struct InstanceGate: Sendable {
-    private var gate: GateCore
+    private var gate: Gate
     private var waiters: [TurnID: Waiter] = [:]
 
     /// A turn that begins now, and who is told.
@@ -25,12 +25,12 @@ struct InstanceGate: Sendable {
 
     /// The open gate of an activation that begins with its arguments alone.
     init(epoch: Epoch, concurrent: Bool) {
-        gate = GateCore(epoch: epoch, concurrent: concurrent)
+        gate = Gate(epoch: epoch, concurrent: concurrent)
     }
 
     /// The gate of an activation that begins with a copy; calls wait until ``open()``.
     init(continuing copy: GateCopy, under epoch: Epoch, as continuation: Continuation, concurrent: Bool) {
-        gate = GateCore(continuing: copy, under: epoch, as: continuation, concurrent: concurrent)
+        gate = Gate(continuing: copy, under: epoch, as: continuation, concurrent: concurrent)
     }
 
     var epoch: Epoch { gate.epoch }

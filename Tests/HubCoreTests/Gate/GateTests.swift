@@ -12,7 +12,7 @@ func request(_ sequence: UInt64, of caller: UInt64 = 3) -> RequestID {
 func reply(_ bytes: UInt8...) -> StoredReply { StoredReply(bytes: bytes, isFailure: false) }
 let elsewhere = Route(node: "elsewhere", epoch: epoch(9))
 
-extension GateCore {
+extension Gate {
     /// A call from this node that has to wait.
     mutating func local(_ number: UInt64, chain: [TurnID] = [], hint: Epoch = .none) -> Admission {
         arrive(turn(number), from: .local(hint: hint), chain: chain, deadline: .distantFuture, at: .zero)
@@ -44,7 +44,7 @@ extension Ended {
 struct GateTurnTests {
     @Test("a call from this node runs at once and nobody follows it")
     func localCall() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
         #expect(gate.runningTurns == [turn(1)])
         #expect(gate.finish(turn(1)) == nil)
@@ -54,7 +54,7 @@ struct GateTurnTests {
 
     @Test("one turn at a time: the others run in the order they came, from wherever")
     func oneAtATime() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
         #expect(gate.admitLocal(turn: turn(2), chain: []) == .wait)
         #expect(gate.local(2) == .waiting)
@@ -69,7 +69,7 @@ struct GateTurnTests {
 
     @Test("a waiting call runs at once if the turn before it ended between the two steps of its arrival")
     func arrivesLate() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         #expect(gate.admitLocal(turn: turn(2), chain: []) == .wait)
         _ = gate.finish(turn(1))
@@ -78,7 +78,7 @@ struct GateTurnTests {
 
     @Test("a concurrent kind runs its calls beside each other")
     func concurrent() {
-        var gate = GateCore(epoch: epoch(1), concurrent: true)
+        var gate = Gate(epoch: epoch(1), concurrent: true)
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
         #expect(gate.wire(2, request(1)) == .run)
         #expect(gate.runningCount == 2)
@@ -93,28 +93,28 @@ struct GateTurnTests {
 
     @Test("the end of a turn that does not run changes nothing")
     func unknownTurn() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.finish(turn(1), reply: reply(1)) == nil)
-        #expect(gate == GateCore(epoch: epoch(1)))
+        #expect(gate == Gate(epoch: epoch(1)))
     }
 
     @Test("a full mailbox and a full park refuse, for a concurrent kind its running turns count")
     func bounds() {
         let limits = GateLimits(mailbox: 2, parked: 1)
-        var gate = GateCore(epoch: epoch(1), limits: limits)
+        var gate = Gate(epoch: epoch(1), limits: limits)
         _ = gate.admitLocal(turn: turn(1), chain: [])
         #expect([gate.local(2), gate.local(3), gate.local(4)] == [.waiting, .waiting, .refuse(.overloaded)])
         #expect(gate.wire(5, request(1)) == .refuse(.overloaded))
-        var held = GateCore(epoch: epoch(1), held: true, limits: limits)
+        var held = Gate(epoch: epoch(1), held: true, limits: limits)
         #expect([held.local(1), held.local(2)] == [.waiting, .refuse(.overloaded)])
-        var concurrent = GateCore(epoch: epoch(1), concurrent: true, limits: limits)
+        var concurrent = Gate(epoch: epoch(1), concurrent: true, limits: limits)
         #expect([concurrent.local(1), concurrent.local(2), concurrent.local(3)] == [.run, .run, .refuse(.overloaded)])
         #expect(concurrent.admitLocal(turn: turn(3), chain: []) == .refuse(.overloaded))
     }
 
     @Test("a call that expects a higher epoch is refused as stale, one that expects a lower one is served")
     func stale() {
-        var gate = GateCore(epoch: epoch(2))
+        var gate = Gate(epoch: epoch(2))
         #expect(gate.admitLocal(turn: turn(1), chain: [], hint: epoch(3)) == .refuse(.stale(own: epoch(2))))
         #expect(gate.local(1, hint: epoch(3)) == .refuse(.stale(own: epoch(2))))
         #expect(gate.wire(1, request(1), .first(hint: epoch(3))) == .refuse(.stale(own: epoch(2))))
@@ -123,7 +123,7 @@ struct GateTurnTests {
 
     @Test("a call whose deadline has passed is not taken in, one that was executed is answered all the same")
     func lateArrival() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.wire(1, request(1), deadline: .zero) == .refuse(.deadlinePassed))
         gate.run(2, request(1))
         #expect(gate.wire(3, request(1), .again(first: epoch(1), hint: epoch(1)), deadline: .zero) == .answer(reply(2)))
@@ -134,7 +134,7 @@ struct GateTurnTests {
 struct GateChainTests {
     @Test("a call of a running turn's chain passes the gate, any other waits")
     func passesGate() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         #expect(gate.admitLocal(turn: turn(2), chain: [turn(8), turn(1)]) == .run)
         #expect(gate.admitLocal(turn: turn(3), chain: [turn(8)]) == .wait)
@@ -144,7 +144,7 @@ struct GateChainTests {
 
     @Test("it passes the seal too, and the seal is complete when all of them have ended")
     func passesSeal() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         #expect(gate.seal() == false)
         #expect(gate.admitLocal(turn: turn(2), chain: [turn(1)]) == .run)
@@ -157,7 +157,7 @@ struct GateChainTests {
 
     @Test("a turn that ended gives no pass any more")
     func ended() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.finish(turn(1))
         _ = gate.admitLocal(turn: turn(2), chain: [])
@@ -166,7 +166,7 @@ struct GateChainTests {
 
     @Test("an inner turn that outlives the outer one keeps the next call waiting")
     func innerOutlives() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.admitLocal(turn: turn(2), chain: [turn(1)])
         #expect(gate.local(3) == .waiting)
@@ -179,7 +179,7 @@ struct GateChainTests {
 struct GatePhaseTests {
     @Test("a seal on an idle gate is complete at once, and opening lets the parked calls run")
     func sealAndOpen() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.seal() == true)
         #expect(gate.wire(1, request(1)) == .waiting)
         #expect(gate.local(2) == .waiting)
@@ -189,7 +189,7 @@ struct GatePhaseTests {
 
     @Test("a held gate lets calls wait until it opens")
     func held() {
-        var gate = GateCore(epoch: epoch(1), held: true)
+        var gate = Gate(epoch: epoch(1), held: true)
         #expect(!gate.isOpen)
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .wait)
         #expect(gate.local(1) == .waiting)
@@ -199,7 +199,7 @@ struct GatePhaseTests {
 
     @Test("without quorum it refuses who waits and who comes, answers what was executed, and lets turns end")
     func suspend() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
         #expect(gate.wire(2, request(2)) == .run)
         #expect(gate.wire(3, request(3)) == .waiting)
@@ -217,7 +217,7 @@ struct GatePhaseTests {
 
     @Test("after a redirect nobody is left in the park and everybody is sent on, whatever the sending")
     func redirect() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
         _ = gate.seal()
         _ = gate.local(2)
@@ -237,7 +237,7 @@ struct GatePhaseTests {
 
     @Test("no redirect while a turn runs or the gate is open")
     func redirectTooEarly() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         #expect(gate.redirect(to: elsewhere) == nil)
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.seal()
@@ -248,7 +248,7 @@ struct GatePhaseTests {
 
     @Test("a stop refuses what waits, names what runs, and lets it end")
     func stop() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
         _ = gate.local(2)
         _ = gate.wire(3, request(1), .again(first: epoch(1), hint: epoch(1)))
@@ -264,7 +264,7 @@ struct GatePhaseTests {
 
     @Test("a chain of a running turn does not pass a stop")
     func chainAfterStop() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.stop()
         #expect(gate.admitLocal(turn: turn(2), chain: [turn(1)]) == .refuse(.stopped))
@@ -272,7 +272,7 @@ struct GatePhaseTests {
 
     @Test("a higher epoch is taken in place, with the old line or a new one; a lower one is ignored")
     func takesEpoch() {
-        var gate = GateCore(epoch: epoch(2))
+        var gate = Gate(epoch: epoch(2))
         gate.take(epoch(1), as: .newLine)
         #expect(gate.epoch == epoch(2))
         gate.take(epoch(3), as: .unbroken)
@@ -288,7 +288,7 @@ struct GatePhaseTests {
 struct GateWithdrawalTests {
     @Test("a call that waits leaves the queue, those behind it stay in order")
     func waits() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = (gate.local(2), gate.wire(3, request(1)), gate.local(4))
         #expect(gate.withdraw(turn(2)) == Withdrawn(refused: [turn(2)], cancelled: nil))
@@ -299,7 +299,7 @@ struct GateWithdrawalTests {
 
     @Test("one that was answered already is not withdrawn again")
     func gone() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
         let nothing = Withdrawn(refused: [], cancelled: nil)
         #expect(gate.withdraw(turn(1), of: request(1)) == nothing)
@@ -308,7 +308,7 @@ struct GateWithdrawalTests {
 
     @Test("one that runs is cancelled, ends by itself and is remembered")
     func runs() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
         #expect(gate.withdraw(turn(1), of: request(1)) == Withdrawn(refused: [], cancelled: turn(1)))
         #expect(gate.end(1) == nil)
@@ -317,7 +317,7 @@ struct GateWithdrawalTests {
 
     @Test("an older sending that goes leaves the request to the newer one, in its place in the queue")
     func olderGoes() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.wire(2, request(1))
         _ = gate.local(3)
@@ -331,7 +331,7 @@ struct GateWithdrawalTests {
 
     @Test("the newest sending decides: with it the whole request leaves")
     func newestGoes() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         let again = CallMode.again(first: epoch(1), hint: epoch(1))
         _ = (gate.wire(2, request(1)), gate.wire(3, request(1), again), gate.wire(4, request(1), again))
@@ -343,7 +343,7 @@ struct GateWithdrawalTests {
 
     @Test("of a request that runs, the newest sending cancels the turn and an older one does not")
     func runningWithJoined() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         let again = CallMode.again(first: epoch(1), hint: epoch(1))
         _ = (gate.wire(1, request(1)), gate.wire(2, request(1), again))
         #expect(gate.withdraw(turn(1), of: request(1)) == Withdrawn(refused: [], cancelled: nil))

@@ -12,7 +12,7 @@ struct GateWindowTests {
 
     @Test("a request that was executed is answered with its reply, a failure too, and never executed twice")
     func answered() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         let failure = StoredReply(bytes: [7], isFailure: true)
         gate.run(1, request(1))
         gate.run(2, request(2), failure)
@@ -24,7 +24,7 @@ struct GateWindowTests {
 
     @Test("a request that waits or runs is joined; every sending gets the reply, also two of one connection")
     func joined() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.wire(2, request(1))
         #expect(gate.wire(3, request(1), again()) == .joined)
@@ -36,7 +36,7 @@ struct GateWindowTests {
 
     @Test("a joined sending is told nothing that its caller could take as proof, however many there are")
     func joinedBound() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
         for number in 0..<UInt64(Limits.joinedSendings) {
             #expect(gate.wire(2 + number, request(1), again()) == .joined)
@@ -46,7 +46,7 @@ struct GateWindowTests {
 
     @Test("calls from this node are not remembered")
     func localCalls() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         _ = gate.finish(turn(1))
         #expect(gate.windowCount == 0)
@@ -55,8 +55,8 @@ struct GateWindowTests {
     @Test("an again of a request never seen is executed inside the line, and of unknown fate outside")
     func lines() {
         let copy = GateCopy(epoch: epoch(3), version: 4, since: epoch(2))
-        func gate(_ continuation: Continuation) -> GateCore {
-            var gate = GateCore(continuing: copy, under: epoch(5), as: continuation)
+        func gate(_ continuation: Continuation) -> Gate {
+            var gate = Gate(continuing: copy, under: epoch(5), as: continuation)
             _ = gate.open()
             return gate
         }
@@ -73,20 +73,20 @@ struct GateWindowTests {
 
     @Test("an again that was first sent to a higher epoch than the own is not executed")
     func olderCopy() {
-        var gate = GateCore(epoch: epoch(5))
+        var gate = Gate(epoch: epoch(5))
         #expect(gate.wire(1, request(1), .again(first: epoch(6), hint: epoch(5))) == .refuse(.unknown))
     }
 
     @Test("a first from before the line is sent here once more, and then runs")
     func firstBeforeLine() {
-        var gate = GateCore(epoch: epoch(5))
+        var gate = Gate(epoch: epoch(5))
         #expect(gate.wire(1, request(1), .first(hint: epoch(4))) == .redirectHere)
         #expect(gate.wire(2, request(1), .first(hint: epoch(5))) == .run)
     }
 
     @Test("a first at or below the caller's watermark runs only if it expects the own epoch")
     func firstBelowWatermark() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(7))
         #expect(gate.forget(request(7)) == true)
         gate.take(epoch(2), as: .unbroken)
@@ -98,7 +98,7 @@ struct GateWindowTests {
 
     @Test("what is forgotten is expired for an again: the request itself and all below it of that caller")
     func forgotten() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(7))
         #expect(gate.forget(request(7)) == true)
         #expect(gate.forget(request(7)) == false)
@@ -110,7 +110,7 @@ struct GateWindowTests {
 
     @Test("a full window drops its oldest request, running and waiting ones do not count")
     func eviction() {
-        var gate = GateCore(epoch: epoch(1), concurrent: true, limits: GateLimits(windowEntries: 2))
+        var gate = Gate(epoch: epoch(1), concurrent: true, limits: GateLimits(windowEntries: 2))
         for number in 1...3 as ClosedRange<UInt64> { #expect(gate.wire(number, request(number)) == .run) }
         #expect(gate.windowCount == 0)
         for number in [2, 1, 3] as [UInt64] { _ = gate.end(number) }
@@ -122,7 +122,7 @@ struct GateWindowTests {
 
     @Test("replies beyond the process's bytes are dropped, oldest first; that they were executed is kept")
     func replyBytes() {
-        var gate = GateCore(epoch: epoch(1), limits: GateLimits(windowReplyBytes: 4))
+        var gate = Gate(epoch: epoch(1), limits: GateLimits(windowReplyBytes: 4))
         gate.run(1, request(1), reply(1, 1))
         gate.run(2, request(2), reply(2, 2))
         #expect(gate.replyBytes == 4)
@@ -137,7 +137,7 @@ struct GateWindowTests {
 
     @Test("a reply that the node has no room for is dropped once, and forgetting it frees nothing more")
     func dropReply() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1), reply(1, 2, 3))
         #expect(gate.dropReply(to: request(1)) == 3)
         #expect(gate.dropReply(to: request(1)) == 0)
@@ -149,7 +149,7 @@ struct GateWindowTests {
 
     @Test("everything of a caller that left counts as forgotten once anything of it was, but not what is remembered")
     func callerLeft() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
         gate.run(2, request(2))
         _ = gate.forget(request(1))
@@ -161,7 +161,7 @@ struct GateWindowTests {
 
     @Test("when there are too many callers, those without a mark count as forgotten, and the departed make room")
     func manyCallers() {
-        var gate = GateCore(epoch: epoch(1), limits: GateLimits(windowCallers: 2))
+        var gate = Gate(epoch: epoch(1), limits: GateLimits(windowCallers: 2))
         for caller in 1...2 as ClosedRange<UInt64> {
             gate.run(caller, request(1, of: caller))
             _ = gate.forget(request(1, of: caller))
@@ -179,7 +179,7 @@ struct GateWindowTests {
 
     @Test("a copy carries window, watermarks and line, and the activation that begins with it knows them all")
     func copies() throws {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         for number in 1...3 as ClosedRange<UInt64> { gate.run(number, request(number)) }
         _ = gate.forget(request(1))
         _ = gate.dropReply(to: request(2))
@@ -193,7 +193,7 @@ struct GateWindowTests {
                         RememberedReply(request: request(3), reply: .whole(reply(3))),
                     ],
                     watermarks: [Watermark(caller: request(1).caller, sequence: 1)]))
-        var next = GateCore(continuing: copy, under: epoch(2), as: .newLine)
+        var next = Gate(continuing: copy, under: epoch(2), as: .newLine)
         #expect(next.copy()?.replies == copy.replies)
         #expect(next.wire(4, request(1), again(1, hint: 2)) == .refuse(.expired))
         #expect(next.wire(4, request(2), again(1, hint: 2)) == .refuse(.replyGone))
@@ -202,7 +202,7 @@ struct GateWindowTests {
 
     @Test("there is no copy while a turn runs")
     func noCopyInTurn() {
-        var gate = GateCore(epoch: epoch(1))
+        var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
         #expect(gate.copy() == nil)
     }
@@ -213,7 +213,7 @@ struct GateWindowTests {
             RememberedReply(request: request(number), reply: .whole(reply(1)))
         }
         let copy = GateCopy(epoch: epoch(1), version: 5, since: epoch(1), replies: replies + replies)
-        var gate = GateCore(
+        var gate = Gate(
             continuing: copy, under: epoch(2), as: .unbroken, limits: GateLimits(windowEntries: 2))
         #expect((gate.windowCount, gate.replyBytes) == (2, 2))
         #expect(gate.wire(1, request(3), again(1, hint: 2)) == .refuse(.expired))

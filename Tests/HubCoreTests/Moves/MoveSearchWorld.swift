@@ -24,7 +24,7 @@ struct MoveWorld: Hashable {
         /// What its hub does with the child.
         var child: HostedChild?
         /// Of an instance that is in service or was, and what was counted in it.
-        var gate: GateCore?
+        var gate: Gate?
         var count: UInt8 = 0
         /// What a hidden instance took in.
         var taken: HandedState?
@@ -157,8 +157,8 @@ extension MoveWorld {
         var child = HostedChild(
             slot: Self.slot, epoch: old.epoch > nodes[node].ended ? old.epoch : mint(), cause: .move)
         child.phase = .active
-        var gate = GateCore(epoch: child.epoch, held: true)
-        if let state { gate = GateCore(continuing: state.gate, under: child.epoch, as: line) }
+        var gate = Gate(epoch: child.epoch, held: true)
+        if let state { gate = Gate(continuing: state.gate, under: child.epoch, as: line) }
         _ = gate.open()
         (nodes[node].child, nodes[node].gate) = (child, gate)
         (nodes[node].count, nodes[node].taken) = (state?.bytes.first ?? 0, nil)

@@ -38,7 +38,7 @@ struct World: Hashable {
         executions = Array(repeating: 0, count: scope.calls)
         callers = (0..<scope.calls).map { Caller($0) }
         hosts[0].current = Copy(
-            gate: GateCore(epoch: first, concurrent: scope.isConcurrent, limits: World.limits(scope)),
+            gate: Gate(epoch: first, concurrent: scope.isConcurrent, limits: World.limits(scope)),
             applied: executions)
     }
 
@@ -120,7 +120,7 @@ struct Host: Hashable {
 
 /// A copy of the process: its gate, and for each call how often its effect is in the state.
 struct Copy: Hashable {
-    var gate: GateCore
+    var gate: Gate
     /// Who is told of a sending that waits at the gate, or that joined another.
     var waiters: [TurnID: Waiter] = [:]
     var applied: [Int]

@@ -141,7 +141,7 @@ extension World {
     private mutating func scrub(_ host: Int) {
         guard let gate = hosts[host].current?.gate, gate.isQuiet, gate.isOpen, var copy = gate.copy() else { return }
         copy.watermarks = []
-        var scrubbed = GateCore(continuing: copy, under: copy.epoch, as: .unbroken, limits: World.limits(scope))
+        var scrubbed = Gate(continuing: copy, under: copy.epoch, as: .unbroken, limits: World.limits(scope))
         _ = scrubbed.open()
         hosts[host].current?.gate = scrubbed
     }

@@ -20,7 +20,7 @@ extension World {
         let epoch = bug == .moveIDRepeats ? World.epoch(copy.epoch.stamp.time + 1) : mint()
         move = Move(from: host, epoch: epoch)
         if hosts[1 - host].hidden?.gate.epoch == epoch { return }
-        let gate = GateCore(continuing: copy, under: epoch, as: .unbroken, limits: World.limits(scope))
+        let gate = Gate(continuing: copy, under: epoch, as: .unbroken, limits: World.limits(scope))
         hosts[1 - host].hidden = Copy(gate: gate, applied: source.applied)
     }
 
@@ -111,11 +111,11 @@ extension World {
     private func restored(_ best: Copy?, under epoch: Epoch) -> Copy {
         guard let best, let copy = best.gate.copy() else {
             return Copy(
-                gate: GateCore(epoch: epoch, held: true, limits: World.limits(scope)),
+                gate: Gate(epoch: epoch, held: true, limits: World.limits(scope)),
                 applied: Array(repeating: 0, count: scope.calls))
         }
         let continuation: Continuation = bug == .restoredExecutes ? .unbroken : .newLine
-        let gate = GateCore(continuing: copy, under: epoch, as: continuation, limits: World.limits(scope))
+        let gate = Gate(continuing: copy, under: epoch, as: continuation, limits: World.limits(scope))
         return Copy(gate: gate, applied: best.applied)
     }
 

@@ -5,7 +5,7 @@
 /// One for each activation, a value: whoever owns it asks it under a lock and does what it says after the lock. It knows no
 /// clock and no connection, and names each sending of a call by the turn that it will be if it runs; its owner keeps who
 /// waits for which, arms a timer for each call that waits, and withdraws it when the time comes.
-package struct GateCore: Hashable, Sendable {
+package struct Gate: Hashable, Sendable {
     /// The epoch of this activation; calls that expect a higher one are refused.
     package private(set) var epoch: Epoch
     /// Where the unbroken line of states began: what was sent to an earlier activation may be executed in another line.
@@ -102,7 +102,7 @@ package struct GateCore: Hashable, Sendable {
 
 // MARK: - Arrivals
 
-extension GateCore {
+extension Gate {
     /// The quick way for a call from this node: it runs at once, or is brought with `arrive`.
     ///
     /// - Parameter chain: the turns that wait for this call, at most `Limits.chainTurns`.
@@ -195,7 +195,7 @@ extension GateCore {
 
 // MARK: - Ends
 
-extension GateCore {
+extension Gate {
     /// A turn ended, in whatever way: it counts, and the reply of one that came over a connection is remembered.
     ///
     /// - Parameter reply: what goes out to the caller; `nil` for a turn of this node, and for a reply too large to keep.
@@ -234,7 +234,7 @@ extension GateCore {
 
 // MARK: - Moves, stops, new epochs
 
-extension GateCore {
+extension Gate {
     /// Lets no more turns begin; what arrives waits.
     ///
     /// - Returns: whether no turn runs any more; if not, a `finish` will say so.
@@ -296,7 +296,7 @@ extension GateCore {
 
 // MARK: - The window
 
-extension GateCore {
+extension Gate {
     /// What a copy of the process's state must carry.
     ///
     /// - Returns: `nil` while a turn runs: the state would be neither before nor after it.
@@ -341,7 +341,7 @@ extension KeptReply {
 
 // MARK: - Equality
 
-extension GateCore {
+extension Gate {
     /// Whether anything ever waited makes no difference.
     package static func == (left: Self, right: Self) -> Bool {
         left.epoch == right.epoch && left.since == right.since && left.version == right.version
