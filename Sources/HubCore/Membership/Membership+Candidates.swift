@@ -135,7 +135,7 @@ extension Membership {
         records[name]?.link = incarnation
         see(life, at: address, isDialed: isDialed)
         if !queue.isEmpty, nextGossip == nil { nextGossip = now.advanced(by: settings.gossipInterval / 5) }
-        if let epitaph = graves[life] {
+        if let epitaph = endedLives[life] {
             send(.news, [epitaph], to: name)
             return
         }

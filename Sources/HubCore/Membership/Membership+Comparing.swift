@@ -50,7 +50,7 @@ extension Membership {
         var rumours: [Rumour] = []
         for one in known {
             versions[one.life] = one.version
-            if let epitaph = graves[one.life] { rumours.append(epitaph) }
+            if let epitaph = endedLives[one.life] { rumours.append(epitaph) }
         }
         if versions[own.life] ?? 0 < own.version { rumours.append(.alive(own)) }
         for index in 0..<ring.count {

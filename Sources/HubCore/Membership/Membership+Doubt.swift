@@ -41,7 +41,7 @@ extension Membership {
 
     /// Nobody is blamed for what this node did not hear while it was stopped.
     private mutating func forgive(_ gap: Duration) {
-        flights.removeAll()
+        pendingProbes.removeAll()
         nextProbe = now.advanced(by: fraction(of: settings.probeInterval))
         if nextGossip != nil { nextGossip = now }
         for name in suspects {

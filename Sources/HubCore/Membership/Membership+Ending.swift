@@ -30,7 +30,7 @@ extension Membership {
     /// A life ended. Whatever was known of it, it never comes back.
     mutating func bury(_ epitaph: Rumour, isSucceeded: Bool = false) {
         let life = epitaph.life
-        guard graves.add(epitaph) else { return }
+        guard endedLives.add(epitaph) else { return }
         spread(epitaph)
         guard let record = records[life.name], record.life == life, !record.isGone else { return }
         let name = life.name
@@ -46,7 +46,7 @@ extension Membership {
             note(epitaph)
         }
         suspects.removeAll { $0 == name }
-        flights.removeAll { $0.life == life && $0.purpose == .health }
+        pendingProbes.removeAll { $0.life == life && $0.purpose == .health }
         depart(record, isSucceeded: isSucceeded)
         touch(name, isAtOnce: state == .left)
         if let claim = record.claim { makeCandidate(claim.statement, claim.teller) }
@@ -69,7 +69,7 @@ extension Membership {
         departed.append(record.life.name)
         if departed.count > Limits.departedShown { _ = forgetOldestDeparted() }
         guard !isSucceeded else { return }
-        if record.isLinked, let epitaph = graves[record.life] { send(.news, [epitaph], to: record.life.name) }
+        if record.isLinked, let epitaph = endedLives[record.life] { send(.news, [epitaph], to: record.life.name) }
         let patience = record.isLinked ? settings.suspicionMaximum : .zero
         let due = max(now.advanced(by: patience), farewells.last?.due ?? now)
         farewells.append(Farewell(due: due, life: record.life))
@@ -80,7 +80,7 @@ extension Membership {
         var told = 0
         for farewell in farewells where told < Limits.lostDials {
             guard let record = records[farewell.life.name], record.life == farewell.life, record.isLinked,
-                let epitaph = graves[record.life]
+                let epitaph = endedLives[record.life]
             else { continue }
             send(.news, [epitaph], to: record.life.name)
             told += 1
@@ -131,7 +131,7 @@ extension Membership {
     private static var lostDialTime: Duration { .seconds(10) }
 
     private func isOutranked(_ life: Life) -> Bool {
-        if case .outranked = graves[life] { true } else { false }
+        if case .outranked = endedLives[life] { true } else { false }
     }
 
     /// Makes room for another record.
@@ -185,7 +185,7 @@ extension Membership {
             let epitaph = Rumour.outranked(
                 claim.statement.life, by: record.life.incarnation, born: record.statement.born)
             note(epitaph)
-            if graves.add(epitaph) { spread(epitaph) }
+            if endedLives.add(epitaph) { spread(epitaph) }
             if record.link == claim.statement.life.incarnation {
                 send(.news, [epitaph], to: name)
                 let due = max(now.advanced(by: settings.leaveTime), farewells.last?.due ?? now)

@@ -9,10 +9,10 @@ extension Membership {
         self.now = now
         let life = Life(name, incarnation)
         guard isRunning, name != self.name else { return }
-        if let epitaph = graves[life] { return answerDead(message, epitaph, name) }
+        if let epitaph = endedLives[life] { return answerDead(message, epitaph, name) }
         take(message.sender, of: life)
         for rumour in message.rumours where rumour.isAcceptable { hear(rumour, from: name) }
-        guard graves[life] == nil, isRunning else { return }
+        guard endedLives[life] == nil, isRunning else { return }
         take(message.body, message, from: life)
         if isRunning { compareIfDifferent(message, with: name) }
     }
@@ -96,16 +96,16 @@ extension Membership {
         switch rumour {
         case .alive(let statement) where own.outranks(statement):
             let epitaph = Rumour.outranked(statement.life, by: own.life.incarnation, born: own.born)
-            if graves.add(epitaph) { spread(epitaph) }
+            if endedLives.add(epitaph) { spread(epitaph) }
         case .dead, .outranked, .left:
-            if graves.add(rumour) { spread(rumour) }
+            if endedLives.add(rumour) { spread(rumour) }
         case .alive, .suspected, .ended: break
         }
     }
 
     /// A node speaks of another, or of itself.
     mutating func hear(_ statement: Statement, from teller: NodeName) {
-        guard graves[statement.life] == nil, statement.life.name != name else { return }
+        guard endedLives[statement.life] == nil, statement.life.name != name else { return }
         if teller == statement.life.name { compareSight(with: statement) }
         let statement = located(statement)
         guard let record = records[statement.life.name] else { return makeCandidate(statement, teller) }

@@ -48,50 +48,50 @@ extension Membership {
     /// Asks a member, unless that is under way.
     mutating func probe(_ name: NodeName) {
         guard let record = records[name], record.isPresent else { return }
-        guard !flights.contains(where: { $0.life == record.life && $0.purpose == .health }) else { return }
+        guard !pendingProbes.contains(where: { $0.life == record.life && $0.purpose == .health }) else { return }
         launch(record.life, .health, isLinked: record.isLinked)
     }
 
     mutating func probeIncumbent(_ life: Life) {
         guard let record = records[life.name], record.isPresent else { return }
-        guard !flights.contains(where: { $0.life == life && $0.purpose == .incumbent }) else { return }
+        guard !pendingProbes.contains(where: { $0.life == life && $0.purpose == .incumbent }) else { return }
         launch(life, .incumbent, isLinked: record.isLinked)
     }
 
-    private mutating func launch(_ life: Life, _ purpose: Flight.Purpose, isLinked: Bool) {
-        guard flights.count < Limits.probesUnderWay else { return }
+    private mutating func launch(_ life: Life, _ purpose: PendingProbe.Purpose, isLinked: Bool) {
+        guard pendingProbes.count < Limits.probesUnderWay else { return }
         let number = nextNumber()
         let scale = 1 + localHealth
-        var flight = Flight(
+        var pending = PendingProbe(
             number: number, life: life, purpose: purpose, ends: now.advanced(by: settings.probeInterval * scale))
         if isLinked {
-            flight.directUntil = now.advanced(by: settings.probeTimeout * scale)
+            pending.directUntil = now.advanced(by: settings.probeTimeout * scale)
             send(.probe(number: number), to: life.name)
         } else {
-            askOthers(&flight)
+            askOthers(&pending)
         }
-        flights.append(flight)
+        pendingProbes.append(pending)
     }
 
-    private mutating func askOthers(_ flight: inout Flight) {
-        flight.directUntil = nil
-        let others = chooseLinked(settings.indirectProbes, except: flight.life.name)
-        flight.asked = others.count
-        for other in others { send(.ask(number: flight.number, flight.life), to: other) }
+    private mutating func askOthers(_ pending: inout PendingProbe) {
+        pending.directUntil = nil
+        let others = chooseLinked(settings.indirectProbes, except: pending.life.name)
+        pending.asked = others.count
+        for other in others { send(.ask(number: pending.number, pending.life), to: other) }
     }
 
     /// Asks certain members about a life.
-    mutating func ask(_ tellers: [NodeName], for life: Life, _ purpose: Flight.Purpose) {
+    mutating func ask(_ tellers: [NodeName], for life: Life, _ purpose: PendingProbe.Purpose) {
         let linked = tellers.filter { records[$0]?.isLinked == true }
-        guard !linked.isEmpty, flights.count < Limits.probesUnderWay,
-            !flights.contains(where: { $0.life == life && $0.purpose == purpose })
+        guard !linked.isEmpty, pendingProbes.count < Limits.probesUnderWay,
+            !pendingProbes.contains(where: { $0.life == life && $0.purpose == purpose })
         else { return }
-        var flight = Flight(
+        var pending = PendingProbe(
             number: nextNumber(), life: life, purpose: purpose,
             ends: now.advanced(by: settings.probeInterval * (1 + localHealth)))
-        flight.asked = linked.count
-        for teller in linked { send(.ask(number: flight.number, life), to: teller) }
-        flights.append(flight)
+        pending.asked = linked.count
+        for teller in linked { send(.ask(number: pending.number, life), to: teller) }
+        pendingProbes.append(pending)
     }
 }
 
@@ -100,53 +100,53 @@ extension Membership {
 extension Membership {
     mutating func relay(_ number: UInt64, _ subject: Life, for origin: NodeName) {
         if subject == own.life { return send(.reached(number: number), to: origin) }
-        if let epitaph = graves[subject] { return send(.missed(number: number), [epitaph], to: origin) }
-        guard records[subject.name]?.link == subject.incarnation, flights.count < Limits.probesUnderWay else {
+        if let epitaph = endedLives[subject] { return send(.missed(number: number), [epitaph], to: origin) }
+        guard records[subject.name]?.link == subject.incarnation, pendingProbes.count < Limits.probesUnderWay else {
             return send(.missed(number: number), to: origin)
         }
-        let flight = Flight(
+        let pending = PendingProbe(
             number: nextNumber(), life: subject, purpose: .relay(origin: origin, number: number),
             ends: now.advanced(by: settings.probeTimeout))
-        flights.append(flight)
-        send(.probe(number: flight.number), to: subject.name)
+        pendingProbes.append(pending)
+        send(.probe(number: pending.number), to: subject.name)
     }
 
     mutating func answered(_ number: UInt64, by life: Life) {
-        guard let index = flights.firstIndex(where: { $0.number == number && $0.life == life }) else { return }
-        let flight = flights.remove(at: index)
-        if case .relay(let origin, let number) = flight.purpose {
+        guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.life == life }) else { return }
+        let pending = pendingProbes.remove(at: index)
+        if case .relay(let origin, let number) = pending.purpose {
             send(.reached(number: number), to: origin)
         } else {
-            succeeded(flight)
+            succeeded(pending)
         }
     }
 
     mutating func reached(_ number: UInt64) {
-        guard let index = flights.firstIndex(where: { $0.number == number && $0.asked > 0 }) else { return }
-        succeeded(flights.remove(at: index))
+        guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.asked > 0 }) else { return }
+        succeeded(pendingProbes.remove(at: index))
     }
 
     /// The third one is there, and got no answer either: so it is not this node that is slow.
     mutating func missed(_ number: UInt64) {
-        guard let index = flights.firstIndex(where: { $0.number == number }) else { return }
-        flights[index].missed += 1
-        let flight = flights[index]
+        guard let index = pendingProbes.firstIndex(where: { $0.number == number }) else { return }
+        pendingProbes[index].missed += 1
+        let pending = pendingProbes[index]
         // Whoever can only be asked through others that cannot reach it either is not waited for.
-        guard flight.missed >= flight.asked, flight.purpose == .vouch || flight.purpose == .claimant else { return }
-        flights.remove(at: index)
+        guard pending.missed >= pending.asked, pending.purpose == .vouch || pending.purpose == .claimant else { return }
+        pendingProbes.remove(at: index)
     }
 
-    private mutating func succeeded(_ flight: Flight) {
+    private mutating func succeeded(_ pending: PendingProbe) {
         localHealth = max(0, localHealth - 1)
-        let name = flight.life.name
-        switch flight.purpose {
+        let name = pending.life.name
+        switch pending.purpose {
         case .vouch:
-            if records[name]?.life == flight.life { admit(name) }
+            if records[name]?.life == pending.life { admit(name) }
         case .claimant:
-            guard let claim = records[name]?.claim, claim.statement.life == flight.life else { return }
+            guard let claim = records[name]?.claim, claim.statement.life == pending.life else { return }
             claimantSpoke(name, claim.statement)
         case .incumbent:
-            guard records[name]?.life == flight.life else { return }
+            guard records[name]?.life == pending.life else { return }
             records[name]?.claim?.incumbentAnswered = true
             decideClaim(name)
         case .health, .relay: break
@@ -155,32 +155,32 @@ extension Membership {
 
     /// Asks others where the member itself did not answer in time, and judges where nobody did.
     mutating func sweepFlights() {
-        var over: [Flight] = []
+        var over: [PendingProbe] = []
         var index = 0
-        while index < flights.count {
-            if flights[index].ends <= now {
-                over.append(flights.remove(at: index))
+        while index < pendingProbes.count {
+            if pendingProbes[index].ends <= now {
+                over.append(pendingProbes.remove(at: index))
                 continue
             }
-            if let until = flights[index].directUntil, until <= now {
-                var flight = flights[index]
-                askOthers(&flight)
-                flights[index] = flight
+            if let until = pendingProbes[index].directUntil, until <= now {
+                var pending = pendingProbes[index]
+                askOthers(&pending)
+                pendingProbes[index] = pending
             }
             index += 1
         }
-        for flight in over { failed(flight) }
+        for pending in over { failed(pending) }
     }
 
-    private mutating func failed(_ flight: Flight) {
-        switch flight.purpose {
+    private mutating func failed(_ pending: PendingProbe) {
+        switch pending.purpose {
         case .relay(let origin, let number): send(.missed(number: number), to: origin)
         case .vouch, .claimant, .incumbent: break
         case .health:
             // Lifeguard counts each one that was asked and did not say so in time. Here one such word is enough: this
             // node is not slow then, and in a split, where half of those asked are out of reach, it must not think so.
-            if flight.missed == 0 { localHealth = min(Limits.localHealth, localHealth + 1) }
-            accuse(flight.life)
+            if pending.missed == 0 { localHealth = min(Limits.localHealth, localHealth + 1) }
+            accuse(pending.life)
         }
     }
 }

@@ -61,7 +61,7 @@ extension Membership {
     /// Says how a life went that is in the view no longer.
     private mutating func noteDeparture(of member: Member) {
         let way: Departure.Way =
-            switch graves[Life(member.name, member.incarnation)] {
+            switch endedLives[Life(member.name, member.incarnation)] {
             case .left: .left
             case .dead(_, .silence), nil: .silent
             default: .ended

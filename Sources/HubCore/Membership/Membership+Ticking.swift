@@ -15,7 +15,7 @@ extension Membership {
         if let first = settling.first { next = min(next, first.due) }
         if let first = farewells.first { next = min(next, first.due) }
         if isRosterDirty { next = min(next, nextRoster) }
-        for flight in flights { next = min(next, flight.nextDeadline) }
+        for pending in pendingProbes { next = min(next, pending.nextDeadline) }
         return next
     }
 

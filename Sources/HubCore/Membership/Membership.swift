@@ -27,7 +27,7 @@ package struct Membership: Hashable, Sendable {
     var records: [NodeName: MemberRecord] = [:]
     /// The others that are present, suspected ones among them.
     var ring: Ring
-    var graves: Graves
+    var endedLives: EndedLives
     /// Over the statements of all who are present.
     var digest: UInt64
     var queue = RumourQueue()
@@ -36,7 +36,7 @@ package struct Membership: Hashable, Sendable {
 
     // Who answers.
     var lastNumber: UInt64 = 0
-    var flights: [Flight] = []
+    var pendingProbes: [PendingProbe] = []
     var rounds: [NodeName] = []
     var nextInRound = 0
     var nextProbe = Instant.distantFuture
@@ -82,7 +82,7 @@ package struct Membership: Hashable, Sendable {
             life: life, born: Stamp(time: 0, incarnation: incarnation),
             traits: traits.isAcceptable ? traits : NodeTraits())
         ring = Ring(of: name)
-        graves = Graves(most: settings.deadRemembered)
+        endedLives = EndedLives(most: settings.deadRemembered)
         digest = own.fingerprint
     }
 
@@ -233,14 +233,14 @@ extension Membership {
         }
         formerLives.append(old.incarnation)
         if formerLives.count > Limits.formerLives { formerLives.removeFirst() }
-        _ = graves.add(.dead(old, .restarted))
+        _ = endedLives.add(.dead(old, .restarted))
         digest ^= own.fingerprint
         own.life.incarnation = next
         own.succeeds = old.incarnation
         own.refutation = 0
         digest ^= own.fingerprint
         // What was asked in the former life is answered to nobody.
-        flights.removeAll()
+        pendingProbes.removeAll()
         actions.append(.renew(next))
         actions.append(.note(.renewed(from: old.incarnation, to: next)))
         if case .unsure = phase { doubtAnew() }

@@ -57,7 +57,7 @@ import Testing
         }
         #expect(stage.membership.records.count <= Limits.peers)
         #expect(stage.membership.queue.count <= Limits.rumours)
-        #expect(stage.membership.graves.count <= Limits.deadRemembered)
+        #expect(stage.membership.endedLives.count <= Limits.deadRemembered)
         stage.pass(.seconds(15))
         #expect(stage.membership.records.count == 1)
     }
@@ -67,9 +67,9 @@ import Testing
         var stage = Stage(peers: ["a", "b"])
         stage.answering = ["a"]
         for number in 0..<2_000 as Range<UInt64> { stage.say(.ask(number: number, stage.life("b")), from: "a") }
-        #expect(stage.membership.flights.count <= Limits.probesUnderWay)
+        #expect(stage.membership.pendingProbes.count <= Limits.probesUnderWay)
         stage.pass(.seconds(1))
-        #expect(stage.membership.flights.count < 5)
+        #expect(stage.membership.pendingProbes.count < 5)
     }
 
     @Test("what rides along on a message is bounded, in number and in bytes (S16)")

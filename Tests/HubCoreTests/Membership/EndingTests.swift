@@ -86,7 +86,7 @@ import Testing
         for index in 0..<50 {
             stage.rumour(.dead(Life("x", Incarnation(rawValue: 1_000 + UInt64(index))), .silence), from: "a")
         }
-        #expect(stage.membership.graves.count == 10)
+        #expect(stage.membership.endedLives.count == 10)
     }
 
     @Test("a living node that was declared dead goes on at once under a new incarnation, on its connections (S15)")
@@ -269,11 +269,11 @@ import Testing
         let first = clash(holder: older, claimant: younger)
         #expect(first.record("x")?.life == older.life)
         #expect(
-            first.membership.graves[younger.life]
+            first.membership.endedLives[younger.life]
                 == .outranked(younger.life, by: older.life.incarnation, born: older.born))
         let second = clash(holder: younger, claimant: older)
         #expect(
-            second.membership.graves[younger.life]
+            second.membership.endedLives[younger.life]
                 == .outranked(younger.life, by: older.life.incarnation, born: older.born))
         #expect(second.record("x")?.life == older.life)
         #expect(second.notes.contains(.died("x", younger.life.incarnation, .nameTaken)))

@@ -170,7 +170,7 @@ extension BuggyDriver {
                     machine.membership.records[name]?.unsettledSince = now
                 }
             }
-        case .deadAreForgotten: machine.membership.graves = Graves(most: 1)
+        case .deadAreForgotten: machine.membership.endedLives = EndedLives(most: 1)
         case .oneWitnessIsEnough:
             guard case .dialFailed(_, let node?, .refused) = event else { return }
             addWitness(against: node, &machine, at: now, &effects)

@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// The lives that ended, so that no late rumour brings one back (S15). Bounded: the oldest are forgotten first.
-struct Graves: Hashable {
+struct EndedLives: Hashable {
     private var epitaphs: [Life: Rumour] = [:]
     private var order: Deque<Life> = []
     private let most: Int

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A question that is under way.
-struct Flight: Hashable {
+struct PendingProbe: Hashable {
     enum Purpose: Hashable {
         /// Whether a member still answers.
         case health
