@@ -200,7 +200,7 @@ extension Registry {
                 break
             }
             let due = now.advanced(by: settings.tombstoneLife)
-            tombstones.append(Grave(slot: slot.index, stamp: wish.stamp, due: due, mark: mark))
+            tombstones.append(Tombstone(slot: slot.index, stamp: wish.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
             fill(slot, child, placedOn, since: since)

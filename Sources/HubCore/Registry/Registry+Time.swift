@@ -93,14 +93,14 @@ extension Registry {
 
     /// Collects tombstones whose time is over, or that are too many.
     private mutating func collect(at now: Instant, budget: inout Int, into actions: inout [RegistryAction]) {
-        while budget > 0, isCollectable(at: now), let grave = tombstones.popFirst() {
+        while budget > 0, isCollectable(at: now), let tombstone = tombstones.popFirst() {
             if let place = sweep { sweep = max(0, place - 1) }
             budget -= 1
-            guard isLaid(grave) else { continue }
-            horizon = max(horizon, since(of: Slot(grave.slot)))
-            noteForgotten(Slot(grave.slot))
-            erase(Slot(grave.slot))
-            free(Slot(grave.slot))
+            guard isLaid(tombstone) else { continue }
+            horizon = max(horizon, since(of: Slot(tombstone.slot)))
+            noteForgotten(Slot(tombstone.slot))
+            erase(Slot(tombstone.slot))
+            free(Slot(tombstone.slot))
         }
         forgetSleepers(budget: &budget, at: now)
         isCollecting = isCollectable(at: now) || hasSleepersDue(at: now)
@@ -110,29 +110,29 @@ extension Registry {
     /// members were told of it, or take an exchange because they lag. Who never catches up keeps no more than twice as many
     /// as is usual.
     func isCollectable(at now: Instant) -> Bool {
-        guard isCaughtUp || tombstones.count > settings.tombstones + Limits.tombstones, let grave = tombstones.first
+        guard isCaughtUp || tombstones.count > settings.tombstones + Limits.tombstones, let tombstone = tombstones.first
         else { return false }
-        return grave.due <= now || (tombstones.count > settings.tombstones && grave.mark <= log.trimmed)
+        return tombstone.due <= now || (tombstones.count > settings.tombstones && tombstone.mark <= log.trimmed)
     }
 
     /// Lets go of tombstones that a horizon taken over covers already.
     private mutating func sweepGraves(budget: inout Int, into actions: inout [RegistryAction]) {
         guard var place = sweep else { return }
         while budget > 0, place < tombstones.count {
-            let grave = tombstones[place]
+            let tombstone = tombstones[place]
             place += 1
             budget -= 1
-            guard isLaid(grave), since(of: Slot(grave.slot)) <= horizon else { continue }
-            noteForgotten(Slot(grave.slot))
-            erase(Slot(grave.slot))
-            free(Slot(grave.slot))
+            guard isLaid(tombstone), since(of: Slot(tombstone.slot)) <= horizon else { continue }
+            noteForgotten(Slot(tombstone.slot))
+            erase(Slot(tombstone.slot))
+            free(Slot(tombstone.slot))
         }
         sweep = place < tombstones.count ? place : nil
     }
 
     /// Whether the child is still stopped by this very wish.
-    private func isLaid(_ grave: Grave) -> Bool {
-        let row = wishes[grave.slot]
-        return row.state == .stopped && row.stamp == grave.stamp
+    private func isLaid(_ tombstone: Tombstone) -> Bool {
+        let row = wishes[tombstone.slot]
+        return row.state == .stopped && row.stamp == tombstone.stamp
     }
 }

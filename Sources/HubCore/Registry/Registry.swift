@@ -36,9 +36,9 @@ package struct Registry: Sendable {
     var digest: UInt64 = 0
     package internal(set) var counts = Counts()
 
-    var tombstones = PiecedQueue<Grave>()
+    var tombstones = PiecedQueue<Tombstone>()
     /// Stops of children that sleep.
-    var sleepers = PiecedQueue<Grave>()
+    var sleepers = PiecedQueue<Tombstone>()
     /// Tombstones at or below it may be gone from here.
     package internal(set) var horizon = Stamp.zero
     /// How far the tombstones below a raised horizon were looked for.
