@@ -41,12 +41,13 @@ let package = Package(
             ],
             swiftSettings: settings),
         .target(name: "CSwiftRuntime"),
+        .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .target(
             name: "ProcessHub",
             dependencies: [
-                "CSwiftRuntime", "HubCore", "HubWire", "HubTransport",
+                "CSwiftRuntime", "HubCore", "HubWire", "HubTransport", "HubStores",
                 .product(name: "Logging", package: "swift-log"),
-                .product(name: "Metrics", package: "swift-metrics"),
+                .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             swiftSettings: settings),

@@ -154,7 +154,7 @@ extension Membership {
     }
 
     /// Asks others where the member itself did not answer in time, and judges where nobody did.
-    mutating func sweepFlights() {
+    mutating func sweepProbes() {
         var over: [PendingProbe] = []
         var index = 0
         while index < pendingProbes.count {

@@ -23,7 +23,7 @@ extension Membership {
         self.now = now
         guard isRunning else { return }
         lastTick = now
-        sweepFlights()
+        sweepProbes()
         if let due = nextSweep, due <= now { sweep() }
         if nextProbe <= now { probeInTurn() }
         sweepSettling()
