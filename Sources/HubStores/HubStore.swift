@@ -40,6 +40,7 @@ public protocol HubStore: Sendable {
     /// The records of one hub whose part is ``StoredRecord/Part/child``, in the order of their children's UTF-8 bytes.
     ///
     /// - Parameters:
+    ///   - hub: the hub whose records are listed.
     ///   - last: where the page before this one ended; `nil` for the first.
     ///   - limit: how many may come at most. An empty page is the end.
     func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]

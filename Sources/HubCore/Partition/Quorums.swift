@@ -69,7 +69,9 @@ extension PartitionStrategy where Self == Divergence {
 extension PartitionStrategy where Self == StaticQuorum {
     /// A side goes on while it has so many members. More than half of the nodes that you run, or two sides may go on.
     ///
-    /// - Parameter confirmAtStart: whether so many must have met before anything is started for the first time.
+    /// - Parameters:
+    ///   - members: the size of the quorum.
+    ///   - confirmAtStart: whether so many must have met before anything is started for the first time.
     public static func staticQuorum(_ members: Int, confirmAtStart: Bool = false) -> StaticQuorum {
         StaticQuorum(members, confirmAtStart: confirmAtStart)
     }

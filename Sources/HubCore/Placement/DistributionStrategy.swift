@@ -38,6 +38,7 @@ public protocol DistributionStrategy: Sendable {
     /// each time.
     ///
     /// - Parameters:
+    ///   - children: the ids to place.
     ///   - copies: how many nodes each child shall be on, at least 1; fewer are named where there are fewer.
     ///   - view: who is there; the answer names no others.
     /// - Returns: as many lists as there are children, in their order; an empty list where no node takes the child.
@@ -53,6 +54,7 @@ public protocol DistributionStrategy: Sendable {
     /// It may take its time: nothing else waits for it.
     ///
     /// - Parameters:
+    ///   - children: the children to place.
     ///   - options: of the start; `nil` when the strategy is asked again.
     ///   - copies: how many nodes each child shall be on, at least 1.
     ///   - view: who is there. A start whose children are given other nodes than these, or none, fails as a whole.

@@ -123,6 +123,7 @@ package enum Limits {
     /// What a message in an inbox weighs at least.
     package static let leastMessageBytes = 256
     /// How long the alarm of a hub's driver rests after it rang: what falls due meanwhile is handled together.
+    /// Finished operations leave stale timers behind, and each would otherwise wake the timer thread.
     package static let tickSpacing: Duration = .milliseconds(10)
     /// A timer that is later than this found the process stopped, or starved: what lies unread comes first.
     package static let tickLateness: Duration = .milliseconds(250)
@@ -137,6 +138,7 @@ package enum Limits {
     /// An instance that ran for so long did not fail in a row with those before it.
     package static let steadyInstance: Duration = .seconds(10)
     /// How long others are not told of a new child while its initializer is under way, so that they hear of it once.
+    /// A start through another node then takes six messages instead of ten.
     package static let startWithheld: Duration = .milliseconds(2)
     /// The same while more initializers are under way than this.
     package static let startsWithheld: Duration = .milliseconds(20)

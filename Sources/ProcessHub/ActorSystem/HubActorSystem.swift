@@ -47,7 +47,8 @@ public final class HubActorSystem: DistributedActorSystem, Sendable {
     public func makeInvocationEncoder() -> HubInvocationEncoder { HubInvocationEncoder() }
 
     // What is generic here is made in the caller's module, for the types of each method: the library's own form would
-    // look each conformance up at run time.
+    // look each conformance up at run time. A local call suspends in only one function of the library, because each
+    // further one would be left and entered again at every suspension.
 
     @inlinable
     public func remoteCall<Act, Err, Res>(

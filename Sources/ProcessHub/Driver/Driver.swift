@@ -9,7 +9,7 @@ internal import Synchronization
 /// whoever comes meanwhile only appends, so no event costs a wake-up of another thread. The driver takes the whole inbox,
 /// lets the machine handle it, and then performs the effects in the order produced, without waiting for any: what takes
 /// time comes back as an event. After a few batches it hands over to a loop that serves no connection, so that nobody is kept
-/// for long.
+/// for long. That loop keeps the work until it is done, so the machine's memory stays in one core's cache.
 ///
 /// Nothing is handled before ``start(with:)``. Passing time is told after everything that had arrived. When the machine's timer is late (the process was stopped,
 /// or the machine slept), every event loop first hands over what it finds to be read, so that silence which nobody

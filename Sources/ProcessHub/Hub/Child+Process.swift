@@ -12,6 +12,7 @@ extension Child {
     /// operation it is given to, which says why.
     ///
     /// - Parameters:
+    ///   - type: the kind of process.
     ///   - id: unique in the hub; 1 to 255 UTF-8 bytes without control characters.
     ///   - arguments: what each instance is made from; at most 512 KiB encoded.
     ///   - nodes: where it is to run, by preference, for a hub whose distribution looks at it, as a guided one does.

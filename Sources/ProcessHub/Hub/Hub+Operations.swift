@@ -74,7 +74,10 @@ extension Hub {
     /// Callers notice nothing. The place is recorded with the child: it stays there, whatever the hub's distribution says,
     /// until that member leaves.
     ///
-    /// - Parameter deadline: for the whole operation.
+    /// - Parameters:
+    ///   - id: the child to move.
+    ///   - node: the member to move it to.
+    ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/invalidConfiguration`` if no member of this name takes children of its kind, and
     ///   ``HubError/Code/deadlineExceeded``: the place is recorded then, and the child goes there as soon as it can.
@@ -89,7 +92,9 @@ extension Hub {
     ///
     /// Any node may ask. Should it fail again, it is tried again as before.
     ///
-    /// - Parameter deadline: for the whole operation.
+    /// - Parameters:
+    ///   - id: the child to restart.
+    ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``, and
     ///   others.
@@ -106,7 +111,11 @@ extension Hub {
 
     /// Changes metadata or tags of a child, for every node to see. `nil` leaves them as they are.
     ///
-    /// - Parameter deadline: for the whole operation.
+    /// - Parameters:
+    ///   - id: the child to change.
+    ///   - metadata: replaces all of its metadata.
+    ///   - tags: replace all of its tags.
+    ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired, ``HubError/Code/tooLarge``,
     ///   ``HubError/Code/deadlineExceeded``, and others.
     public func update(

@@ -80,7 +80,11 @@ public final class Hub: Sendable {
     /// that is sent to another node does not say how to start the child.
     ///
     /// - Parameters:
+    ///   - id: unique in the hub.
+    ///   - type: the kind of process.
     ///   - arguments: what it is made from, unless it runs or sleeps: then it keeps its own.
+    ///   - metadata: its metadata, if a call starts it.
+    ///   - tags: its tags, if a call starts it.
     ///   - idle: it ends when nobody has called it for so long, up to a quarter more, and the next call of any node wakes it. With a
     ///     ``HubConfiguration/store`` a process that conforms to ``Handover`` goes on with its state; any other begins anew, and only a
     ///     reference like this one wakes it.

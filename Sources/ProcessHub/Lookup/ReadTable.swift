@@ -18,6 +18,7 @@ struct ReadEntry: Sendable {
 /// and go, read by all.
 ///
 /// Sixty-four shards, so that no single growth is long and readers rarely meet; each has its own lock and its own rows.
+/// Rows are stored in columns behind an open-addressed index, at about a hundred bytes a child.
 final class ReadTable: Sendable {
     private static let shardBits = 6
 

@@ -56,6 +56,7 @@ public final class Node: Service, Home {
     ///   - callDeadline: how long the calls made on this node may take where ``withDeadline(_:isolation:_:)`` sets no limit; more
     ///     than zero. A turn of a caller on this node that takes longer is told in the log.
     ///   - turnsOnEventLoops: without effect: no code of a process ever runs on an event loop.
+    ///   - logger: where the node and its hubs log.
     public init(
         name: NodeName, listen: Listen = .loopback(0), advertise: String? = nil, discovery: Discovery = .none,
         cluster: ClusterName = "default", tls: TLS? = nil, network: Network = .sameRegion,

@@ -60,7 +60,10 @@ extension HubProcess {
 /// a shorter or longer time is given here. A turn on this node runs in its caller's task and can only be bounded by this
 /// function, which gives it a task of its own. The closure of `withLocal` is bounded only until it begins.
 ///
-/// - Parameter time: how long the calls may take together, from now.
+/// - Parameters:
+///   - time: how long the calls may take together, from now.
+///   - isolation: the caller's actor, on which the closure runs.
+///   - body: makes the calls.
 /// - Throws: what the closure throws; a call whose time is over throws ``HubError`` with
 ///   ``HubError/Code/deadlineExceeded`` and says whether it may have been executed.
 public func withDeadline<T>(
