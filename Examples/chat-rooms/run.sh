@@ -9,6 +9,8 @@ program=$(swift build --show-bin-path "$@")/chat-rooms
 logs=$(mktemp -d)
 declare -A running
 trap 'kill "${running[@]}" 2>/dev/null; rm -rf "$logs"' EXIT
+SECONDS=0
+pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
 
 start() { "$program" "$1" >>"$logs/$1" 2>&1 & running[$1]=$!; }
 east=http://127.0.0.1:8971/rooms/lobby west=http://127.0.0.1:8972/rooms/lobby
@@ -17,7 +19,7 @@ say() { curl -sS --fail --max-time 10 --data "$2" "$1?author=ada"; }
 
 for name in a b c east west; do start $name; done
 for gateway in $east $west; do
-    until say $gateway hello >/dev/null 2>&1; do sleep 0.2; done
+    until say $gateway hello >/dev/null 2>&1; do pause; done
 done
 curl -sSN $east >"$logs/ann" & running[ann]=$!
 curl -sSN $west >"$logs/bob" & running[bob]=$!

@@ -7,18 +7,20 @@ swift build "$@"
 program=$(swift build --show-bin-path "$@")/hello-hub
 logs=$(mktemp -d)
 trap 'kill $one $two 2>/dev/null; rm -rf "$logs"' EXIT
+SECONDS=0
+pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
 
 stdbuf -oL "$program" >"$logs/one" 2>"$logs/errors" & one=$!
 stdbuf -oL "$program" two >"$logs/two" 2>>"$logs/errors" & two=$!
 last() { tail -n 1 "$logs/$1"; }
-until [[ $(last one) == *"on node"* && $(last two) == *"on node"* ]]; do sleep 0.2; done
+until [[ $(last one) == *"on node"* && $(last two) == *"on node"* ]]; do pause; done
 
 host=$(last one) host=${host##* }
 other=$([ "$host" = one ] && echo two || echo one)
 kill -TERM "${!host}"
 wait "${!host}"
 before=$(last "$host")
-until [[ $(last "$other") == *"on node $other" ]]; do sleep 0.2; done
+until [[ $(last "$other") == *"on node $other" ]]; do pause; done
 after=$(grep -m 1 "on node $other" "$logs/$other")
 echo "node $host last said: $before"
 echo "node $other went on:  $after"

@@ -8,19 +8,21 @@ programs=$(swift build --show-bin-path "$@")
 logs=$(mktemp -d)
 declare -A running
 trap 'kill "${running[@]}" 2>/dev/null; rm -rf "$logs"' EXIT
+SECONDS=0
+pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*; exit 1; }; sleep 0.2; }
 
 start() { stdbuf -oL "$programs/$1" "$2" >"$logs/$2" 2>>"$logs/errors" & running[$2]=$!; }
 found() { sed -n 's/.* finds \([0-9]*\) things/\1/p' "$logs/$1" | tail -n 1; }
 
 for name in a b c; do start release-1 $name; done
 for name in a b c; do
-    until [ -n "$(found $name)" ]; do sleep 0.2; done
+    until [ -n "$(found $name)" ]; do pause; done
 done
 for name in a b c; do
     kill -TERM "${running[$name]}"
     wait "${running[$name]}"
     start release-2 $name
-    until [ -n "$(found $name)" ]; do sleep 0.2; done
+    until [ -n "$(found $name)" ]; do pause; done
     echo "$name runs the second release and finds $(found $name) things"
 done
 

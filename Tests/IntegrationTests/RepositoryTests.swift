@@ -125,16 +125,13 @@ struct RepositoryTests {
         #expect(Repository.isLink(path) && Repository.exists(path), "\(path)")
     }
 
-    @Test(
-        "each file that the architecture names on a way through the code exists",
-        arguments: ["The life of a call", "The life of a start", "The life of a move", "The death of a node"])
-    func lives(of what: String) throws {
-        let text = try Repository.text(of: "ARCHITECTURE.md")
-        let section = try #require(text.components(separatedBy: "## \(what)\n").dropFirst().first)
-        let end = section.range(of: "\n## ")?.lowerBound ?? section.endIndex
-        let paths = section[..<end].matches(of: #/`((?:Sources|Tests)/[^`]+)`/#).map { String($0.output.1) }
-        #expect(paths.count >= 10)
-        for path in paths { #expect(Repository.exists(path), "\(path) does not exist") }
+    @Test("each file that the architecture names exists")
+    func architecture() throws {
+        let names = try Repository.text(of: "ARCHITECTURE.md").matches(of: #/`([^` ]+\.swift)`/#).map(\.output.1)
+        #expect(names.count >= 20)
+        let paths = Repository.swiftFiles(in: ["Sources"]).map(\.path)
+        let missing = names.filter { name in !paths.contains { $0.hasSuffix("/\(name)") } }
+        #expect(missing.isEmpty)
     }
 
     @Test("each test that a promise names exists")
@@ -166,7 +163,7 @@ struct RepositoryTests {
         #expect("importDistributedimportProcessHub\(compiled.joined().filter { !$0.isWhitespace })" == code)
     }
 
-    @Test("no document is longer than people read", arguments: [("README.md", 120)])
+    @Test("no document is longer than people read", arguments: [("README.md", 120), ("ARCHITECTURE.md", 100)])
     func length(document: String, lines: Int) throws {
         #expect(try Repository.text(of: document).count { $0 == "\n" } <= lines)
     }

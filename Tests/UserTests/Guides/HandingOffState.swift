@@ -18,7 +18,7 @@ enum HandingOffStateGuide {
         func count(_ page: String) { pages[page, default: 0] += 1 }
 
         func run() async throws {
-            for await item in handoff.available {  // until this program is to end
+            for await item in handoff.available {  // ends at shutdown
                 pages.merge(item.data, uniquingKeysWith: +)
                 try await item.complete()  // or it is offered again
             }
@@ -73,7 +73,7 @@ enum HandingOffStateGuide {
     static func leave(_ pages: [String: Int], _ handoff: StateHandoff<[String: Int]>) async throws {
         // Doc: HandingOffState.md
         let left = try await handoff.leave(pages)
-        // Else it throws `unclaimed`, and says who has the item or why nobody could read it.
+        // On timeout, `unclaimed` names the claimant or the decoding problem.
         try await left.completed(within: .seconds(20))
         // Doc: end
     }

@@ -35,7 +35,7 @@ enum NetworkPartitionsGuide {
     }
 
     // Doc: NetworkPartitions.md
-    /// The side goes on that sees the node next to the database.
+    /// Gives quorum to the side that includes the database node.
     struct BesideDatabase: PartitionStrategy {
         func hasQuorum(in view: ClusterView) -> Bool { view.members.contains { $0.name == "db-1" } }
     }

@@ -8,7 +8,7 @@ enum OperatingAClusterGuide {
         // Doc: OperatingACluster.md
         let metrics = PrometheusMetrics()
         MetricsSystem.bootstrap(metrics)  // before the first Node is made
-        print(metrics.text())  // what GET /metrics is to answer
+        print(metrics.text())  // the response body for GET /metrics
         // Doc: end
     }
 }

@@ -13,7 +13,7 @@ struct Gateway: Sendable {
     var router: Router<BasicRequestContext> {
         let router = Router()
         router.get("/rooms/:room") { request, context in
-            // A browser that lost its connection says what it has seen.
+            // A reconnecting browser sends the id of its last event.
             let last = HTTPField.Name("Last-Event-ID").flatMap { request.headers[$0] }.flatMap { Int($0) }
             return events(of: try await room(context), after: last ?? 0, for: request)
         }
@@ -25,7 +25,7 @@ struct Gateway: Sendable {
         return router
     }
 
-    /// A room begins with whoever asks for it first.
+    /// The first request for a room starts it.
     private func room(_ context: BasicRequestContext) async throws -> Room {
         let name = try context.parameters.require("room")
         return try await hub.start(Room.self, id: ChildID(name), options: .init(existing: .keep))

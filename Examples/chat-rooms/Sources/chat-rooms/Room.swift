@@ -11,7 +11,7 @@ struct Message: Codable, Sendable {
 
 /// A room of the chat: its last messages, numbered without a gap.
 distributed actor Room: Handover {
-    /// Who waits for news keeps nobody from posting.
+    /// Long-polling readers must not block posts.
     static var turns: Turns { .concurrent }
     /// Reading twice does no harm.
     static var idempotent: Set<MethodName> { ["messages(after:)"] }
@@ -29,7 +29,7 @@ distributed actor Room: Handover {
         return number
     }
 
-    /// What came after a message. Waits a moment if there is nothing yet.
+    /// Returns the messages after the given one, waiting briefly if there are none.
     distributed func messages(after number: Int) async -> [Message] {
         if (messages.last?.number ?? 0) <= number {
             await withCheckedContinuation { listeners.append($0) }
@@ -37,7 +37,7 @@ distributed actor Room: Handover {
         return messages.filter { $0.number > number }
     }
 
-    /// A room moves once its calls have ended, so none waits for long.
+    /// Keep polls short: a room can move only after its running calls finish.
     func run() async throws {
         defer { wakeListeners() }
         while true {

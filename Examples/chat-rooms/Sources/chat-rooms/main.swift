@@ -11,7 +11,7 @@ guard let name = CommandLine.arguments.dropFirst().first, let port = ports[name]
     fatalError("usage: chat-rooms a|b|c|east|west, where a, b and c run rooms, and clients come to east and west")
 }
 
-// A node without weight runs no rooms, so a deploy of those that do leaves its clients alone.
+// Gateways have weight 0 and host no rooms, so deploying the room nodes disconnects no client.
 let node = Node(
     name: NodeName(name), listen: .loopback(port), discovery: .seeds(ports.values.map { "127.0.0.1:\($0)" }),
     traits: NodeTraits(weight: gateways[name] == nil ? 1 : 0))

@@ -3,7 +3,7 @@
 import Handoff
 import ServiceLifecycle
 
-/// Counts the visits of pages, in memory. A service like any other, but for `run()`.
+/// Counts page visits in memory. Only `run()` deals with the handoff.
 actor Visits: Service {
     private var pages: [String: Int] = [:]
     private let handoff: StateHandoff<[String: Int]>
@@ -15,7 +15,7 @@ actor Visits: Service {
     func count(_ page: String) { pages[page, default: 0] += 1 }
 
     func run() async throws {
-        for await item in handoff.available {  // until this program is to end
+        for await item in handoff.available {  // ends at shutdown
             pages.merge(item.data, uniquingKeysWith: +)
             try await item.complete()
         }

@@ -5,7 +5,7 @@ import Logging
 import ProcessHub
 import ServiceLifecycle
 
-/// Visits one page after the other, a hundred times in all, and tells once a second how many were counted here.
+/// Makes a hundred visits, and prints this node's count every second.
 struct Visitor: Service {
     let name: String
     let visits: Visits
@@ -29,7 +29,7 @@ let node = Node(
     name: NodeName(name), listen: .loopback(port), discovery: .seeds(ports.values.map { "127.0.0.1:\($0)" }))
 let visits = Visits(StateHandoff(on: node))
 
-// They end in the opposite order: nobody comes any more, then the visits are handed over, then the node leaves.
+// Shutdown is in reverse order: visits stop, the counts are handed off, then the node leaves.
 let group = ServiceGroup(
     services: [node, visits, Visitor(name: name, visits: visits)], gracefulShutdownSignals: [.sigterm, .sigint],
     logger: Logger(label: name))

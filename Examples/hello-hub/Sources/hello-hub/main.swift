@@ -8,7 +8,7 @@ distributed actor Counter: Handover {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     distributed func increment() -> Int { count += 1; return count }
 
-    func prepareHandoverState() -> Int { count }  // what it takes along when it moves
+    func prepareHandoverState() -> Int { count }  // the state that moves with it
     func alterHandoverState(_ received: Int) { count = received }
 }
 

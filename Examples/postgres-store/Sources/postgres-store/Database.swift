@@ -3,11 +3,11 @@
 import CPostgres
 import Dispatch
 
-/// One connection, by the C library of PostgreSQL. A service would use the client that it has.
+/// One libpq connection. A real service would use its existing client.
 final class Database: Sendable {
     private let options: String
     private let connection: Connection
-    /// Calls of the C library wait for the server, which the threads of Swift's pool must not.
+    /// libpq blocks, so it must stay off the concurrency thread pool.
     private let queue = DispatchQueue(label: "postgres")
 
     init(_ options: String) {
@@ -40,7 +40,7 @@ final class Connection: @unchecked Sendable {  // used by the queue of its datab
 
     deinit { PQfinish(handle) }
 
-    /// Connects, again if the connection was lost.
+    /// Connects, or reconnects after a failure.
     fileprivate func open() throws {
         if let handle, PQstatus(handle) == CONNECTION_OK { return }
         PQfinish(handle)
@@ -50,7 +50,7 @@ final class Connection: @unchecked Sendable {  // used by the queue of its datab
 
     private var fault: DatabaseError { DatabaseError(description: String(cString: PQerrorMessage(handle))) }
 
-    /// Values go and come as bytes.
+    /// Parameters and results are binary.
     @discardableResult
     func query(_ statement: String, _ parameters: [[UInt8]] = []) throws -> [[[UInt8]]] {
         let result = withPointers(to: parameters[...], []) { pointers in
@@ -72,7 +72,7 @@ final class Connection: @unchecked Sendable {  // used by the queue of its datab
         to values: ArraySlice<[UInt8]>, _ pointers: [UnsafePointer<CChar>?], _ body: ([UnsafePointer<CChar>?]) -> Value
     ) -> Value {
         guard let first = values.first else { return body(pointers) }
-        // With a byte behind it, for an empty array may have no address, which means null.
+        // Add a byte: an empty array may have a null address, which libpq reads as NULL.
         return (first + [0]).withUnsafeBytes { memory in
             withPointers(
                 to: values.dropFirst(), pointers + [memory.baseAddress?.assumingMemoryBound(to: CChar.self)], body)

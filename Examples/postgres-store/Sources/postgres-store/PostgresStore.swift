@@ -3,7 +3,7 @@
 import HubCore
 import HubStores
 
-/// A store that all nodes share, as an application writes it: each function is one statement of its database.
+/// A store that all nodes share. Each function is one SQL statement.
 struct PostgresStore: HubStore {
     private let database: Database
 
@@ -22,7 +22,7 @@ struct PostgresStore: HubStore {
     }
 
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
-        // In one order everywhere, so that nodes that write the same records never wait for each other in a circle.
+        // Sorted, so that nodes writing the same records cannot deadlock.
         let sorted = records.sorted { ($0.key.hub, $0.key.child) < ($1.key.hub, $1.key.child) }
         return try await database.run { connection in
             try connection.query("begin")

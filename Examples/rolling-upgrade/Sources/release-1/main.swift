@@ -11,10 +11,10 @@ let node = Node(
 let baskets = (0..<20).map { ChildID("basket-\($0)") }
 let hub = try Hub("shop", on: node) {
     $0.processes = [Basket.self]
-    $0.minimumMembers = 2  // Three that begin together start nothing before they have met.
+    $0.minimumMembers = 2  // Prevents duplicates when the nodes start together.
 }
 
-/// Puts a hundred things into baskets, wherever they are, and then tells how many there are in all.
+/// Adds a hundred items to the baskets, then prints the total.
 try await node.run {
     for number in 0..<100 {
         let basket = try await hub.start(Basket.self, id: baskets[number % 20], options: .init(existing: .keep))

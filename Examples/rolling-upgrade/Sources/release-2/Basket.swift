@@ -3,7 +3,7 @@
 import Distributed
 import ProcessHub
 
-/// What a customer is about to buy, with how many of each.
+/// What a customer is about to buy, with quantities.
 distributed actor Basket: Handover {
     private var amounts: [String: Int] = [:]
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
