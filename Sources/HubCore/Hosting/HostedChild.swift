@@ -2,7 +2,7 @@
 
 /// What this node does with one child that is its own to run: how far its instance is, and apart from that a move.
 ///
-/// Only ``Hosting/change(_:_:)`` changes one, for others count what they do.
+/// Only ``HostedChildren/change(_:_:)`` changes one, for others count what they do.
 package struct HostedChild: Hashable, Sendable {
     package let slot: SlotReference
     package var epoch: Epoch

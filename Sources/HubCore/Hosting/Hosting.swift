@@ -1,153 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What this node runs of one hub: the children it hosts, and who waits for what.
-///
-/// What a child does here changes in one place, ``change(_:_:)``, and everything that is counted follows from it.
-package struct Hosting: Hashable, Sendable {
-    /// By the slot of a child, the place of what this node does with it.
-    private var places = Column<UInt32>()
-    private var children = Pool<HostedChild?>(blank: nil)
-    private var counts = Counts()
-    /// Those that wait for a place among the parallel starts, and among the moves away.
-    package var startQueue = PiecedQueue<SlotReference>()
-    package var moveQueue = PiecedQueue<SlotReference>()
-    /// Of all activations whose records are gone.
-    package private(set) var highestEnded = Epoch.none
+/// What this node runs of one hub. The files beside this one follow a child's life: it starts, leaves or arrives, ends, restarts.
+struct Hosting: Hashable, Sendable {
+    var children = HostedChildren()
 
-    package init() {}
+    /// Children that wait for a place among the parallel starts.
+    var startQueue = PiecedQueue<SlotReference>()
+    /// Children that are being started and are not told to others yet, in the order of their starts.
+    var withheld = PiecedQueue<Withheld>()
+    var recovery = Recovery()
 
-    fileprivate struct Counts: Hashable, Sendable {
-        var starting = 0
-        var waiting = 0
-        var leaving = 0
-        var arriving = 0
-        var arrived = 0
-        var takenOver = 0
-        var retried = 0
-    }
+    let parallelMoves: Int
+    /// How many may be leaving at a time, for now.
+    var movesAtOnce: Int
+    /// Children that wait for a place among those.
+    var moveQueue = PiecedQueue<SlotReference>()
+    /// When the states that are on their way to other nodes should be there.
+    var statesArrived = Instant.zero
 
-    /// Initializers under way, and claims to begin some; not those that wait for the hub themselves.
-    package var starting: Int { counts.starting }
-    /// Initializers that wait for the hub.
-    package var waitingForHub: Int { counts.waiting }
-    /// Moves away that are under way.
-    package var leaving: Int { counts.leaving }
-    /// Children that are made here in secret.
-    package var arriving: Int { counts.arriving }
-    /// Children of lost nodes of which no instance was made here yet.
-    package var takenOver: Int { counts.takenOver }
-    /// Children whose move was put off, and is soon tried again.
-    package var retried: Int { counts.retried }
-    package var count: Int { children.count }
-    package var capacity: Int { children.capacity }
-    /// Children that are here: without the records of those that have arrived elsewhere.
-    package var present: Int { children.count - counts.arrived }
-}
+    /// Children that a source was promised a place for, which begin here once they have ended there.
+    var arrivals: [ExpectedChild] = []
+    /// What is offered while as many children arrive as may at once, in the order in which it came.
+    var waitingOffers = PiecedQueue<WaitingOffer>()
+    /// The moves of those.
+    var waitingMoves: Set<Epoch> = []
 
-// MARK: - Reading
+    /// What other instances left that has yet to be merged, and the epochs of those whose state was.
+    var rivals: [RivalState] = []
+    var mergedRivals: [Epoch] = []
 
-extension Hosting {
-    /// What this node does with a child, read where it lies.
-    @inline(__always)
-    package subscript(place: UInt32) -> HostedChild? {
-        _read { yield children[place] }
-    }
-
-    @inline(__always)
-    package func place(of slot: Slot) -> UInt32? {
-        guard Int(slot.index) < places.count else { return nil }
-        let place = places[slot.index]
-        return place == .none ? nil : place
+    init(parallelMoves: Int) {
+        self.parallelMoves = parallelMoves
+        movesAtOnce = parallelMoves
     }
 }
 
-// MARK: - Changing
-
-extension Hosting {
-    /// The one way in which what a child does here changes.
-    @inline(__always)
-    package mutating func change(_ place: UInt32, _ body: (inout HostedChild) -> Void) {
-        var (before, after) = (Share.none, Share.none)
-        children.update(place) { child in
-            before = Share(child)
-            child?.change(body)
-            after = Share(child)
-        }
-        if before != after { counts.move(before, after) }
-    }
-
-    /// Takes a child in.
-    package mutating func insert(_ child: HostedChild, slots: Int) -> UInt32 {
-        places.extend(to: slots, with: .none)
-        let place = children.insert(child)
-        places[child.slot.slot.index] = place
-        counts.move(.none, Share(child))
-        return place
-    }
-
-    /// Forgets what this node did with a child.
-    package mutating func remove(_ place: UInt32) -> HostedChild? {
-        guard let child = children.remove(place) else { return nil }
-        places[child.slot.slot.index] = .none
-        counts.move(Share(child), .none)
-        highestEnded = max(highestEnded, child.epoch)
-        return child
-    }
+/// A child whose wish is told to others together with its instance, unless that takes too long.
+struct Withheld: Hashable, Sendable {
+    var slot: SlotReference
+    var until: Instant
 }
 
-extension HostedChild {
-    @inline(__always)
-    fileprivate mutating func change(_ body: (inout HostedChild) -> Void) { body(&self) }
+/// Children whose initializers failed are tried soon, since one of their kind could be made: all that this node hosts are
+/// looked through once, bit by bit and in a circle.
+struct Recovery: Hashable, Sendable {
+    var kinds: Set<ProcessKind> = []
+    var place: UInt32 = 0
+    var left = 0
+    /// When that was last begun for a kind.
+    var begun: [ProcessKind: Instant] = [:]
 }
 
-/// In which counts a child takes part.
-private struct Share: OptionSet {
-    let rawValue: UInt8
-
-    static let none: Share = []
-    static let starting = Share(rawValue: 1)
-    static let leaving = Share(rawValue: 2)
-    static let arriving = Share(rawValue: 4)
-    static let arrived = Share(rawValue: 8)
-    static let waiting = Share(rawValue: 16)
-    static let takenOver = Share(rawValue: 32)
-    static let retried = Share(rawValue: 64)
-
-    init(rawValue: UInt8) { self.rawValue = rawValue }
-
-    @inline(__always)
-    init(_ child: HostedChild?) {
-        self = []
-        guard let child else { return }
-        if child.phase == .claiming || child.phase == .starting {
-            insert(child.waitsForHub ? .waiting : .starting)
-        }
-        if child.cause == .failover, child.phase.isBeforeFirst { insert(.takenOver) }
-        switch child.move {
-        case .leaving(let move): insert(move.stage == .arrived ? .arrived : .leaving)
-        case .arriving: insert(.arriving)
-        case nil:
-            if child.phase == .active, 1...Limits.retriedMoves ~= Int(child.failedMoves) { insert(.retried) }
-        }
-    }
+/// A child for which this node keeps a place among those that arrive.
+struct ExpectedChild: Hashable, Sendable {
+    var child: ChildID
+    var epoch: Epoch
+    var until: Instant
 }
 
-extension Hosting.Counts {
-    mutating func move(_ before: Share, _ after: Share) {
-        starting += Self.change(.starting, before, after)
-        waiting += Self.change(.waiting, before, after)
-        leaving += Self.change(.leaving, before, after)
-        arriving += Self.change(.arriving, before, after)
-        arrived += Self.change(.arrived, before, after)
-        takenOver += Self.change(.takenOver, before, after)
-        retried += Self.change(.retried, before, after)
-    }
-
-    private static func change(_ part: Share, _ before: Share, _ after: Share) -> Int {
-        (after.contains(part) ? 1 : 0) - (before.contains(part) ? 1 : 0)
-    }
-}
-
-extension HostedChild.Phase {
-    fileprivate var isBeforeFirst: Bool { self == .queued || self == .claiming || self == .starting }
+/// A child that another node offers.
+struct WaitingOffer: Hashable, Sendable {
+    var child: ChildID
+    var epoch: Epoch
+    var makesFirst: Bool
+    var source: NodeName
+    var life: Incarnation
 }

@@ -4,222 +4,147 @@
 // for the child is answered.
 
 extension HubMachine {
-    mutating func look(at slot: Slot, _ step: inout HubStep) {
-        budget -= 1
-        reconcile(slot, &step)
+    mutating func look(at slot: Slot) {
+        hub.budget -= 1
+        reconcile(slot)
         // What is not told to others is not shown here either.
-        if !registry.isWithheld(slot) { publish(slot, &step) }
-        settle(slot, &step)
-        if !awaited.isEmpty { seeAgain(registry.id(of: slot)) }
-        if !rivals.isEmpty { mergeWaiting(slot, &step) }
-        registry.free(slot)
+        if !hub.registry.isWithheld(slot) { hub.publish(slot) }
+        acknowledgements.settle(slot, hosting.children, &hub)
+        if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
+        if !hosting.rivals.isEmpty { hosting.mergeWaiting(slot, &hub) }
+        hub.registry.free(slot)
     }
 
-    // MARK: - Readers
-
-    private mutating func publish(_ slot: Slot, _ step: inout HubStep) {
-        let id = registry.id(of: slot)
-        guard registry.desired(of: slot) == .running, let kind = registry.kind(of: slot) else {
-            guard !id.rawValue.isEmpty else { return }
-            var row = ReadRow(child: id, content: .gone)
-            if registry.desired(of: slot) == .stopped {
-                row.end = registry.origin(of: slot) == DesiredChild.sleep ? .sleeps : .stopped(registry.stamp(of: slot))
-            }
-            step.publish(row)
-            return
-        }
-        let (hosts, isComing) = whereabouts(of: slot)
-        let content = ReadRow.Content.wished(
-            kind, metadata: registry.metadata(of: slot), tags: registry.tags(of: slot), hosts: hosts
-        )
-        step.publish(
-            ReadRow(
-                child: id, content: content, isComing: isComing, failures: hosts.isEmpty ? failures(of: slot) : 0))
-    }
-
-    /// How often in a row a child failed that nobody runs, as the member says that is to make its next instance.
-    private mutating func failures(of slot: Slot) -> Int {
-        var most: UInt64 = 0
-        var walk = registry.walk(slot)
-        while let known = registry.next(&walk) {
-            guard known.copy.status == .idle || known.copy.status == .starting else { continue }
-            if known.node == node || isMember(known) { most = max(most, known.copy.version) }
-        }
-        return Int(clamping: most)
-    }
-
-    mutating func hosts(of slot: Slot) -> [Route] { whereabouts(of: slot).hosts }
-
-    /// Where callers go: the activations or, while there is none, where a source says that it moved. What is told of nodes
-    /// that are in no view, which may be about to join or be gone, counts only where no member runs the child, and only if
-    /// it came after all that members say: one may have ended its activation for that of a node which this one has yet
-    /// to see.
-    private mutating func whereabouts(of slot: Slot) -> (hosts: [Route], isComing: Bool) {
-        if let only = registry.onlyCopy(of: slot) { return soleHost(only) }
-        var active: [Route] = []
-        var elsewhere: [Route] = []
-        var moved: [Route] = []
-        var told = Epoch.none
-        var walk = registry.walk(slot)
-        while let known = registry.next(&walk) {
-            let isOurs = known.node == node || isMember(known)
-            if isOurs { told = max(told, known.copy.epoch) }
-            guard let route = known.copy.route(on: known.node) else { continue }
-            if case .moved = known.copy.status {
-                moved.append(route)
-            } else if isOurs {
-                active.append(route)
-            } else {
-                elsewhere.append(route)
-            }
-        }
-        if active.isEmpty, !elsewhere.isEmpty { active = elsewhere.filter { $0.epoch > told } }
-        if active.count == 1 { return (active, false) }
-        if active.isEmpty { return (moved.max { $0.epoch < $1.epoch }.map { [$0] } ?? [], true) }
-        return (active.sorted { $0.epoch > $1.epoch }, false)
-    }
-
-    /// The same where one copy is all that is known, as of nearly every child.
-    private mutating func soleHost(_ known: KnownCopy) -> (hosts: [Route], isComing: Bool) {
-        guard let route = known.copy.route(on: known.node) else { return ([], false) }
-        if case .moved = known.copy.status { return ([route], true) }
-        // Nothing that members say came after it.
-        return (route.epoch > .none || known.node == node || isMember(known) ? [route] : [], false)
-    }
-
-    // MARK: - What should be
-
-    private mutating func reconcile(_ slot: Slot, _ step: inout HubStep) {
+    private mutating func reconcile(_ slot: Slot) {
         var owner: NodeName??
-        if candidates.isAsked { noteUnplaced(slot) }
-        if hosting.place(of: slot) == nil {
+        if hub.candidates.isAsked { placer.noteUnplaced(slot, hosting.children, &hub) }
+        if hosting.children.place(of: slot) == nil {
             // Most children of other nodes end here.
-            guard view?.standing == .serving || takesIn, registry.desired(of: slot) == .running else { return }
-            if isRefused(slot) { return stopDesiring(of: slot, &step) }
-            let named = self.owner(of: slot)
-            guard named == node || isGivenToThisNode(slot) else { return }
+            guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
+                return
+            }
+            if isRefused(slot) { return hub.stopDesiring(of: slot) }
+            let named = hub.owner(of: slot)
+            guard named == hub.node || hub.isGivenToThisNode(slot) else { return }
             owner = named
         }
-        if isOutdated(slot) { return endToRestart(slot, &step) }
-        if drain != nil {
-            let named = owner ?? self.owner(of: slot)
+        if hosting.isOutdated(slot, &hub) { return hosting.endToRestart(slot, &hub) }
+        if hub.drain != nil {
+            let named = owner ?? hub.owner(of: slot)
             owner = named
             // Who places it has yet to say where it goes.
-            let isPlacedSoon = named == nil && drain?.isStopping == false && isPlacedLater(slot)
-            if !isPlacedSoon, stopLeft(slot, owner: named, &step) { return }
+            let isPlacedSoon = named == nil && hub.drain?.isStopping == false && hub.isPlacedLater(slot)
+            if !isPlacedSoon, hosting.stopLeft(slot, owner: named, &hub) { return }
         }
-        if staysSealed(slot, &step) { return }
-        if isAtRest(slot, &owner) { return }
-        let order = Reconciler.order(for: facts(of: slot, owner: owner ?? self.owner(of: slot), at: step.now))
+        if hosting.staysSealed(slot, &hub) { return }
+        if hosting.isAtRest(slot, &owner, &hub) { return }
+        let order = Reconciler.order(for: hosting.facts(of: slot, owner: owner ?? hub.owner(of: slot), &hub))
         switch order {
-        case .nothing: resume(slot, &step)
+        case .nothing: hosting.resume(slot, &hub)
         case .begin(let cause, let epoch):
-            if cause == .failover, registry.asksLastHost(of: slot) || awaitsStranger(with: slot, at: step.now) {
+            if cause == .failover, hub.registry.asksLastHost(of: slot) || hub.awaitsStranger(with: slot) {
                 return
             }
             // It would end at once.
-            if drain != nil, isLeft(owner: owner ?? self.owner(of: slot)) { return }
-            begin(slot, cause, epoch: epoch, &step)
-        case .end(let cause): end(slot, cause, &step)
-        case .withdraw: withdraw(slot, &step)
-        case .renew(let met): renew(slot, met: met, &step)
-        case .move(let target): considerMove(slot, to: target, &step)
-        case .commit: targetPrepared(slot, &step)
-        case .arrived: arrived(slot, &step)
-        case .activate(let isRestored): activate(slot, isRestored: isRestored, &step)
-        case .count: count(slot, &step)
-        case .stopDesiring: stopDesiring(of: slot, &step)
-        }
-    }
-
-    /// Whether a node that shows the child is about to join: members see each other at different times.
-    private mutating func awaitsStranger(with slot: Slot, at now: Instant) -> Bool {
-        guard let until = registry.strangerComes(with: slot, at: now) else { return false }
-        due.add(.child(registry.reference(to: slot)), at: until)
-        return true
-    }
-
-    /// Its instance is being made, or runs where it belongs, and nobody else has a copy: there is nothing to do, and the
-    /// facts that say so need not be put together. What nearly every look finds.
-    ///
-    /// - Parameter owner: of the child, once somebody asked: a strategy may take long.
-    private mutating func isAtRest(_ slot: Slot, _ owner: inout NodeName??) -> Bool {
-        guard drain == nil, let place = hosting.place(of: slot), registry.desired(of: slot) == .running,
-            !registry.hasForeignCopy(slot), hosting[place]?.move == nil
-        else { return false }
-        switch phase(place) {
-        case .queued, .claiming, .starting: return true
-        case .active:
-            guard hosting[place].map({ $0.epoch.stamp >= lifeBegan }) ?? false else { return false }
-            let named = self.owner(of: slot)
-            owner = named
-            guard named == node else { return false }
-            if hosting[place].map({ $0.failedMoves > 0 }) ?? false { hosting.change(place) { $0.failedMoves = 0 } }
-            return true
-        default: return false
-        }
-    }
-
-    private mutating func facts(of slot: Slot, owner: NodeName?, at now: Instant) -> ChildFacts {
-        var rivals: [Rival] = []
-        var isOnStranger = false
-        var walk = registry.walk(slot)
-        while let known = registry.next(&walk) {
-            if known.node == node { continue }
-            guard isMember(known) else {
-                isOnStranger = true
-                continue
-            }
-            rivals.append(Rival(node: known.node, copy: known.copy))
-        }
-        if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
-        let hosted = hosting.place(of: slot).flatMap { hosting[$0] }
-        let own = hosted?.fact(lifeBegan: lifeBegan, lives: memberLives) ?? .nothing
-        // A cordoned node keeps also what was placed there.
-        let isCordoned = view?[node]?.service == .damped
-        let isAtHome = drain == nil && (isCordoned || !candidates.movesOnJoin)
-        let isPlaced = registry.isPlaced(slot) && !(isCordoned && registry.placedOn(slot).contains(node))
-        var facts = ChildFacts(
-            node: node, wish: desiredFact(slot), owner: owner, own: own, rivals: rivals,
-            isOnStranger: isOnStranger, serves: serves && drain == nil, takesIn: takesIn,
-            mayStart: drain == nil && mayStart(at: now), mayGoOn: mayGoOn(at: now),
-            movesToOwner: acts && (!isAtHome || isPlaced)
-        )
-        facts.awaitsCount = hosted?.countedUntil.map { $0 > now } ?? false
-        facts.isGranted = settings.authority == .asked
-        return facts
-    }
-
-    /// Whether somebody said where it is to run, and the strategy does not.
-    func isPlacedByHand(_ slot: Slot) -> Bool { registry.isPlaced(slot) && !candidates.places }
-
-    private mutating func desiredFact(_ slot: Slot) -> DesiredFact {
-        guard registry.desired(of: slot) == .running else { return .notRunning }
-        let isNew = decided.isWatched(slot) && registry.stamp(of: slot).incarnation == incarnation
-        return .running(registry.restart(of: slot), isNew: isNew)
-    }
-
-    /// Begins what this node owes the child and had put off: a restart whose time has come, or the end of a record.
-    private mutating func resume(_ slot: Slot, _ step: inout HubStep) {
-        guard let place = hosting.place(of: slot), let child = hosting[place] else { return }
-        switch child.move {
-        case .leaving(let move): resume(move, place, slot, &step)
-        case .arriving(let move): stillWaits(place, move, &step)
-        case nil: if child.phase == .waiting, child.restartAt <= step.now { restart(place, &step) }
+            if hub.drain != nil, hub.isLeft(owner: owner ?? hub.owner(of: slot)) { return }
+            beginIfAble(slot, cause, epoch: epoch)
+        case .end(let cause): hosting.end(slot, cause, &hub)
+        case .withdraw: hosting.withdraw(slot, &hub)
+        case .renew(let met): hosting.renew(slot, met: met, &hub)
+        case .move(let target): hosting.considerMove(slot, to: target, &hub)
+        case .commit: hosting.targetPrepared(slot, &hub)
+        case .arrived: hosting.arrived(slot, &hub)
+        case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
+        case .count: hosting.count(slot, &hub)
+        case .stopDesiring: hub.stopDesiring(of: slot)
         }
     }
 
     /// Whether the start that desired the child failed here, because no member can run it.
     private mutating func isRefused(_ slot: Slot) -> Bool {
-        guard !refusals.isEmpty, registry.routes(of: slot).isEmpty else { return false }
-        return refusals.contains(registry.id(of: slot), of: registry.origin(of: slot))
+        guard !refusals.isEmpty, hub.registry.routes(of: slot).isEmpty else { return false }
+        return refusals.contains(hub.registry.id(of: slot), of: hub.registry.origin(of: slot))
     }
 
-    /// The one life of a temporary child is over. Nobody asked for that, so it ends only the start that it goes back to: a
-    /// later one that this node has yet to hear of stands.
-    mutating func stopDesiring(of slot: Slot, sleeps: Bool = false, _ step: inout HubStep) {
-        let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
-        let (id, since) = (registry.id(of: slot), registry.since(of: slot))
-        _ = registry.wish(.stopped, since: since, for: id, origin: origin, at: step.now, into: &step.actions)
+    /// Once round from wherever the last one stands; the step beyond is for the turn from the end to the beginning.
+    mutating func beginSweep() {
+        sweep.slots = hub.registry.slotCapacity
+        sweep.left = sweep.slots + 1
     }
+
+    /// Looks at children that may concern this node in the new view.
+    mutating func sweepOn() -> Bool {
+        guard sweep.left > 0, hub.budget > 0 else { return false }
+        // What came meanwhile lies on the way to the end.
+        let slots = hub.registry.slotCapacity
+        sweep.left += slots - sweep.slots
+        sweep.slots = slots
+        var steps = min(hub.budget, sweep.left, Limits.operationChunk)
+        let given = steps
+        while steps > 0 {
+            let before = steps
+            guard let slot = hub.registry.nextSlot(from: &sweep.index, steps: &steps) else {
+                if steps > 0 { (sweep.index, steps) = (0, min(steps, before - 1)) }
+                continue
+            }
+            if concerns(slot) { look(at: slot) }
+        }
+        sweep.left -= given
+        hub.budget -= given
+        if sweep.left == 0 { (sweep.newcomers, placer.rebalances) = ([], false) }
+        return true
+    }
+
+    mutating func concerns(_ slot: Slot) -> Bool {
+        if hosting.children.place(of: slot) != nil || hub.decided.isWatched(slot) || isOnNewcomer(slot) { return true }
+        guard hub.registry.desired(of: slot) == .running else { return false }
+        return hub.owner(of: slot) == hub.node || hub.isGivenToThisNode(slot)
+            || (hub.candidates.isAsked && placer.isToPlace(slot, hosting.children, &hub))
+    }
+
+    /// Whether a new member told that it has the child before it was one.
+    private mutating func isOnNewcomer(_ slot: Slot) -> Bool {
+        if sweep.newcomers.isEmpty { return false }
+        var isThere = false
+        var walk = hub.registry.walk(slot)
+        while let known = hub.registry.next(&walk) {
+            if sweep.newcomers.contains(known.incarnation) { isThere = true }
+        }
+        return isThere
+    }
+
+    /// What the strategy says.
+    mutating func placed(_ reason: PlacementQuestion.Reason, _ answer: PlacementAnswer) {
+        switch reason {
+        case .start(let id): requests.placedStart(id.number, answer, &hub)
+        case .startElsewhere(let id, let places): requests.placedElsewhere(id.number, places, answer, &hub)
+        case .lost(let children): placer.recordPlaces(answer, for: children, hosting.children, &hub)
+        case .owners(let children, let change): note(answer, of: children, in: change)
+        }
+    }
+
+    /// The strategy named owners: whom that concerns is looked at.
+    mutating func note(_ answer: PlacementAnswer, of children: [SlotReference], in change: UInt64) {
+        placer.areOwnersAsked = false
+        let rows = answer.rows
+        for (place, child) in children.enumerated() {
+            hub.budget -= 1
+            guard let slot = hub.registry.slot(of: child) else { continue }
+            let owner =
+                rows.count == children.count
+                ? rows[place].first : hub.candidates.owner(ofHash: hub.registry.hash(of: slot))
+            hub.namedOwners.set(owner, of: child, in: change)
+            if concerns(slot) { look(at: slot) }
+        }
+    }
+}
+
+/// All children are looked at once after a view changed, bit by bit and in a circle: a new view does not begin anew.
+struct Sweep: Hashable, Sendable {
+    var index: UInt32 = 0
+    var left = 0
+    /// How many slots there were when it was last gone on with.
+    var slots = 0
+    /// Lives that became members since the last one ended, and told what they run before: readers see it from now on.
+    var newcomers: Set<Incarnation> = []
 }

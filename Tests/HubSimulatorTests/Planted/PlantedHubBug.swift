@@ -83,14 +83,14 @@ final class BuggyHub: Meddler {
     ) {
         let start = effects.count
         if bug == .actsOnUnsettledMembers { return handleUnsettled(event, at: now, seat, &machine, &effects) }
-        if bug == .nobodyIsMissing, case .viewChanged = event, !machine.quorum.isIdle {
-            machine.quorum = QuorumWatch(machine.settings.partition, minimumMembers: 1)
+        if bug == .nobodyIsMissing, case .viewChanged = event, !machine.hub.quorum.isIdle {
+            machine.hub.quorum = QuorumWatch(machine.hub.settings.partition, minimumMembers: 1)
         }
         machine.handle(event, at: now, into: &effects)
         switch bug {
         case .sharedEpochs: forgetWhoMints(&machine, at: now)
-        case .oneHolderIsEnough: answerWithoutHolders(&machine, at: now, &effects)
-        case .stopIsDoneAtOnce: answerWithoutHosts(&machine, at: now, &effects)
+        case .oneHolderIsEnough: answerWithoutHolders(&machine, &effects)
+        case .stopIsDoneAtOnce: answerWithoutHosts(&machine, &effects)
         case .seenByAllIsForgotten, .horizonIsIgnored: machine.registry.horizon = .zero
         case .hubOrderOfADictionary:
             if effects.count > start + 1 { effects.replaceSubrange(start..., with: Array(Set(effects[start...]))) }
@@ -116,35 +116,33 @@ extension BuggyHub {
     }
 
     private func answerWithoutHolders(
-        _ machine: inout HubMachine, at now: Instant, _ effects: inout [HubEffect]
+        _ machine: inout HubMachine, _ effects: inout [HubEffect]
     ) {
-        guard !machine.holding.isEmpty else { return }
-        var step = HubStep(now: now)
-        let entries = machine.holding.take(limit: 10_000) { _, _ in true }
+        guard !machine.acknowledgements.holding.isEmpty else { return }
+        let entries = machine.acknowledgements.holding.take(limit: 10_000) { _, _ in true }
         for entry in entries {
-            guard case .holding(let outcome, let stamp, _) = machine.decided.state(of: entry.item) else { continue }
-            machine.say(.decided(outcome.held(by: 1), stamp: stamp), entry.item, &step)
+            guard case .holding(let outcome, let stamp, _) = machine.hub.decided.state(of: entry.item) else { continue }
+            machine.acknowledgements.say(.decided(outcome.held(by: 1), stamp: stamp), entry.item, &machine.hub)
         }
-        machine.sendSaid(&step)
-        step.finish(needsMore: machine.wantsToContinue(), into: &effects)
+        machine.acknowledgements.sendSaid(&machine.hub)
+        machine.finishStep(into: &effects)
     }
 
-    private func answerWithoutHosts(_ machine: inout HubMachine, at now: Instant, _ effects: inout [HubEffect]) {
-        guard machine.awaitingHosts.count > 0 else { return }
-        var step = HubStep(now: now)
-        while let slot = machine.awaitingHosts.popFirst() {
-            machine.isAwaitingHosts.remove(slot)
-            for place in machine.decided.watchers(of: slot) {
-                guard case .stopping(let stamp, let mark, let hosts) = machine.decided.state(of: place) else {
+    private func answerWithoutHosts(_ machine: inout HubMachine, _ effects: inout [HubEffect]) {
+        guard machine.acknowledgements.awaitingHosts.count > 0 else { return }
+        while let slot = machine.acknowledgements.awaitingHosts.popFirst() {
+            machine.acknowledgements.isAwaitingHosts.remove(slot)
+            for place in machine.hub.decided.watchers(of: slot) {
+                guard case .stopping(let stamp, let mark, let hosts) = machine.hub.decided.state(of: place) else {
                     continue
                 }
-                machine.decided.unwatch(slot, place)
-                machine.hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &step)
+                machine.hub.decided.unwatch(slot, place)
+                machine.acknowledgements.hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &machine.hub)
             }
         }
-        machine.awaitingDue = 0
-        machine.sendSaid(&step)
-        step.finish(needsMore: machine.wantsToContinue(), into: &effects)
+        machine.acknowledgements.awaitingDue = 0
+        machine.acknowledgements.sendSaid(&machine.hub)
+        machine.finishStep(into: &effects)
     }
 
     /// Tells the machine of whoever is believed to live, at once.
@@ -152,7 +150,7 @@ extension BuggyHub {
         _ event: HubEvent, at now: Instant, _ seat: Int, _ machine: inout HubMachine, _ effects: inout [HubEffect]
     ) {
         if case .viewChanged(let view) = event { views[seat] = view }
-        let members = (rosters[seat] ?? []).filter { $0.hubs.contains(machine.hub) }
+        let members = (rosters[seat] ?? []).filter { $0.hubs.contains(machine.id) }
         if var view = views[seat], view.standing == .serving, members.contains(where: { $0.name == view.node }) {
             view.members = members.sorted { $0.name < $1.name }
             if case .viewChanged = event {

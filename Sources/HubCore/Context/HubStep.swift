@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What the parts of the machine ask for while one event is handled. The machine turns it into effects at the end.
+struct HubStep: Sendable {
+    var actions: [RegistryAction] = []
+    var rows: [ReadRow] = []
+    var sends: [(message: HubMessage, node: NodeName)] = []
+    /// Turns that wait for what is being decided.
+    var waitingTurns: [TurnID] = []
+    /// What most events lead to nothing of: apart, so that one look tells.
+    var rest: Rest?
+
+    struct Rest {
+        var starts: [StartOrder] = []
+        var opened: [OpenOrder] = []
+        var handed: [HandoverOrder] = []
+        var sealed: [SealOrder] = []
+        var unsealed: [InstanceID] = []
+        var counted: [InstanceID] = []
+        var stops: [StopOrder] = []
+        var renewals: [RenewOrder] = []
+        var suspended: [InstanceID] = []
+        var resumed: [InstanceID] = []
+        var answers: [(id: UInt64, answers: [ChildAnswer])] = []
+        var finished: [(id: UInt64, isRolledBack: Bool)] = []
+        /// What is told before anything is done, and after.
+        var first: [HubNote] = []
+        var notes: [HubNote] = []
+        var questions: [AuthorityAction] = []
+        var placements: [PlacementQuestion] = []
+        var records: DesiredRecords?
+        var drained: (moved: Int, failed: [ChildID])?
+    }
+
+    mutating func publish(_ row: ReadRow) { rows.append(row) }
+    mutating func send(_ message: HubMessage, to node: NodeName) { sends.append((message, node)) }
+    /// To whom something goes that is not the registry's.
+    var receivers: [NodeName] { sends.map(\.node) }
+
+    // Changed where it lies: taken out and put back, each of its arrays would be copied.
+    mutating func start(_ order: StartOrder) { openRest(); rest?.starts.append(order) }
+    mutating func stop(_ order: StopOrder) { openRest(); rest?.stops.append(order) }
+    mutating func open(_ order: OpenOrder) { openRest(); rest?.opened.append(order) }
+    mutating func hand(_ order: HandoverOrder) { openRest(); rest?.handed.append(order) }
+    mutating func seal(_ order: SealOrder) { openRest(); rest?.sealed.append(order) }
+    mutating func unseal(_ instance: InstanceID?) { openRest(); if let instance { rest?.unsealed.append(instance) } }
+    mutating func count(_ instance: InstanceID) { openRest(); rest?.counted.append(instance) }
+    mutating func renew(_ order: RenewOrder) { openRest(); rest?.renewals.append(order) }
+    mutating func suspend(_ instance: InstanceID) { openRest(); rest?.suspended.append(instance) }
+    mutating func resume(_ instance: InstanceID) { openRest(); rest?.resumed.append(instance) }
+    mutating func tell(_ note: HubNote) { openRest(); rest?.notes.append(note) }
+    /// Tells what everything else in this step follows from.
+    mutating func announce(_ note: HubNote) { openRest(); rest?.first.append(note) }
+    mutating func ask(_ action: AuthorityAction) { openRest(); rest?.questions.append(action) }
+    mutating func place(_ question: PlacementQuestion) { openRest(); rest?.placements.append(question) }
+    mutating func record(_ records: DesiredRecords) { openRest(); rest?.records = records }
+    mutating func drainEnded(moved: Int, failed: [ChildID]) { openRest(); rest?.drained = (moved, failed) }
+    mutating func finish(_ operation: UInt64, isRolledBack: Bool) {
+        openRest()
+        rest?.finished.append((operation, isRolledBack))
+    }
+
+    mutating func answer(_ operation: UInt64, _ told: [ChildAnswer]) {
+        if told.isEmpty { return }
+        openRest()
+        rest?.answer(operation, told)
+    }
+
+    @inline(__always)
+    private mutating func openRest() {
+        if case nil = rest { rest = Rest() }
+    }
+}
+
+/// Machines are compared between events, when their steps are empty.
+extension HubStep: Hashable {
+    static func == (left: Self, right: Self) -> Bool { true }
+    func hash(into hasher: inout Hasher) {}
+}
+
+extension HubStep.Rest {
+    fileprivate mutating func answer(_ operation: UInt64, _ told: [ChildAnswer]) {
+        if answers.last?.id == operation {
+            answers[answers.count - 1].answers += told
+        } else {
+            answers.append((operation, told))
+        }
+    }
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The records of the children that this node hosts.
+///
+/// What a child does here changes in one place, ``change(_:_:)``, and everything that is counted follows from it.
+package struct HostedChildren: Hashable, Sendable {
+    /// By the slot of a child, the place of what this node does with it.
+    private var places = Column<UInt32>()
+    private var children = Pool<HostedChild?>(blank: nil)
+    private var counts = Counts()
+    /// Of all activations whose records are gone.
+    package private(set) var highestEnded = Epoch.none
+
+    package init() {}
+
+    fileprivate struct Counts: Hashable, Sendable {
+        var starting = 0
+        var waiting = 0
+        var leaving = 0
+        var arriving = 0
+        var arrived = 0
+        var takenOver = 0
+        var retried = 0
+    }
+
+    /// Initializers under way, and claims to begin some; not those that wait for the hub themselves.
+    package var starting: Int { counts.starting }
+    /// Initializers that wait for the hub.
+    package var waitingForHub: Int { counts.waiting }
+    /// Moves away that are under way.
+    package var leaving: Int { counts.leaving }
+    /// Children that are made here in secret.
+    package var arriving: Int { counts.arriving }
+    /// Children of lost nodes of which no instance was made here yet.
+    package var takenOver: Int { counts.takenOver }
+    /// Children whose move was put off, and is soon tried again.
+    package var retried: Int { counts.retried }
+    package var count: Int { children.count }
+    package var capacity: Int { children.capacity }
+    /// Children that are here: without the records of those that have arrived elsewhere.
+    package var present: Int { children.count - counts.arrived }
+}
+
+// MARK: - Reading
+
+extension HostedChildren {
+    /// What this node does with a child, read where it lies.
+    @inline(__always)
+    package subscript(place: UInt32) -> HostedChild? {
+        _read { yield children[place] }
+    }
+
+    @inline(__always)
+    package func place(of slot: Slot) -> UInt32? {
+        guard Int(slot.index) < places.count else { return nil }
+        let place = places[slot.index]
+        return place == .none ? nil : place
+    }
+}
+
+// MARK: - Changing
+
+extension HostedChildren {
+    /// The one way in which what a child does here changes.
+    @inline(__always)
+    package mutating func change(_ place: UInt32, _ body: (inout HostedChild) -> Void) {
+        var (before, after) = (Share.none, Share.none)
+        children.update(place) { child in
+            before = Share(child)
+            child?.change(body)
+            after = Share(child)
+        }
+        if before != after { counts.move(before, after) }
+    }
+
+    /// Takes a child in.
+    package mutating func insert(_ child: HostedChild, slots: Int) -> UInt32 {
+        places.extend(to: slots, with: .none)
+        let place = children.insert(child)
+        places[child.slot.slot.index] = place
+        counts.move(.none, Share(child))
+        return place
+    }
+
+    /// Forgets what this node did with a child.
+    package mutating func remove(_ place: UInt32) -> HostedChild? {
+        guard let child = children.remove(place) else { return nil }
+        places[child.slot.slot.index] = .none
+        counts.move(Share(child), .none)
+        highestEnded = max(highestEnded, child.epoch)
+        return child
+    }
+}
+
+extension HostedChild {
+    @inline(__always)
+    fileprivate mutating func change(_ body: (inout HostedChild) -> Void) { body(&self) }
+}
+
+/// In which counts a child takes part.
+private struct Share: OptionSet {
+    let rawValue: UInt8
+
+    static let none: Share = []
+    static let starting = Share(rawValue: 1)
+    static let leaving = Share(rawValue: 2)
+    static let arriving = Share(rawValue: 4)
+    static let arrived = Share(rawValue: 8)
+    static let waiting = Share(rawValue: 16)
+    static let takenOver = Share(rawValue: 32)
+    static let retried = Share(rawValue: 64)
+
+    init(rawValue: UInt8) { self.rawValue = rawValue }
+
+    @inline(__always)
+    init(_ child: HostedChild?) {
+        self = []
+        guard let child else { return }
+        if child.phase == .claiming || child.phase == .starting {
+            insert(child.waitsForHub ? .waiting : .starting)
+        }
+        if child.cause == .failover, child.phase.isBeforeFirst { insert(.takenOver) }
+        switch child.move {
+        case .leaving(let move): insert(move.stage == .arrived ? .arrived : .leaving)
+        case .arriving: insert(.arriving)
+        case nil:
+            if child.phase == .active, 1...Limits.retriedMoves ~= Int(child.failedMoves) { insert(.retried) }
+        }
+    }
+}
+
+extension HostedChildren.Counts {
+    mutating func move(_ before: Share, _ after: Share) {
+        starting += Self.change(.starting, before, after)
+        waiting += Self.change(.waiting, before, after)
+        leaving += Self.change(.leaving, before, after)
+        arriving += Self.change(.arriving, before, after)
+        arrived += Self.change(.arrived, before, after)
+        takenOver += Self.change(.takenOver, before, after)
+        retried += Self.change(.retried, before, after)
+    }
+
+    private static func change(_ part: Share, _ before: Share, _ after: Share) -> Int {
+        (after.contains(part) ? 1 : 0) - (before.contains(part) ? 1 : 0)
+    }
+}
+
+extension HostedChild.Phase {
+    fileprivate var isBeforeFirst: Bool { self == .queued || self == .claiming || self == .starting }
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Instances that end: by order, or by themselves.
+
+extension Hosting {
+    mutating func end(_ slot: Slot, _ cause: ReconcileOrder.StopCause, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), let child = children[place] else { return }
+        if child.phase == .ending { return }
+        abandonMove(of: place, child, &hub)
+        if child.hasNoInstance { return drop(place, &hub) }
+        switch cause {
+        case .stopped: order(place, .stopped, &hub)
+        case .superseded(let route):
+            let isMet =
+                child.phase == .active && hub.registry.kind(of: slot).map(hub.settings.handovers.contains) ?? false
+            order(place, .superseded(route), leavesState: isMet, &hub)
+        }
+    }
+
+    /// Orders the end of an instance. What comes after it is up to the child's move.
+    ///
+    /// - Parameter leavesState: whether it met another instance that may merge its state.
+    mutating func order(_ place: UInt32, _ cause: StopOrder.Cause, leavesState: Bool = false, _ hub: inout HubContext) {
+        guard let instance = instance(place, &hub), let slot = children[place]?.slot.slot else { return }
+        set(.ending, place)
+        show(place, &hub)
+        var order = StopOrder(instance: instance, shutdown: hub.registry.shutdown(of: slot), cause: cause)
+        order.chain = hub.step.waitingTurns
+        order.leavesState = leavesState
+        hub.step.stop(order)
+    }
+
+    /// Whoever stops it is not to wait for its end, which waits for the stop.
+    ///
+    /// - Returns: the child whose stop may be acknowledged now.
+    mutating func letGo(_ instance: InstanceID, _ hub: inout HubContext) -> Slot? {
+        guard let (place, slot) = find(instance, &hub), phase(place) == .ending else { return nil }
+        children.change(place) { $0.isLetGo = true }
+        return slot
+    }
+
+    /// What had not begun, was made in secret or is only a record goes.
+    mutating func withdraw(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), let child = children[place] else { return }
+        switch child.phase {
+        case .queued, .claiming, .waiting, .given: break
+        case .starting, .hidden, .opening:
+            if child.arriving != nil { discard(place, &hub) }
+            return
+        case .active, .ending: return
+        }
+        drop(place, &hub)
+    }
+
+    /// Forgets what this node did with the child.
+    mutating func drop(_ place: UInt32, _ hub: inout HubContext) {
+        guard let child = children.remove(place) else { return }
+        let slot = child.slot.slot
+        hub.registry.removeCopy(of: slot)
+        hub.registry.unpin(slot)
+        release(hub.registry.id(of: slot), under: child.epoch, &hub)
+    }
+
+    /// - Parameter sleeps: whether the child ended because nobody called it.
+    mutating func ended(_ instance: InstanceID, _ reason: ExitReason, sleeps: Bool = false, _ hub: inout HubContext) {
+        hub.budget -= 1
+        guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
+            let child = children[place], child.runs(instance.epoch)
+        else { return }
+        if child.isActivated {
+            // Before what follows it is begun.
+            hub.step.announce(.deactivated(InstanceID(child: instance.child, epoch: child.epoch), reason))
+            children.change(place) { $0.isActivated = false }
+        }
+        switch child.phase {
+        case .ending where reason == .normal && hub.registry.desired(of: slot) == .running:
+            // It asked to be stopped while it was to move, or its node to leave.
+            abandonMove(of: place, child, &hub)
+            drop(place, &hub)
+            hub.stopDesiring(of: slot, sleeps: sleeps)
+        case .ending:
+            if child.leaving != nil { return endedForMove(place, &hub) }
+            let isToRestart = child.isToRestart && hub.drain == nil && hub.registry.desired(of: slot) == .running
+            if isToRestart { restart(place, &hub) } else { drop(place, &hub) }
+        case .starting, .hidden, .opening, .active:
+            abandonMove(of: place, child, &hub)
+            endedByItself(place, slot, reason, isMade: true, sleeps: sleeps, &hub)
+        case .queued, .claiming, .waiting, .given: return
+        }
+    }
+
+    mutating func endedByItself(
+        _ place: UInt32, _ slot: Slot, _ reason: ExitReason, isMade: Bool, sleeps: Bool = false,
+        _ hub: inout HubContext
+    ) {
+        guard hub.registry.desired(of: slot) == .running else { return drop(place, &hub) }
+        switch ExitVerdict(hub.registry.restart(of: slot), after: reason) {
+        case .stopDesiring:
+            drop(place, &hub)
+            hub.stopDesiring(of: slot, sleeps: sleeps)
+        case .restart: supervise(place, isMade: isMade, &hub)
+        }
+    }
+
+    /// While draining: stops a child that nobody takes, or for which there is no more time.
+    ///
+    /// - Parameter owner: whom the strategy names for it.
+    mutating func stopLeft(_ slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> Bool {
+        guard let drain = hub.drain, let place = children.place(of: slot), let child = children[place] else {
+            return false
+        }
+        guard drain.leaves else {
+            hub.keep(slot, owner == nil && child.leaving == nil)
+            return false
+        }
+        guard hub.isLeft(owner: owner, isMoving: child.leaving != nil) else { return false }
+        if child.phase == .ending { return true }
+        if child.leaving?.stage == .arrived {
+            drop(place, &hub)
+            return true
+        }
+        if child.arriving == nil { hub.drain?.failed.append(hub.registry.id(of: slot)) }
+        abandonMove(of: place, child, &hub)
+        if child.hasNoInstance { drop(place, &hub) } else { order(place, .shutdown, &hub) }
+        return true
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What the reconciler is told about a child, and what is left to do when it orders nothing.
+
+extension Hosting {
+    /// Its instance is being made, or runs where it belongs, and nobody else has a copy: there is nothing to do, and the
+    /// facts that say so need not be put together. What nearly every look finds.
+    ///
+    /// - Parameter owner: of the child, once somebody asked: a strategy may take long.
+    mutating func isAtRest(_ slot: Slot, _ owner: inout NodeName??, _ hub: inout HubContext) -> Bool {
+        guard hub.drain == nil, let place = children.place(of: slot), hub.registry.desired(of: slot) == .running,
+            !hub.registry.hasForeignCopy(slot), children[place]?.move == nil
+        else { return false }
+        switch phase(place) {
+        case .queued, .claiming, .starting: return true
+        case .active:
+            guard children[place].map({ $0.epoch.stamp >= hub.lifeBegan }) ?? false else { return false }
+            let named = hub.owner(of: slot)
+            owner = named
+            guard named == hub.node else { return false }
+            if children[place].map({ $0.failedMoves > 0 }) ?? false { children.change(place) { $0.failedMoves = 0 } }
+            return true
+        default: return false
+        }
+    }
+
+    mutating func facts(of slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> ChildFacts {
+        var rivals: [Rival] = []
+        var isOnStranger = false
+        var walk = hub.registry.walk(slot)
+        while let known = hub.registry.next(&walk) {
+            if known.node == hub.node { continue }
+            guard hub.isMember(known) else {
+                isOnStranger = true
+                continue
+            }
+            rivals.append(Rival(node: known.node, copy: known.copy))
+        }
+        if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
+        let hosted = children.place(of: slot).flatMap { children[$0] }
+        let own = hosted?.fact(lifeBegan: hub.lifeBegan, lives: hub.memberLives) ?? .nothing
+        // A cordoned node keeps also what was placed there.
+        let isCordoned = hub.view?[hub.node]?.service == .damped
+        let isAtHome = hub.drain == nil && (isCordoned || !hub.candidates.movesOnJoin)
+        let isPlaced = hub.registry.isPlaced(slot) && !(isCordoned && hub.registry.placedOn(slot).contains(hub.node))
+        var facts = ChildFacts(
+            node: hub.node, wish: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
+            isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, takesIn: hub.takesIn,
+            mayStart: hub.drain == nil && hub.mayStart(), mayGoOn: hub.mayGoOn(),
+            movesToOwner: hub.acts && (!isAtHome || isPlaced)
+        )
+        facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
+        facts.isGranted = hub.settings.authority == .asked
+        return facts
+    }
+
+    /// Begins what this node owes the child and had put off: a restart whose time has come, or the end of a record.
+    mutating func resume(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), let child = children[place] else { return }
+        switch child.move {
+        case .leaving(let move): resume(move, place, slot, &hub)
+        case .arriving(let move): stillWaits(place, move, &hub)
+        case nil: if child.phase == .waiting, child.restartAt <= hub.now { restart(place, &hub) }
+        }
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Children that begin again. An initializer that succeeds after failures is a reason to try the others of its kind soon.
+
+extension Hosting {
+    /// It is started again, for ever: after a while that grows with its failures, and that no other child pays for.
+    mutating func supervise(_ place: UInt32, isMade: Bool, _ hub: inout HubContext) {
+        guard let child = instance(place, &hub)?.child else { return }
+        let limits = hub.settings.restarts
+        var wait = Duration.zero
+        children.change(place) { wait = $0.history.failed(at: hub.now, isMade: isMade, limits) }
+        if let failures = children[place]?.history.failures, failures == limits.failingAfter {
+            hub.step.tell(.quarantined(child, failures: failures))
+        }
+        // What failed together is not tried together.
+        wait = wait - wait / 512 * Int(hub.random.next() % 256)
+        if wait > .zero { rest(place, until: hub.now.advanced(by: wait), &hub) } else { restart(place, &hub) }
+    }
+
+    mutating func restart(_ place: UInt32, because cause: ActivationCause = .restart, _ hub: inout HubContext) {
+        let epoch = hub.registry.mintEpoch(at: hub.now)
+        children.change(place) { child in
+            child.epoch = epoch
+            child.cause = cause
+            child.met = .none
+            child.begun = .none
+            child.turns = 0
+            child.countedUntil = nil
+            child.waitsForHub = false
+            child.isToRestart = false
+            child.isMerging = false
+        }
+        queue(place, &hub)
+    }
+
+    /// Somebody asks for the child: it waits no longer.
+    ///
+    /// - Returns: whether it waited.
+    mutating func endWait(of slot: Slot, _ hub: inout HubContext) -> Bool {
+        guard let place = children.place(of: slot), phase(place) == .waiting, children[place]?.move == nil else {
+            return false
+        }
+        restart(place, &hub)
+        return true
+    }
+
+    /// Its instance ends, and the next one is made after it.
+    mutating func endToRestart(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), phase(place) == .active, children[place]?.move == nil else {
+            return
+        }
+        children.change(place) { $0.isToRestart = true }
+        order(place, .superseded(nil), &hub)
+    }
+
+    /// Whether a newer revision of the child is declared than its instance was made from.
+    mutating func isOutdated(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+        let revision = hub.registry.revision(of: slot)
+        guard revision > 0, hub.drain == nil, let place = children.place(of: slot), let child = children[place] else {
+            return false
+        }
+        return child.phase == .active && child.move == nil && child.revision < revision
+    }
+
+    /// A child of this kind runs whose initializer had failed.
+    mutating func recover(_ kind: ProcessKind?, _ hub: inout HubContext) {
+        guard let kind else { return }
+        if let last = recovery.begun[kind], last.duration(to: hub.now) < Limits.recovery { return }
+        recovery.begun[kind] = hub.now
+        recovery.kinds.insert(kind)
+        recovery.left = children.capacity
+    }
+
+    /// Looks through the next of the hosted children.
+    mutating func recoverMore(_ hub: inout HubContext) {
+        let steps = min(recovery.left, hub.budget, Limits.operationChunk)
+        for _ in 0..<steps {
+            if recovery.place >= children.capacity { recovery.place = 0 }
+            tryEarlier(recovery.place, &hub)
+            recovery.place += 1
+        }
+        hub.budget -= steps
+        recovery.left -= steps
+        if recovery.left == 0 { recovery.kinds = [] }
+    }
+
+    private mutating func tryEarlier(_ place: UInt32, _ hub: inout HubContext) {
+        guard phase(place) == .waiting, let child = children[place], child.history.wasUnmade,
+            let kind = hub.registry.kind(of: child.slot.slot), recovery.kinds.contains(kind)
+        else { return }
+        let spread = UInt64(Limits.recovery.wholeNanoseconds)
+        let soon = hub.now.advanced(by: .nanoseconds(Int64(hub.random.next() % spread)))
+        guard soon < child.restartAt else { return }
+        children.change(place) { $0.restartAt = soon }
+        wake(place, at: soon, &hub)
+    }
+}

@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Answers what this node decided as an owner: once it is done, and enough members hold it.
+struct Acknowledgements: Hashable, Sendable {
+    var holding = HolderQueue()
+    /// Stopped children whose hosts have not acknowledged the tombstone.
+    var awaitingHosts = PiecedQueue<Slot>()
+    var isAwaitingHosts: Set<Slot> = []
+    /// How many of them are to be looked at, because a member acknowledged more.
+    var awaitingDue = 0
+    /// Answers that are gathered in a step.
+    private var said: [Said] = []
+}
+
+/// Answers to one chunk that are not sent yet.
+private struct Said: Hashable, Sendable {
+    var chunk: UInt32
+    var key: ChunkKey
+    var asker: NodeName
+    var items: [ItemAnswer]
+}
+
+extension Acknowledgements {
+    /// What a chunk decided waits for this child: until it is answered or forgotten, the slot becomes no other's.
+    mutating func watch(_ slot: Slot, _ item: ItemPlace, _ hub: inout HubContext) {
+        if hub.decided.watch(slot, item) { hub.registry.pin(slot) }
+    }
+
+    mutating func unpinUnwatched(_ hub: inout HubContext) {
+        while let slot = hub.decided.takeUnwatched() { hub.registry.unpin(slot) }
+    }
+
+    /// Something happened to a child: looks at the operations that wait for it.
+    mutating func settle(_ slot: Slot, _ hosted: borrowing HostedChildren, _ hub: inout HubContext) {
+        guard hub.decided.isWatched(slot) else { return }
+        for place in hub.decided.watchers(of: slot) {
+            switch hub.decided.state(of: place) {
+            case .starting(let stamp, let mark, _): settleStart(slot, stamp, mark, place, hosted, &hub)
+            case .stopping(let stamp, let mark, let hosts): settleStop(slot, stamp, mark, hosts, place, hosted, &hub)
+            case .moving(let stamp, let mark, let host): settleMove(slot, stamp, mark, to: host, place, &hub)
+            case .holding, .answered, nil: hub.decided.unwatch(slot, place)
+            }
+        }
+    }
+
+    private mutating func settleStart(
+        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ place: ItemPlace, _ hosted: borrowing HostedChildren,
+        _ hub: inout HubContext
+    ) {
+        if hub.registry.desired(of: slot) != .running {
+            // Somebody stopped it while it was being started.
+            hub.decided.unwatch(slot, place)
+            return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
+        }
+        guard let route = hub.activation(of: slot), !isToRestart(slot, after: route, hosted, &hub) else { return }
+        hub.decided.unwatch(slot, place)
+        hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+    }
+
+    /// Whether the activation is one of this node's that ends, or has ended, for the next one.
+    private func isToRestart(
+        _ slot: Slot, after route: Route, _ hosted: borrowing HostedChildren, _ hub: inout HubContext
+    ) -> Bool {
+        guard route.node == hub.node, let child = hosted.place(of: slot).flatMap({ hosted[$0] }) else { return false }
+        return child.isToRestart || (child.phase != .active && child.epoch != route.epoch)
+    }
+
+    private mutating func settleMove(
+        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, to host: NodeName, _ place: ItemPlace, _ hub: inout HubContext
+    ) {
+        if hub.registry.desired(of: slot) != .running {
+            hub.decided.unwatch(slot, place)
+            return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
+        }
+        guard hub.activation(of: slot)?.node == host else { return }
+        hub.decided.unwatch(slot, place)
+        hold(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+    }
+
+    /// A stop is done once whoever ran the child, or might have, holds the tombstone and shows no copy, or is gone.
+    private mutating func settleStop(
+        _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
+        _ hosted: borrowing HostedChildren, _ hub: inout HubContext
+    ) {
+        var isRunning = hub.registry.desired(of: slot) == .running  // a new start came: this one is done as far as it goes
+        if !isRunning {
+            var isShown = false
+            var walk = hub.registry.walk(slot)
+            let isLetGo = hosted.place(of: slot).flatMap { hosted[$0]?.isLetGo } ?? false
+            while let known = hub.registry.next(&walk) {
+                if hub.isMember(known), !(isLetGo && known.node == hub.node) { isShown = true }
+            }
+            let isUnknown = hosts.contains { host in
+                host != hub.node && hub.view?.contains(host) == true && !hub.registry.holds(host, DesiredMark(mark))
+            }
+            isRunning = isShown || isUnknown
+            if isRunning { return waitForHosts(slot) }
+        }
+        hub.decided.unwatch(slot, place)
+        hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+    }
+
+    /// Acknowledgements mark no child: those that wait for one are looked at as they come.
+    private mutating func waitForHosts(_ slot: Slot) {
+        if isAwaitingHosts.insert(slot).inserted { awaitingHosts.append(slot) }
+    }
+
+    /// A member acknowledged more of what this node wished.
+    mutating func settleAwaited(_ hosted: borrowing HostedChildren, _ hub: inout HubContext) {
+        while awaitingDue > 0, hub.budget > 0, let slot = awaitingHosts.popFirst() {
+            awaitingDue -= 1
+            hub.budget -= 1
+            isAwaitingHosts.remove(slot)
+            settle(slot, hosted, &hub)
+        }
+    }
+
+    // MARK: - Holders
+
+    /// It is done: answered once enough members hold the wish.
+    mutating func hold(
+        _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: DesiredMark, _ slot: Slot, _ place: ItemPlace,
+        _ hub: inout HubContext
+    ) {
+        guard let asker = hub.decided.asker(of: place.chunk) else { return }
+        if mark.number == 0 || isHeld(mark.number, asker, &hub) {
+            return say(.decided(outcome.held(by: holders(mark, asker, &hub)), stamp: stamp), place, &hub)
+        }
+        hub.decided.set(.holding(outcome, stamp: stamp, mark: mark.number), of: place, slot: slot)
+        holding.append(HolderQueue.Entry(item: place, slot: slot, mark: mark.number), asker: asker)
+    }
+
+    private mutating func holders(_ mark: DesiredMark, _ asker: NodeName, _ hub: inout HubContext) -> Int {
+        let known = hub.registry.holders(of: mark)
+        return asker == hub.node || hub.view?.contains(asker) != true || hub.registry.holds(asker, mark)
+            ? known : known + 1
+    }
+
+    /// The asking node counts: it tells its caller only once it holds the wish itself.
+    private mutating func isHeld(_ mark: UInt64, _ asker: NodeName, _ hub: inout HubContext) -> Bool {
+        let (known, needed) = (hub.registry.holders(of: DesiredMark(mark)), hub.neededHolders)
+        if known >= needed { return true }
+        // Only the asking node can make the difference of one.
+        return known + 1 == needed && holders(DesiredMark(mark), asker, &hub) >= needed
+    }
+
+    mutating func answerHeld(_ hub: inout HubContext) {
+        var queue = holding
+        holding = HolderQueue()
+        let entries = queue.take(limit: max(1, hub.budget)) { isHeld($0, $1, &hub) }
+        holding = queue
+        hub.budget -= entries.count
+        for entry in entries {
+            guard case .holding(let outcome, let stamp, let mark) = hub.decided.state(of: entry.item),
+                let asker = hub.decided.asker(of: entry.item.chunk)
+            else { continue }
+            let held = outcome.held(by: holders(DesiredMark(mark), asker, &hub))
+            say(.decided(held, stamp: stamp), entry.item, &hub)
+        }
+    }
+
+    /// Answers one child of a chunk, and remembers the answer.
+    mutating func say(_ result: ItemResult, _ place: ItemPlace, _ hub: inout HubContext) {
+        guard let key = hub.decided.key(of: place.chunk), let asker = hub.decided.asker(of: place.chunk) else { return }
+        switch result {
+        case .decided: hub.decided.answer(result, place)
+        case .outdated: hub.decided.passOn(place)  // it comes again, under a newer stamp
+        }
+        let item = ItemAnswer(place: place.place, result: result)
+        if let last = said.last, last.chunk == place.chunk {
+            said[said.count - 1].items.append(item)
+        } else {
+            said.append(Said(chunk: place.chunk, key: key, asker: asker, items: [item]))
+        }
+    }
+
+    /// Sends the answers of this step, those of one chunk together.
+    mutating func sendSaid(_ hub: inout HubContext) {
+        let all = said
+        said = []
+        for answer in all {
+            hub.send(.answered(answer.key.operation, chunk: answer.key.chunk, answer.items), to: answer.asker)
+        }
+    }
+
+    /// Whether somebody waits until members hold what this node wished.
+    var isAwaiting: Bool { !holding.isEmpty || !isAwaitingHosts.isEmpty }
+
+    /// Tells who waits for holders of a wish, and sends what was decided.
+    mutating func settleHeld(_ hosted: borrowing HostedChildren, _ hub: inout HubContext) -> Bool {
+        if awaitingDue > 0 { settleAwaited(hosted, &hub) }
+        if !holding.isEmpty { answerHeld(&hub) }
+        if said.isEmpty { return false }
+        sendSaid(&hub)
+        return true
+    }
+}
+
+extension ChildOutcome {
+    func held(by holders: Int) -> ChildOutcome {
+        switch self {
+        case .started(let route, _): .started(route, holders: holders)
+        case .stopped(let hosts, _): .stopped(hosts: hosts, holders: holders)
+        case .changed: .changed(holders: holders)
+        case .failed: self
+        }
+    }
+}

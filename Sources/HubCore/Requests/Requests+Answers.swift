@@ -1,0 +1,203 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What owners answer, and when callers hear it.
+
+extension Requests {
+    mutating func answered(
+        _ key: RequestID, _ chunk: UInt32, _ items: [ItemAnswer], from node: NodeName, _ hub: inout HubContext
+    ) {
+        if node == hub.node { hub.decided.forgetAnswered(ChunkKey(operation: key, chunk: chunk)) }
+        let number = key.sequence
+        guard asked.read(number, { $0?.key }) == key, var operation = asked.take(number) else { return }
+        var isOutdated = false
+        for item in items {
+            switch item.result {
+            case .decided(let outcome, let stamp):
+                guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions),
+                    operation.heard(outcome, stamp, chunk: chunk, place: item.place)
+                else { continue }
+                unseen.append(UnseenItem(operation: number, chunk: chunk, place: item.place))
+            case .outdated(let stamp):
+                guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions) else { continue }
+                isOutdated = true
+            }
+        }
+        asked.put(operation, number)
+        if isOutdated { askAnew(number, chunk, &hub) }
+    }
+
+    /// What was asked is older than what the owner holds, and still wanted: asked again under a stamp of now.
+    private mutating func askAnew(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
+        guard var operation = asked.take(number) else { return }
+        if operation.phase == .asking, hub.acts {
+            operation.stamp = hub.registry.mint(at: hub.now)
+            request(&operation, chunk, &hub)
+        }
+        asked.put(operation, number)
+    }
+
+    /// Answers callers as soon as this node's own readers see what they are told (S12).
+    mutating func seeAnswers(_ hub: inout HubContext) -> Bool {
+        guard unseen.count > 0, !(hub.registry.hasDirty) else { return false }
+        while hub.budget > 0, let number = unseen.first?.operation {
+            guard var operation = asked.take(number) else {
+                // It is over.
+                _ = unseen.popFirst()
+                hub.budget -= 1
+                continue
+            }
+            let answers = seeAnswers(of: &operation, number, &hub)
+            asked.put(operation, number)
+            guard answers.didAny else { continue }
+            hub.step.answer(number, answers.told)
+            progressed(number, &hub)
+        }
+        return true
+    }
+
+    /// What readers see of a child changed, or may have.
+    mutating func seeAgain(_ child: ChildID) {
+        for item in awaited.removeValue(forKey: child) ?? [] { unseen.append(item) }
+    }
+
+    /// What the caller of one operation is told, of the answers that lie next to each other.
+    mutating func seeAnswers(
+        of operation: inout AskedOperation, _ number: UInt64, _ hub: inout HubContext
+    ) -> (told: [ChildAnswer], didAny: Bool) {
+        var told: [ChildAnswer] = []
+        var didAny = false
+        while hub.budget > 0, unseen.first?.operation == number, let item = unseen.popFirst() {
+            hub.budget -= 1
+            guard let (outcome, stamp) = operation.unseen(chunk: item.chunk, place: item.place) else { continue }
+            let child = operation.id(chunk: item.chunk, place: item.place)
+            guard shows(outcome, stamp, of: child, askedAt: operation.stamp, &hub) else {
+                awaited[child, default: []].append(item)
+                continue
+            }
+            didAny = true
+            if let answer = operation.seen(chunk: item.chunk, place: item.place) { told.append(answer) }
+        }
+        return (told, didAny)
+    }
+
+    /// Whether this node's readers see what the caller is to be told, or what came after it.
+    private mutating func shows(
+        _ outcome: ChildOutcome, _ stamp: Stamp, of id: ChildID, askedAt: Stamp, _ hub: inout HubContext
+    ) -> Bool {
+        if outcome.isFailure { return true }
+        guard let slot = hub.registry.slot(of: id), hub.registry.desired(of: slot) != nil else { return stamp == .zero }
+        // What was decided late counts from when it was asked, and is the earlier word though its stamp is the later.
+        let isOvertaken = stamp.isLate(for: askedAt) && hub.registry.since(of: slot) > askedAt
+        guard isOvertaken || hub.registry.holds(slot, at: stamp) else { return false }
+        guard case .started(let route, _) = outcome else { return true }
+        if hub.registry.desired(of: slot) == .stopped
+            || hub.hosts(of: slot).contains(where: { $0.epoch >= route.epoch })
+        {
+            return true
+        }
+        return hasEnded(route, slot, &hub)
+    }
+
+    /// Whether the node of a route says that the activation is over.
+    private mutating func hasEnded(_ route: Route, _ slot: Slot, _ hub: inout HubContext) -> Bool {
+        var walk = hub.registry.walk(slot)
+        while let known = hub.registry.next(&walk) {
+            if known.node == route.node, known.copy.hasEnded(route.epoch) { return true }
+        }
+        return false
+    }
+
+    /// One more child of the operation is answered.
+    private mutating func progressed(_ number: UInt64, _ hub: inout HubContext) {
+        if isAsked(number, { $0?.mustUndo }) { undo(number, &hub) }
+        if isAsked(number, { $0?.hasMore }) { runnable.append(number) }
+        finishIfDone(number, &hub)
+    }
+
+    // MARK: - Ends
+
+    private mutating func undo(_ number: UInt64, _ hub: inout HubContext) {
+        let end = asked.read(number, { $0?.deadline }) ?? hub.now
+        let deadline = max(end, hub.now.advanced(by: Limits.operationDeadline))
+        guard let undo = asked.update(number, { $0?.beginUndo(deadline: deadline) }) else { return }
+        begin(undo, &hub)
+    }
+
+    mutating func finishIfDone(_ number: UInt64, _ hub: inout HubContext) {
+        if isAsked(number, { $0?.mustUndo }) { undo(number, &hub) }
+        switch asked.update(number, { $0?.complete() }) {
+        case .telling: runnable.append(number)
+        case .over: finish(number, &hub)
+        default: break
+        }
+    }
+
+    private mutating func finish(_ number: UInt64, _ hub: inout HubContext) {
+        guard let operation = asked.take(number) else { return }
+        guard operation.work.isUndo else {
+            hub.step.finish(number, isRolledBack: operation.isRolledBack)
+            return
+        }
+        let undone = AskedOperation.undone(by: operation.key).sequence
+        asked.update(undone) { $0?.undoEnded() }
+        if isAsked(undone, { $0?.isEnding }) { runnable.append(undone) }
+    }
+
+    /// Tells the caller about the next children of an operation that ends.
+    mutating func tellEnd(_ number: UInt64, _ hub: inout HubContext) {
+        guard var operation = asked.take(number) else { return }
+        let key = operation.key
+        let told = operation.tell { .deadlinePassed(accepted: isAccepted($0, by: key, &hub)) }
+        hub.budget -= told.count
+        if !awaited.isEmpty { for answer in told { forget(answer.child, awaitedBy: number) } }
+        if !operation.work.isUndo { hub.step.answer(number, told) }  // nobody asked for it
+        let isOver = operation.phase == .over
+        asked.put(operation, number)
+        if isOver { finish(number, &hub) } else { runnable.append(number) }
+    }
+
+    private mutating func forget(_ child: ChildID, awaitedBy number: UInt64) {
+        awaited[child]?.removeAll { $0.operation == number }
+        if awaited[child]?.isEmpty ?? false { awaited[child] = nil }
+    }
+
+    /// Whether the owner has the wish, as far as this node sees.
+    private mutating func isAccepted(_ id: ChildID, by key: RequestID, _ hub: inout HubContext) -> Bool {
+        guard let slot = hub.registry.slot(of: id) else { return false }
+        return hub.registry.origin(of: slot) == key
+    }
+
+    /// The deadline of an operation passed, or it is time to ask again.
+    mutating func operationDue(_ number: UInt64, _ hub: inout HubContext) {
+        guard let deadline = asked.read(number, { $0?.deadline }) else { return }
+        if hub.now >= deadline { return late(number, &hub) }
+        guard isAsked(number, { $0?.phase == .asking }), hub.acts else {
+            hub.due.add(.operation(number), at: hub.now.advanced(by: Limits.operationRetry))
+            return
+        }
+        runnable.append(number)
+    }
+
+    private mutating func late(_ number: UInt64, _ hub: inout HubContext) {
+        guard let (key, nodes) = asked.read(number, { $0.map { ($0.key, $0.askedNodes) } }) else { return }
+        for node in nodes where node != hub.node { hub.step.send(.operation(.abandoned(key)), to: node) }
+        giveUp(number, &hub)
+    }
+
+    /// What is not decided fails; what is to be taken back is, but the caller waits no longer for it.
+    mutating func giveUp(_ number: UInt64, _ hub: inout HubContext) {
+        asked.update(number) { $0?.giveUp() }
+        if isAsked(number, { $0?.mustUndo }) {
+            undo(number, &hub)
+            asked.update(number) { $0?.undoEnded() }
+        }
+        runnable.append(number)
+    }
+
+    /// There is no time left for what callers of this node wait for.
+    mutating func giveUpAll(_ hub: inout HubContext) {
+        for number in asked.numbers.sorted() {
+            giveUp(number, &hub)
+        }
+    }
+}

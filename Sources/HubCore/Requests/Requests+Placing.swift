@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Where a strategy places the children of a start: it is asked away from the machine, once for all of them.
+
+extension Requests {
+    /// Asks where the children of a start go.
+    ///
+    /// - Returns: whether that was to be done.
+    mutating func placeStart(_ number: UInt64, _ hub: inout HubContext) -> Bool {
+        guard hub.acts, !hub.candidates.isEmpty, asked.read(number, { $0?.phase }) == .unplaced,
+            case .start(let children, let options) = asked.read(number, { $0?.work })
+        else { return false }
+        asked.update(number) { $0?.phase = .placing }
+        hub.step.place(
+            PlacementQuestion(
+                reason: .start(OperationID(number)), children: children, options: options, view: hub.candidates.view))
+        return true
+    }
+
+    /// The nodes of some children left before these were asked for.
+    mutating func placeElsewhere(
+        _ places: [Int], _ chunk: UInt32, of operation: inout AskedOperation, _ hub: inout HubContext
+    ) {
+        guard case .start(let children, let options) = operation.work, !hub.candidates.isEmpty,
+            operation.placesElsewhere(chunk, in: hub.candidates.changes)
+        else { return }
+        hub.step.place(
+            PlacementQuestion(
+                reason: .startElsewhere(OperationID(operation.key.sequence), places),
+                children: places.map { children[$0] }, options: options, view: hub.candidates.view))
+    }
+
+    mutating func placedStart(_ number: UInt64, _ answer: PlacementAnswer, _ hub: inout HubContext) {
+        guard asked.read(number, { $0?.phase }) == .placing, var operation = asked.take(number) else { return }
+        if answer == .refused { return hub.step.finish(number, isRolledBack: false) }
+        operation.placements = answer.rows
+        if case .nodes = answer { operation.isRecorded = true }
+        operation.phase = .asking
+        asked.put(operation, number)
+        runnable.append(number)
+    }
+
+    mutating func placedElsewhere(_ number: UInt64, _ places: [Int], _ answer: PlacementAnswer, _ hub: inout HubContext)
+    {
+        guard var operation = asked.take(number) else { return }
+        for (place, row) in zip(places, answer.rows) where !row.isEmpty { operation.placements[place] = row }
+        operation.hurry(at: hub.now)
+        asked.put(operation, number)
+        runnable.append(number)
+    }
+}
