@@ -152,7 +152,7 @@ extension HubMachine {
             hub.tellDeclared(to: node)
             openIfConfirmed()
             endReunionIfAlive()
-        case .copyLost, .continueWork: break
+        case .continueWork: break
         case .becameReady: becameReady()
         case .dropped(let child): hub.step.tell(.droppedAsStopped(child))
         case .refusedStamp(let stamp, let node): hub.step.tell(.refusedStamp(stamp, from: node))

@@ -194,13 +194,11 @@ extension Registry {
     }
 
     /// Lets go, bit by bit, of what a life held that is over.
-    mutating func bury(_ slice: Int, budget: inout Int, into actions: inout [RegistryAction]) {
+    mutating func bury(_ slice: Int, budget: inout Int) {
         while budget > 0, let place = lastCopy(of: slice) {
             let child = Slot(copies[place].child)
-            let held = held(place)
             erase(copyAt: place)
             touch(child)
-            actions.append(.copyLost(child, held))
             budget -= 1
         }
         if lastCopy(of: slice) == nil { slices[slice].state = .free }

@@ -70,7 +70,7 @@ extension Registry {
     /// - Parameter budget: rows that may be touched; what is left of it is left in it.
     package mutating func work(_ budget: inout Int, at now: Instant, into actions: inout [RegistryAction]) {
         for slice in slices.indices where budget > 0 {
-            if slices[slice].state == .lost { bury(slice, budget: &budget, into: &actions) }
+            if slices[slice].state == .lost { bury(slice, budget: &budget) }
             if slices[slice].resync?.isClosing == true { close(slice, budget: &budget, at: now, into: &actions) }
         }
         collect(at: now, budget: &budget, into: &actions)

@@ -3,8 +3,6 @@
 /// What the registry asks of the machine it is part of, or tells it, in order.
 package enum RegistryAction: Hashable, Sendable {
     case send(RegistryMessage, to: NodeName)
-    /// The life that held this copy is over; the copy is out of every answer already. Before it goes, it is told.
-    case copyLost(Slot, KnownCopy)
     /// The member holds what this node wished, up to this mark.
     case held(NodeName, upTo: DesiredMark)
     /// The first full exchange is done, or there is nobody to have one with: wishes may be taken from now on.

@@ -298,13 +298,15 @@ struct RegistryTests {
         let view = world.view([0, 1], of: 0, version: 2)
         world.nodes[0].viewChanged(view, at: world.now, into: &actions)
         #expect(world.nodes[0].copies(of: slot).isEmpty && actions.contains(.continueWork))
+        while world.nodes[0].takeDirty() != nil {}
         var lost = 0
         var batches = 0
         while world.nodes[0].hasWork {
             actions = []
             var left = 1_000
             world.nodes[0].work(&left, at: world.now, into: &actions)
-            let told = actions.filter { if case .copyLost = $0 { true } else { false } }.count
+            var told = 0
+            while world.nodes[0].takeDirty() != nil { told += 1 }
             #expect(told <= 1_000)
             lost += told
             batches += 1

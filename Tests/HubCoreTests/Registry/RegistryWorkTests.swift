@@ -75,7 +75,7 @@ struct RegistryWorkTests {
         world.act(1) { $0.viewChanged(view, at: $1, into: &$2) }
         #expect(world.nodes[1].counts.running == Self.many)
         #expect(world.dearest <= 4 * UInt64(Limits.batchWork), "\(world.dearest)")
-        #expect(world.notes[1].filter { if case .copyLost = $0 { true } else { false } }.count == Self.many)
+        #expect(!world.nodes[1].hasWork)
     }
 
     @Test("comparing thousands of equal children looks at none of them (W48, W49)")
