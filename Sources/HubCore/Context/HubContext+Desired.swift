@@ -5,7 +5,7 @@
 extension HubContext {
     mutating func desiredFact(_ slot: Slot) -> DesiredFact {
         guard registry.desired(of: slot) == .running else { return .notRunning }
-        let isNew = decided.isWatched(slot) && registry.stamp(of: slot).incarnation == incarnation
+        let isNew = decided.awaitsFirstInstance(of: slot) && registry.stamp(of: slot).incarnation == incarnation
         return .running(registry.restart(of: slot), isNew: isNew)
     }
 
@@ -15,6 +15,11 @@ extension HubContext {
         let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
         _ = registry.wish(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
+    }
+
+    /// The start of a child failed. One that may sleep goes on sleeping, for a stop would erase what is stored of it.
+    mutating func takeBackStart(of slot: Slot) {
+        stopDesiring(of: slot, sleeps: registry.child(of: slot)?.idle != nil)
     }
 
     /// Whether a user stopped the child. What a node ended of its own accord, because it had done its work or could not be

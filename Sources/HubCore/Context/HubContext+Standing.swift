@@ -23,7 +23,7 @@ extension HubContext {
     /// Whether what nobody seems to have may be started: the others have told what they have, or had the time to.
     @inline(__always)
     mutating func mayStart() -> Bool {
-        serves && isConfirmed() && isPastMargin() && isReunited()
+        serves && isConfirmed() && isPastMargin() && formerMembers.areBack(at: now)
     }
 
     /// Whether what a life of this node ran that was declared dead, and nobody seems to have taken, may go on.
@@ -58,10 +58,6 @@ extension HubContext {
 
     /// Whether what members fell silent with may be taken over: by now they know that they lack quorum.
     func isPastMargin() -> Bool { now >= takeoverFrom }
-
-    /// Whether all are there that may have later states of what this node is to begin, or had the time to come.
-    @inline(__always)
-    func isReunited() -> Bool { formerMembers.missing.isEmpty || now >= formerMembers.until }
 
     /// Whether this node, which leaves, runs a child no longer: nobody takes it, or there is no more time.
     func isLeft(owner: NodeName?, isMoving: Bool = false) -> Bool {

@@ -112,4 +112,7 @@ struct FormerMembers: Hashable, Sendable {
     var missing: Set<NodeName> = []
     /// Nobody waits for them any longer.
     var until = Instant.distantFuture
+
+    /// Whether all are there, or had the time to come.
+    func areBack(at now: Instant) -> Bool { missing.isEmpty || now >= until }
 }

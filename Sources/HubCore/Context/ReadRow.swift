@@ -18,6 +18,12 @@ package struct ReadRow: Hashable, Sendable {
         self.isComing = isComing
     }
 
+    /// The activation that calls go to, once it is known to run.
+    package var host: Route? {
+        guard !isComing, case .wished(_, _, _, let hosts) = content else { return nil }
+        return hosts.first
+    }
+
     package enum End: Hashable, Sendable {
         /// Under this stamp: whatever began after it is another life.
         case stopped(Stamp)

@@ -10,7 +10,7 @@ package enum CopyMessage: Hashable, Sendable {
     case held(ChildID, Epoch, number: UInt64)
     /// These run on the sender, which needs no copies of them there.
     case dropped([ChildID])
-    /// The sender holds copies of these and has not heard of them for long.
+    /// The sender holds copies of these that an earlier host gave it, or of which it has not heard for long.
     case holds([ChildID])
     /// These are about to begin on the sender: who has a copy?
     case wanted([ChildID])

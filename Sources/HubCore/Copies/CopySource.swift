@@ -40,6 +40,8 @@ package struct CopySource: Hashable, Sendable {
     private let interval: Duration
     /// The turns that had finished when the state changed last.
     package private(set) var version: UInt64
+    /// The turns whose effects all copies had at some time: no synchronous answer tells of a later one.
+    package private(set) var confirmed: UInt64
     private var taken: Taken?
     private var lastNumber: UInt64 = 0
     private var isTaking = false
@@ -52,6 +54,7 @@ package struct CopySource: Hashable, Sendable {
     package init(every interval: Duration, version: UInt64) {
         self.interval = interval
         self.version = version
+        confirmed = version
     }
 
     /// The nodes that have a copy or are about to.
@@ -72,10 +75,19 @@ extension CopySource {
     package mutating func turnEnded(_ version: UInt64) { self.version = max(self.version, version) }
 
     /// The nodes that are to have copies changed.
-    package mutating func choose(_ nodes: [NodeName], present: Set<NodeName>) {
-        holders.removeAll { !present.contains($0.node) }
-        for place in holders.indices { holders[place].isWanted = nodes.contains(holders[place].node) }
+    ///
+    /// - Parameter awaited: former members that answers go on waiting for, if they did.
+    package mutating func choose(_ nodes: [NodeName], present: Set<NodeName>, awaited: Set<NodeName> = []) {
+        holders.removeAll { !present.contains($0.node) && !awaited.contains($0.node) }
+        for place in holders.indices where !awaited.contains(holders[place].node) {
+            holders[place].isWanted = nodes.contains(holders[place].node)
+        }
         for node in nodes where !isHolder(node) { holders.append(Holder(node: node)) }
+    }
+
+    /// A node has a copy from an earlier host. If it is not to have one, it is dismissed once the others do.
+    package mutating func inherit(_ node: NodeName) {
+        if !isHolder(node) { holders.append(Holder(node: node, isWanted: false)) }
     }
 
     /// The state was taken after so many turns.
@@ -114,7 +126,7 @@ extension CopySource {
         if isNew { holders[place].held = nil }
     }
 
-    /// The process goes on under another epoch: whoever has a state of before has none.
+    /// The process goes on under another epoch, or merged another state into its own: whoever has a state of before has none.
     package mutating func renewed() {
         taken = nil
         for place in holders.indices { (holders[place].held, holders[place].sent) = (nil, nil) }
@@ -125,6 +137,7 @@ extension CopySource {
     /// - Parameter isRestless: the process also changes while nobody calls it.
     package mutating func next(isRestless: Bool = false, at now: Instant) -> Step {
         var step = Step()
+        confirmed = max(confirmed, holders.lazy.filter(\.isWanted).map { $0.held?.version ?? 0 }.min() ?? version)
         guard !holders.isEmpty else { return step }
         if !isTaking { take(&step, isRestless, at: now) }
         if let taken { send(taken, &step, at: now) }
@@ -153,6 +166,7 @@ extension CopySource {
 
     private mutating func send(_ taken: Taken, _ step: inout Step, at now: Instant) {
         for place in holders.indices where holders[place].held?.number != taken.number {
+            guard holders[place].isWanted || holders[place].held != nil else { continue }
             let due = holders[place].sentAt.advanced(by: Limits.copyResend)
             if holders[place].sent != nil, now < due {
                 Instant.lower(&step.wake, to: due)

@@ -9,6 +9,8 @@ package struct CopyVault: Hashable, Sendable {
         package var since: Instant
         /// When its host was last heard of it.
         package var heard: Instant
+
+        package var epoch: Epoch { copy.state.gate.epoch }
     }
 
     private var all: [ChildID: Kept] = [:]
@@ -32,9 +34,46 @@ package struct CopyVault: Hashable, Sendable {
         return true
     }
 
+    /// The same for a state that its host sends, and may answer callers for if it is kept.
+    ///
+    /// - Parameter route: where the child runs, as far as this node knows.
+    package mutating func receive(
+        _ copy: FoundCopy, of child: ChildID, from host: NodeName, route: Route?, at now: Instant
+    ) -> Bool {
+        let epoch = copy.state.gate.epoch
+        // Another node took the child over, and goes on without this state.
+        if let route, route.node != host, route.epoch > epoch { return false }
+        if let known = all[child], known.epoch > epoch, route == Route(node: host, epoch: epoch),
+            isAbandoned(known, at: now)
+        {
+            all[child] = nil
+        }
+        return keep(copy, of: child, from: host, at: now)
+    }
+
+    /// A node says that the copy is not needed. That counts if it came from there, or the child has gone on there since.
+    ///
+    /// - Returns: whether it is dropped.
+    package mutating func dismiss(_ child: ChildID, by peer: NodeName, route: Route?, at now: Instant) -> Bool {
+        if let kept = all[child], kept.host != peer {
+            guard let route, route.node == peer, route.epoch >= kept.epoch || isAbandoned(kept, at: now) else {
+                return false
+            }
+        }
+        drop(child)
+        return true
+    }
+
+    /// Of a copy that is later than any activation this node knows: whether it would have heard of that one by now, had it lived.
+    private func isAbandoned(_ kept: Kept, at now: Instant) -> Bool {
+        kept.since.duration(to: now) >= Limits.copyResend
+    }
+
     /// The copy as somebody else gets it, with its age.
-    package func found(_ child: ChildID, at now: Instant) -> FoundCopy? {
-        guard let kept = all[child] else { return nil }
+    ///
+    /// - Parameter own: the last state of an instance on this node; the newer of the two counts.
+    package func found(_ child: ChildID, own: FoundCopy? = nil, at now: Instant) -> FoundCopy? {
+        guard let kept = all[child], own.map(kept.copy.isNewer) ?? true else { return own }
         var copy = kept.copy
         copy.age = copy.age + kept.since.duration(to: now)
         return copy

@@ -19,7 +19,9 @@ public protocol RedundancyStrategy: Sendable {
     /// Which of a child's instances work: these run their bodies and take calls of ``Role/active`` processes. By default only
     /// the one that is called.
     ///
-    /// - Parameter hosts: the nodes that have one, that of the called one first; it works whatever the answer.
+    /// - Parameters:
+    ///   - child: the child whose instances these are.
+    ///   - hosts: the nodes that have one, that of the called one first; it works whatever the answer.
     func active(of child: ChildID, among hosts: [NodeName]) -> Set<NodeName>
 }
 
@@ -84,6 +86,7 @@ extension RedundancyStrategy where Self == SingleInstance {
 extension RedundancyStrategy where Self == ReplicatedInstances {
     /// - Parameters:
     ///   - copies: on how many nodes each child has an instance, the one that is called among them.
+    ///   - model: whether one instance is active, or all are.
     ///   - signal: of which roles processes are told.
     public static func replicated(
         _ copies: Int = 2, model: RedundancyModel = .activePassive, signal: RoleSignal = .all

@@ -94,7 +94,10 @@ extension Hosting {
 
     private func manner(of child: HostedChild, _ plan: MovePlan, _ hub: inout HubContext) -> MoveManner {
         guard plan.isHot, let kind = hub.registry.kind(of: child.slot.slot) else { return .cold }
-        if plan.handsOver, hub.settings.handovers.contains(kind) { return .handover }
+        if plan.handsOver, hub.settings.handovers.contains(kind) {
+            // Without a state here its target has to look for one, in copies and stores, as after a crash.
+            return child.phase == .active || child.state != nil ? .handover : .cold
+        }
         // Otherwise the old instance goes on until the new one is there, and only one may own the child.
         return hub.settings.authority == .asked ? .cold : .makeFirst
     }

@@ -5,7 +5,8 @@
 package enum HubEvent: Hashable, Sendable {
     // MARK: From the node
 
-    /// What an earlier life of this node recorded, and which members it knew last. Comes before the first view, or never.
+    /// What an earlier life of this node recorded, and which members it knew last.
+    /// Comes before the first view, unless the store was away.
     case recalled(DesiredRecords, members: [NodeName])
     /// The settled view of the members that run this hub, this node among them if it serves. The first one starts the
     /// hub; a life of this node that changed is a new incarnation in it.

@@ -202,7 +202,8 @@ extension HubMachine {
             into: &hub.step.actions)
         guard let wished else { return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub) }
         if nodes.isEmpty { placer.noteOwned(wished.slot, &hub) }
-        let state = ItemState.starting(stamp: wished.stamp, mark: wished.mark.number, isOurs: !request.isDeclared)
+        let state = ItemState.starting(
+            stamp: wished.stamp, mark: wished.mark.number, isOurs: !request.isDeclared, isFirst: true)
         hub.decided.set(state, of: place, slot: wished.slot)
         acknowledgements.watch(wished.slot, place, &hub)
         look(at: wished.slot)  // it starts in the step in which it is wished, so that its copy is told with it
@@ -223,7 +224,7 @@ extension HubMachine {
             guard hub.registry.routes(of: slot).isEmpty, isOurs || existing == .keep else {
                 return startExisting(slot, item, existing, request, place)
             }
-            if isOurs { hub.stopDesiring(of: slot) }
+            if isOurs { hub.takeBackStart(of: slot) }
             stamp = hub.registry.stamp(of: slot)
         }
         acknowledgements.say(.decided(.failed(.startFailed(.unknownKind, on: hub.node)), stamp: stamp), place, &hub)
@@ -250,6 +251,7 @@ extension HubMachine {
         _ slot: Slot, _ item: StartItem, _ existing: StartOptions.ExistingPolicy, _ request: OperationRequest,
         _ place: ItemPlace
     ) {
+        let isFirst = hub.registry.origin(of: slot) == request.operation
         if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }
         let isOurs = hub.registry.origin(of: slot) == request.operation
         let hasWaited = hosting.endWait(of: slot, &hub)
@@ -260,7 +262,7 @@ extension HubMachine {
         // Told again, whoever desired it: the answer says how many hold it.
         let mark = hub.registry.tellAgain(slot).number
         let state = ItemState.starting(
-            stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared)
+            stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared, isFirst: isFirst)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
         look(at: slot)

@@ -38,7 +38,7 @@ extension HubMachine {
     private mutating func failStarts(_ slot: Slot, _ fault: StartFault, isElsewhere: Bool) {
         var falls = false
         for item in hub.decided.watchers(of: slot) {
-            guard case .starting(let stamp, _, let isOurs) = hub.decided.state(of: item) else { continue }
+            guard case .starting(let stamp, _, let isOurs, _) = hub.decided.state(of: item) else { continue }
             hub.decided.unwatch(slot, item)
             if isElsewhere {
                 hub.decided.passOn(item)  // the asking node asks again, and the next owner makes it
@@ -49,7 +49,7 @@ extension HubMachine {
         }
         guard falls else { return }
         if let place = hosting.children.place(of: slot) { hosting.drop(place, &hub) }
-        hub.stopDesiring(of: slot)
+        hub.takeBackStart(of: slot)
     }
 
     /// An instance took a state in: that of its predecessor, or of one that it met.

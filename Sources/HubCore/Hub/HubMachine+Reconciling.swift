@@ -23,7 +23,7 @@ extension HubMachine {
             guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
                 return
             }
-            if isRefused(slot) { return hub.stopDesiring(of: slot) }
+            if isRefused(slot) { return hub.takeBackStart(of: slot) }
             let named = hub.owner(of: slot)
             guard named == hub.node || hub.isGivenToThisNode(slot) else { return }
             owner = named

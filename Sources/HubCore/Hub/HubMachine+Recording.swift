@@ -8,15 +8,18 @@ extension HubMachine {
         if hub.registry.hasUnrecorded { hub.step.record(hub.registry.takeRecords()) }
     }
 
-    /// What an earlier life of this node recorded. Comes before the first view.
+    /// What an earlier life of this node recorded.
     ///
     /// - Parameter members: whom it knew last.
     mutating func recall(_ records: DesiredRecords, _ members: [NodeName]) {
-        guard !isBorn else { return }
-        isRecalled = true
         hub.registry.recall(records, at: hub.now, into: &hub.step.actions)
+        if isBorn { return beginSweep() }
+        isRecalled = true
         hub.formerMembers.missing = Set(members).subtracting([hub.node])
     }
+
+    /// Whether all members of an earlier life are back, or had the time to come.
+    package func isReunited(at now: Instant) -> Bool { hub.formerMembers.areBack(at: now) }
 
     /// The members changed.
     mutating func awaitFormerMembers(in view: MemberView) {

@@ -57,8 +57,10 @@ public struct MovePlan: Hashable, Sendable {
 
     /// The new instance is made while the old one serves, and takes its state over if the kind has one to hand over.
     ///
-    /// - Parameter retention: how long the turns that run then may take to end. If they take longer, the child stays, and the
-    ///   move is tried again later.
+    /// - Parameters:
+    ///   - retention: how long the turns that run then may take to end. If they take longer, the child stays, and the
+    ///     move is tried again later.
+    ///   - handover: whether the state is transferred.
     public static func hot(retention: Duration = .seconds(5), handover: Bool = true) -> MovePlan {
         MovePlan(handsOver: handover, retention: retention)
     }

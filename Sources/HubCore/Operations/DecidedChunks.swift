@@ -143,8 +143,9 @@ package struct Watchers: Hashable, Sendable, Sequence, IteratorProtocol {
 /// What a decided child waits for.
 package enum ItemState: Hashable, Sendable {
     /// The wish `stamp` is written; an instance is to run. `isOurs`: the operation made the wish, which falls with it.
+    /// `isFirst`: the child was not desired before this operation.
     /// → holding, answered, or passed on
-    case starting(stamp: Stamp, mark: UInt64, isOurs: Bool)
+    case starting(stamp: Stamp, mark: UInt64, isOurs: Bool, isFirst: Bool = false)
     /// The tombstone is written; these nodes are to hold it and to show no copy. → holding
     case stopping(stamp: Stamp, mark: UInt64, hosts: [NodeName])
     /// The wish names another host; the child is to run there. → holding, or answered
@@ -209,6 +210,12 @@ extension DecidedChunks {
 
     package mutating func unwatch(_ slot: Slot, _ item: ItemPlace) {
         if watches.reduce(slot.index, { $0.remove(item) }) { unwatched.append(slot) }
+    }
+
+    /// Whether the start that made the child desired waits for its first instance. Whoever else waits, for a move or with a
+    /// start that keeps what is there, may wait for a child that has lived.
+    package func awaitsFirstInstance(of slot: Slot) -> Bool {
+        watchers(of: slot).contains { if case .starting(_, _, _, true) = state(of: $0) { true } else { false } }
     }
 
     /// How long those who wait for this slot go on waiting, the most patient of them.

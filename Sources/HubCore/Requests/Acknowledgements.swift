@@ -35,7 +35,7 @@ extension Acknowledgements {
         guard hub.decided.isWatched(slot) else { return }
         for place in hub.decided.watchers(of: slot) {
             switch hub.decided.state(of: place) {
-            case .starting(let stamp, let mark, _): settleStart(slot, stamp, mark, place, hosted, &hub)
+            case .starting(let stamp, let mark, _, _): settleStart(slot, stamp, mark, place, hosted, &hub)
             case .stopping(let stamp, let mark, let hosts): settleStop(slot, stamp, mark, hosts, place, hosted, &hub)
             case .moving(let stamp, let mark, let host): settleMove(slot, stamp, mark, to: host, place, &hub)
             case .holding, .answered, nil: hub.decided.unwatch(slot, place)

@@ -29,6 +29,8 @@ package enum Chance: UInt64 {
     case gossip = 11
     /// Whether hubs keep what runs where it outlives them.
     case stores = 12
+    /// On how many nodes the state of a child is.
+    case copies = 13
 
     /// The stream of this purpose in the world of a seed.
     package func stream(of seed: UInt64) -> SeededGenerator {

@@ -78,9 +78,11 @@ extension HostedHub {
         let climate = world.plan.climate.hubs
         guard !world.isClosing, !isLeaving else { return nextRequest = nil }
         nextRequest = now.advanced(by: .nanoseconds(chance.within(.milliseconds(10)...climate.pace * 2)))
-        if !(settings.partition is Divergence), chance.below(1_000) == 0 { return resetClusterSize() }
+        if !(settings.partition is Divergence), chance.below(1_000) == 0, !world.losesNothing {
+            return resetClusterSize()
+        }
         let deadline = Duration.nanoseconds(chance.within(.milliseconds(200)...HubClimate.longestDeadline))
-        if chance.below(100) == 0 { return requestMuch(climate, deadline) }
+        if chance.below(100) == 0, !world.losesNothing { return requestMuch(climate, deadline) }
         let count = 1 + chance.index(below: climate.batch)
         if climate.isEachIDUsedOnce { return requestOnce(count, climate, deadline) }
         let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: climate.children))") }
@@ -99,7 +101,7 @@ extension HostedHub {
         if chance.below(3) > 0 {
             return move(ids[0], to: Seats.name(chance.index(below: world.plan.nodes)), deadline: deadline)
         }
-        let kinds: [Behaviour] = [.ok, .ok, .ok, .slow, .lazy, .rare]
+        let kinds: [Behaviour] = [.ok, .ok, .ok, .slow, .lazy, world.losesNothing ? .ok : .rare]
         start(ids.map { Child(id: $0, kind: chance.pick(kinds).kind) }, StartOptions(deadline: deadline))
     }
 

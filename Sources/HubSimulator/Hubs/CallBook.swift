@@ -41,6 +41,8 @@ struct CallBook {
     private var calls: [Call] = []
     private var increments = [Increment(call: -1, before: 0)]
     private var records: [HubChild: Record] = [:]
+    /// Where nothing may be lost: the latest state that an answer told of.
+    private var answered: [HubChild: State] = [:]
     private(set) var ended: UInt64 = 0
 
     private var last: State { increments.count - 1 }
@@ -58,7 +60,10 @@ struct CallBook {
     mutating func execute(_ number: Int, on state: State, of child: ChildID, on hub: HostedHub) -> State {
         hub.world.note(call: number, hub, "to \(child) is executed on state \(state)")
         // Two processes of one child may each execute it, while nodes that live do not see each other: one of them goes.
-        if case let old = calls[number].increment, old > 0, contains(state, old) || !hub.world.isDivided(hub.id) {
+        // And a copy executes again what its lost predecessor had not passed on.
+        if case let old = calls[number].increment, old > 0,
+            contains(state, old) || (hub.copies == nil && !hub.world.isDivided(hub.id))
+        {
             hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)")
         }
         if calls[number].end == .failed(.notExecuted) {
@@ -83,6 +88,7 @@ struct CallBook {
             hub.complain(.outcome, "call \(number) to \(child) is said to be executed, and was not (S7)")
         case .failed(.notExecuted) where increment > 0:
             hub.complain(.outcome, "call \(number) to \(child) was executed, and is said never to be (S7)")
+        case .answered where hub.world.losesNothing: break  // judged when it was sent
         case .answered:
             guard let record = records[calls[number].key], increment > record.loses,
                 !contains(record.state, increment), !hub.world.isDivided(hub.id)
@@ -90,6 +96,24 @@ struct CallBook {
             hub.complain(.lost, "call \(number) to \(child) is answered, and its effect is lost (S3)")
         default: break
         }
+    }
+
+    /// An answer leaves a process that may lose nothing: all answers of a child tell of one line of states (S4).
+    mutating func answers(_ number: Int, from state: State, on hub: HostedHub) {
+        var told = state
+        while told > 0, increments[told].call != number { told = increments[told].before }
+        let key = calls[number].key
+        let last = answered[key] ?? 0
+        if !contains(max(last, told), min(last, told)) {
+            hub.complain(.lost, "\(key.child) answers from state \(told), and did from \(last) of another line (S4)")
+        }
+        answered[key] = max(last, told)
+    }
+
+    /// The state that is left of such a process holds all that it answered.
+    func checkKept(_ state: State, of child: ChildID, on hub: HostedHub) {
+        guard let last = answered[HubChild(hub: hub.id, child: child)], !contains(state, last) else { return }
+        hub.complain(.lost, "\(child) goes on without call \(increments[last].call), which was answered (S4)")
     }
 
     private func contains(_ state: State, _ increment: State) -> Bool {
@@ -106,7 +130,7 @@ struct CallBook {
         var record = records[key] ?? Record()
         if record.state != state {
             if hub.world.isDivided(hub.id) { record.loses = last }
-            if let call = lostCall(between: record, and: state) {
+            if !hub.world.losesNothing, let call = lostCall(between: record, and: state) {
                 hub.complain(.lost, "\(child) goes on without call \(call), which was answered (S3)")
             }
             record.state = state

@@ -21,6 +21,11 @@ extension HostedHub {
         case .turnEnds(let number, let turn, let caller): endTurn(number, turn, caller)
         case .expires(let number, let turn, let request): expire(number, turn, request)
         case .forgets(let number, let request): _ = instances[number]?.gate.forget(request)
+        case .copiesDue(let number): updateFlow(number) { _ in }
+        case .takesCopy(let number): takeCopy(number)
+        case .answerExpires(let number, let waiter): answerExpires(number, waiter)
+        case .choosesHolders: chooseHolders()
+        case .searchEnds(let number): updateSearch(number) { $0.giveUp() }
         case .wakes(let key): wake(key)
         case .drains: post(.drainAsked(deadline: world.plan.climate.hubs.drainDeadline))
         case .empties: post(.emptyAsked(deadline: world.plan.climate.hubs.drainDeadline))
@@ -52,6 +57,11 @@ extension HostedHub {
         places[id] = number
         later(.gaveUp(number), after: Time(order.deadline))
         guard behaviour.canRun(on: seat) else { return later(.failed(number, .unknownKind), after: 20_000) }
+        if !searchCopies(number) { initialize(number) }
+    }
+
+    func initialize(_ number: UInt64) {
+        guard let behaviour = instances[number]?.behaviour else { return }
         switch behaviour {
         case .ok, .lazy, .exit, .crash, .tired, .rare: later(.made(number), after: chance.within(0...200_000))
         case .slow:
@@ -84,7 +94,7 @@ extension HostedHub {
         }
         if instance.stop != nil { return begin(ending: number, .stopped) }
         if let kept = instance.handed {
-            instances[number]?.gate = Gate(continuing: kept, under: instance.id.epoch, as: .newLine)
+            instances[number]?.gate = Gate(continuing: kept, under: instance.id.epoch, as: instance.line)
         }
         run(number)
     }
@@ -103,6 +113,7 @@ extension HostedHub {
         routes.open(child, at: Route(node: name, epoch: instance.id.epoch))
         if let displaced { begin(ending: displaced, .stopped) }
         adopt(instance.handed, number)
+        beginFlow(number)
         begin(instances[number]?.gate.open() ?? [], number)
         routeChanged(of: child)
         live(number, instance.behaviour)
@@ -155,6 +166,7 @@ extension HostedHub {
             if order.cause == .shutdown { leaveBehind(child) }
             begin(ending: number, .stopped)
         case .running, .sealed:
+            instances[number]?.isSafe = Refusal(order.cause) != .notHere && !order.leavesState
             if isForgotten(by: order, instance) { world.calls.beginsAnew(child, on: self) }
             if instance.phase == .sealed, case .superseded(_?) = order.cause { world.calls.dropped(child, on: self) }
             if order.cause == .shutdown { leaveBehind(child) }
@@ -207,6 +219,7 @@ extension HostedHub {
         guard let instance = instances[number] else { return }
         // Its turns end first.
         if instance.gate.runningCount > 0 { return later(.ended(number, reason), after: .milliseconds(20)) }
+        releaseAnswers(number, isSafe: instance.isSafe)
         remove(number)
         guard instance.isReported else { return }
         world.marks.reach(.exit(reason.kind))
@@ -237,6 +250,7 @@ extension HostedHub {
         instances[number]?.gate.take(order.epoch, as: .newLine)
         world.calls.goesOn(renewed.child, with: instance.state, on: self)
         rename(number, as: renewed)
+        updateFlow(number) { $0.renewed() }
         routes.renew(renewed.child, from: order.instance.epoch, at: Route(node: name, epoch: order.epoch))
         routeChanged(of: renewed.child)
     }
@@ -249,7 +263,7 @@ extension HostedHub {
 
     func count(_ id: InstanceID) {
         guard let number = places[id], let instance = instances[number] else { return }
-        post(.turnsCounted(id, instance.gate.version))
+        post(.turnsCounted(id, instance.flow?.source.confirmed ?? instance.gate.version))
     }
 
     // MARK: - The slow authority

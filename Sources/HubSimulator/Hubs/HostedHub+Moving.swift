@@ -53,6 +53,7 @@ extension HostedHub {
             return post(.instanceNotSealed(order.instance, .busy))
         }
         var state = HandedState(bytes: CallBook.bytes(of: instance.state), gate: gate)
+        took(state, number)
         world.meddler?.change(&state)
         post(.instanceSealed(order.instance, state))
         if world.meddler?.servesAfterSealing == true { begin(instances[number]?.gate.open() ?? [], number) }

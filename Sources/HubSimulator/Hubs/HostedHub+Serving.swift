@@ -24,11 +24,12 @@ extension HostedHub {
         let turn = resident.mintTurn()
         guard let admission = admit(turn, call, number), let epoch = instances[number]?.gate.epoch else { return }
         world.note(call: call.waiter.number, self, "to \(call.child) arrives at \(epoch): \(admission)")
+        if copies != nil { errands.add(.answerExpires(number, call.waiter), at: call.deadline.nanoseconds) }
         switch admission {
         case .run: run(turn, call.waiter, number)
         case .waiting: break
         case .joined: world.marks.reach(.call(.joined))
-        case .answer: return reply(call.waiter, epoch)
+        case .answer: return reply(call.waiter, epoch, of: number)
         case .redirectHere:
             return answer(call.waiter, .refusal(.redirect(Route(node: name, epoch: epoch))), epoch)
         case .refuse(.stopped): return answer(call.waiter, .refusal(.notHere), epoch)
@@ -86,9 +87,11 @@ extension HostedHub {
         let ended = instances[number]?.gate.finish(turn, reply: stored)
         if let request = caller.request { later(.forgets(number, request), after: Time(Limits.windowTime)) }
         let answered = instances[number]?.take([turn] + (ended?.answered ?? [])) ?? []
-        for waiter in answered { reply(waiter, instance.gate.epoch) }
+        updateFlow(number) { $0.turnEnded(instance.gate.version + 1) }
+        for waiter in answered { reply(waiter, instance.gate.epoch, of: number) }
         begin(ended?.starts ?? [], number)
         if ended?.isSealed ?? false { turnsEnded(number) }
+        if instance.flow?.isTaking ?? false { takeCopy(number) }
     }
 
     /// The time of a sending is over. One that waits was not executed; of one that runs nobody knows what becomes of it.
@@ -148,7 +151,10 @@ extension HostedHub {
 
     // MARK: - Answers
 
-    private func reply(_ waiter: CallWaiter, _ epoch: Epoch) {
+    func replyNow(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
+        if world.losesNothing, let state = instances[number]?.state {
+            world.calls.answers(waiter.number, from: state, on: self)
+        }
         if waiter.peer == name { return replied(waiter.stream, epoch, from: nil) }
         resident.send(.reply, waiter.stream, ReplyEnvelope(epoch: epoch), to: waiter.peer, over: waiter.link)
     }

@@ -65,6 +65,9 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var lastOperation: UInt64 = 0
     @exclusivity(unchecked) var nextRequest: Instant?
 
+    /// `nil` where children have no copies.
+    @exclusivity(unchecked) var copies: SimulatedCopies?
+
     /// Counts the members once more, where a side needs quorum.
     @exclusivity(unchecked) var side: SideBook?
     @exclusivity(unchecked) var isPartitioned = false
@@ -85,13 +88,16 @@ final class HostedHub: MachineHolder {
         self.node = node
         var settings = world.plan.climate.hubs.hubSettings(of: node.seat)
         // Shipped hubs know their kinds; that one lacks a kind may also show only when it is to run it.
-        if world.plan.seed % 2 == 0 {
-            let seat = node.seat
-            settings.kinds = Set(
-                Behaviour.allCases.filter { $0.canRun(on: seat) }.map { ProcessKind($0.rawValue) })
-        }
+        let kinds = Set(Behaviour.kinds(on: node.seat))
+        if world.plan.seed % 2 == 0 { settings.kinds = kinds }
         world.meddler?.change(&settings)
         self.settings = settings
+        if world.plan.climate.hubs.copies > 1 {
+            let placement = CopyPlacement(
+                node: node.name, kinds: kinds, .replicated(world.plan.climate.hubs.copies), settings.distribution,
+                margin: settings.partition.takeoverMargin)
+            copies = SimulatedCopies(placement: placement)
+        }
         side = SideBook(settings.partition)
         load = BatchLoad(nodes: world.plan.nodes)
         looksAtTimersFirst = world.meddler?.looksAtHubTimersFirst == true
@@ -181,6 +187,7 @@ extension HostedHub {
 
     private func handle(_ event: HubEvent) {
         world.note(event, self)
+        if copies != nil { showCopies(event) }
         if load.begins(with: event) { load.start = machine.pulse().work }
         let known = effects.count
         if let meddler = world.meddler {
@@ -238,7 +245,11 @@ extension HostedHub {
         case .tell(let note):
             hooks.note(note, self)
             if case .informed(let isInformed) = note { informed(isInformed) }
-            if case .quorumChanged(let hasQuorum, _, _) = note { isPartitioned = !hasQuorum }
+            if case .quorumChanged(let hasQuorum, _, _) = note {
+                isPartitioned = !hasQuorum
+                copies?.placement.hasQuorum = hasQuorum
+                if copies != nil { chooseHolders() }
+            }
         }
     }
 
@@ -250,7 +261,7 @@ extension HostedHub {
     }
 
     /// What goes to several peers at once is encoded once, as the shipped driver does it.
-    private func encode(_ message: HubMessage) -> [UInt8]? {
+    func encode(_ message: HubMessage) -> [UInt8]? {
         let delta = message.delta
         if let delta, let lastDelta, lastDelta.delta == delta { return lastDelta.bytes }
         world.scratch.removeAll()
@@ -271,7 +282,7 @@ extension HostedHub {
     private func publish(_ changed: consuming [ReadRow]) {
         changed.takeAll { row in
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
-            if world.plan.climate.callers == 0 { return }
+            if copies != nil { showCopies(row) } else if world.plan.climate.callers == 0 { return }
             routes.publish(row)
             if !calls.isEmpty { routeChanged(of: row.child) }
         }

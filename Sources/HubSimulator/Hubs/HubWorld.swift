@@ -65,8 +65,12 @@ final class HubWorld {
         let isSomeClockSet = plan.faults.contains { if case .jump = $0.fault { true } else { false } }
         hasJumps = isSomeClockSet || plan.climate.wallSpread > 50
         areChildrenKept =
-            plan.profile == .moves || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
+            plan.profile == .moves || plan.profile == .copies
+            || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
     }
+
+    /// Neither a crash nor a split excuses the loss of what was answered.
+    var losesNothing: Bool { plan.profile == .copies && plan.nodes > 2 }
 
     /// Tombstones do not outlive every cut.
     var forgetsSoon: Bool {
@@ -144,7 +148,7 @@ final class HubWorld {
 
     /// Whether the process of a seat knows what to do with the state of a child: for some it is of the wrong release.
     func canRead(_ child: ChildID, on seat: Int) -> Bool {
-        if !plan.requests.isEmpty { return true }
+        if !plan.requests.isEmpty || losesNothing { return true }
         return child.rawValue.utf8.reduce(UInt64(seat) &+ plan.seed) { $0 &* 31 &+ UInt64($1) } % 11 != 0
     }
 

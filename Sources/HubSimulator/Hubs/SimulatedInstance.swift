@@ -5,6 +5,7 @@ internal import HubCore
 /// One instance of a simulated process: from its order until it has ended.
 struct SimulatedInstance {
     var id: InstanceID
+    let order: StartOrder
     let behaviour: Behaviour
     var phase = Phase.making
     /// When calls could first reach it.
@@ -25,9 +26,16 @@ struct SimulatedInstance {
     var waiters: [TurnID: CallWaiter] = [:]
     /// Its state is to be taken as soon as no turn runs.
     var sealing: SealOrder?
+    /// Whether the state that it begins with holds all that was answered.
+    var line = Continuation.newLine
+    /// `nil` until it is in service, and where it has no copies.
+    var flow: SimulatedFlow?
+    /// It ends, and nobody needs its copies for what it answers: it was stopped, or moved.
+    var isSafe = false
 
     init(_ order: StartOrder) {
         id = order.instance
+        self.order = order
         behaviour = Behaviour(order.child.kind)
         isHidden = order.isHidden
         gate = Gate(epoch: order.epoch)
@@ -58,7 +66,7 @@ struct SimulatedInstance {
 }
 
 /// Who waits for the answer of a sending.
-struct CallWaiter {
+struct CallWaiter: Equatable {
     /// The call in the book: its effect.
     let number: Int
     /// `nil` for a caller on this node that never left it.
@@ -90,6 +98,13 @@ enum Errand {
     case forgets(UInt64, RequestID)
     /// A call of this node is to hear of time.
     case wakes(UInt64)
+    /// The copies of an instance are to hear of time.
+    case copiesDue(UInt64)
+    case takesCopy(UInt64)
+    case choosesHolders
+    case answerExpires(UInt64, CallWaiter)
+    /// Members had their time to say what copies they have.
+    case searchEnds(UInt64)
     /// The slow authority speaks.
     case authorityAnswers
     case authorityRegained

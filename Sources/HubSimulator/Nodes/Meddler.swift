@@ -28,6 +28,8 @@ package protocol Meddler: AnyObject {
     func change(_ state: inout HandedState)
     /// Whether calls go on reaching an instance once its state was taken.
     var servesAfterSealing: Bool { get }
+    /// Whether answers leave before copies hold what they tell.
+    var answersBeforeCopies: Bool { get }
 }
 
 extension Meddler {
@@ -51,4 +53,5 @@ extension Meddler {
 
     package func change(_ state: inout HandedState) {}
     package var servesAfterSealing: Bool { false }
+    package var answersBeforeCopies: Bool { false }
 }

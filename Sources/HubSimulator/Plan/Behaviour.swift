@@ -45,5 +45,7 @@ enum Behaviour: String, CaseIterable {
         }
     }
 
+    static func kinds(on seat: Int) -> [ProcessKind] { allCases.filter { $0.canRun(on: seat) }.map(\.kind) }
+
     func canRun(on seat: Int) -> Bool { self != .rare || seat % 2 == 0 }
 }

@@ -37,6 +37,14 @@ enum ClimateMaker {
             climate.hubs.settings.registry.isRecorded = true
             climate.hubs.settings.reunion = .seconds(2)
         }
+        var copies = Chance.copies.stream(of: seed)
+        if profile == .copies || (profile == nil && copies.below(4) == 0) {
+            climate.hubs.copies = copies.pick([2, 2, 3])
+        }
+        if profile == .copies {
+            drawMoves(&climate)
+            climate.hubs.settings.partition = .majority(initialSize: nodes)
+        }
         return climate
     }
 

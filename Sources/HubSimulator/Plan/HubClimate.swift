@@ -28,6 +28,8 @@ package struct HubClimate: Hashable, Sendable {
     package var isPlacementRecorded = false
     /// How long a node that leaves has for moving its children off.
     package var drainDeadline = Limits.drainDeadline
+    /// On how many nodes the state of a child is before a call is answered.
+    package var copies = 1
     package var settings = HubSettings()
     /// Whether every second node tells everybody what changes, whatever the settings say: as while a cluster is changed over.
     package var isHalfPubSub = false

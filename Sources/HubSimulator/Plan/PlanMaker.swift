@@ -50,6 +50,7 @@ package struct PlanMaker {
             case .partitions: [.cut, .oneWay, .isolation, .halves, .swizzle, .ring, .reject]
             case .quorums: [.cut, .isolation, .halves, .halves, .ring, .pause, .crash, .vanish, .leave]
             case .churn: [.crash, .vanish, .restartStorm, .crashTogether, .coldStart, .leave, .drain, .twin]
+            case .copies: [.crash, .crash, .vanish, .pause, .isolation, .sever, .leave, .drain]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
             case .moves: [.leave, .leave, .drain, .drain, .crash, .vanish, .pause, .hiccups, .cut, .sever, .loss]
@@ -60,6 +61,7 @@ package struct PlanMaker {
     // MARK: - Storms
 
     private mutating func draw() {
+        if plan.profile == .copies { return drawOneAtATime() }
         if plan.nodes > 2, chance.below(4) == 0 { plan.absent = [chance.index(below: plan.nodes)] }
         for seat in plan.absent { plan.faults.append(Planned(within(2...10), .start(seat))) }
         var time = Time.seconds(3) + within(0...2)
@@ -69,6 +71,16 @@ package struct PlanMaker {
             time = max(end, latest) + Time.milliseconds(Int64(chance.below(14_000)))
         }
         drawExtra()
+        plan.faults.sort { $0.time < $1.time }
+    }
+
+    /// Each trouble is over, and its node back, before the next one comes.
+    private mutating func drawOneAtATime() {
+        var time = within(10...14)
+        while time < plan.duration {
+            draw(chance.pick(weights).trouble, at: time)
+            time = latest + within(8...12)
+        }
         plan.faults.sort { $0.time < $1.time }
     }
 
@@ -262,10 +274,11 @@ extension PlanMaker {
     private mutating func drawOrders(_ trouble: Trouble, at time: Time) {
         let node = someNode
         switch trouble {
-        case .drain where plan.profile == .moves: add(time, .empty(node, for: anySpan(upTo: 10)))
+        case .drain where plan.profile == .moves || plan.profile == .copies:
+            add(time, .empty(node, for: anySpan(upTo: 10)))
         case .drain: add(time, .drain(node))
         case .leave:
-            if chance.below(5) == 0 { return leaveTogether(from: time) }
+            if chance.below(5) == 0, plan.profile != .copies { return leaveTogether(from: time) }
             add(time, .leave(node, backAfter: anySpan(upTo: 12)))
         case .twin: add(time, .twin(of: node))
         case .find:

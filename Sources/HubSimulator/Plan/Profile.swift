@@ -20,6 +20,9 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// Nodes join, leave and are emptied, now and then one ends or cannot be reached, and children that nobody stops are sent
     /// from node to node while they are called.
     case moves
+    /// Children have synchronous copies and a side needs a majority. One node at a time ends, stands still, leaves or is cut
+    /// off, and nothing that was answered may be lost.
+    case copies
 }
 
 /// A world to be: everything that a run depends on.

@@ -97,6 +97,8 @@ extension HubMessage {
             "a cluster of \(news.size)\(news.hasBegun ? "" : ", not begun"), lost \(news.lost.map(\.name.rawValue).joined(separator: " "))"
         case .load(let load): "load \(load)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
+        case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
+            "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
         case .copy(let message): "\(message)"
         case .unknown: "a message of a newer version"
         }

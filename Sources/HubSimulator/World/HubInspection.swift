@@ -163,6 +163,16 @@ struct HubInspection {
     private func checkState(_ child: ChildID, _ host: HostedHub) {
         guard let number = host.open[child], let instance = host.instances[number] else { return }
         hubs.calls.goesOn(child, with: instance.state, on: host)
+        hubs.calls.checkKept(instance.state, of: child, on: host)
+        // L3: it has its copies again.
+        guard instance.flow != nil, max(instance.openSince, host.viewChangedAt) < world.now - .seconds(15) else {
+            return
+        }
+        let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
+        let holders = all.count { $0 !== host && $0.copies?.vault[child]?.epoch == instance.id.epoch }
+        if holders < min(able.count, world.plan.climate.hubs.copies - 1) {
+            host.complain(.placement, "\(child) has \(holders) copies, and \(able.count) nodes could hold one (L3)")
+        }
     }
 
     /// S11: it runs where its host itself thinks that it belongs. What a damped node owns once it is damped no more begins

@@ -31,7 +31,7 @@ extension HubError {
     /// A call was executed, and what it changed may be lost.
     init(unheld call: String, _ why: String) {
         self.init(
-            why == CopyFlow.ended ? .processStopped : .notStored,
+            why == CopyFlow.ended ? .processStopped : why == CopyFlow.partitioned ? .partitioned : .notStored,
             "\(call): executed, and what it changed may be lost: \(why)", outcome: .unknown)
     }
 }

@@ -11,13 +11,9 @@ internal import Synchronization
 /// made whose predecessor was lost.
 final class HubCopies: Sendable {
     struct State {
-        var view: MemberView?
-        var placement: PlacementView
-        /// Members that keep copies, and of which kinds.
-        var keepers: [NodeName: Set<ProcessKind>] = [:]
-        var greeted: Set<Incarnation> = []
-        /// Members that may yet say so, and since when they are there.
-        var met: [NodeName: Instant] = [:]
+        var placement: CopyPlacement { didSet { placements += 1 } }
+        /// How often that changed.
+        var placements = 0
         /// Of the children that run here.
         var flows: [ChildID: CopyFlow] = [:]
         var vault = CopyVault()
@@ -56,7 +52,6 @@ final class HubCopies: Sendable {
     /// What outlives the nodes; `nil` if nothing does.
     let storage: HubStorage?
     private let strategy: any RedundancyStrategy
-    private let distribution: any DistributionStrategy
     /// No child has copies, as far as this node's configuration goes.
     let isSingle: Bool
     private let sendMessage: @Sendable (CopyMessage, NodeName) -> Void
@@ -71,20 +66,18 @@ final class HubCopies: Sendable {
 
     init(
         _ hub: HubID, kinds: Set<ProcessKind>, _ strategy: any RedundancyStrategy,
-        _ distribution: any DistributionStrategy, _ storage: HubStorage?, _ instances: Instances, _ logger: Logger,
+        _ placement: CopyPlacement, _ storage: HubStorage?, _ instances: Instances, _ logger: Logger,
         send: @escaping @Sendable (CopyMessage, NodeName) -> Void
     ) {
         self.hub = hub
         self.kinds = kinds
         self.strategy = strategy
-        // Of a strategy whose answers are recorded another one may come each time.
-        self.distribution = distribution.decidedBy == .leader ? RendezvousHashing() : distribution
         self.storage = storage
         self.instances = instances
         sendMessage = send
         self.logger = logger
         isSingle = strategy is SingleInstance
-        state = Mutex(State(placement: PlacementView(version: 0, node: instances.calls.name, members: [])))
+        state = Mutex(State(placement: placement))
     }
 
     /// Members tell each other of copies: there are instances that wait to take over, or each node has a store of its own.
@@ -121,24 +114,7 @@ final class HubCopies: Sendable {
     /// - Parameter least: how many nodes are to have it, whatever the strategy says.
     func nodes(of child: Child, besides host: NodeName, atLeast least: Int = 1) -> [NodeName] {
         if isSingle, least < 2 { return [] }
-        let (view, keepers, met) = state.withLock { ($0.placement, $0.keepers, $0.met) }
-        let now = Clock.elapsed()
-        var able = view
-        able.members = view.members.filter { member in
-            if member.name == host { return true }
-            if let known = member.name == own ? kinds : keepers[member.name] { return known.contains(child.kind) }
-            // What is answered before it has said so is to be on two nodes too.
-            return met[member.name].map { $0.duration(to: now) < Limits.copyStranger } ?? false
-        }
-        let others = max(strategy.copies(of: child, in: view), least) - 1
-        guard others > 0, !able.members.isEmpty else { return [] }
-        let copies = min(others, able.members.count) + 1
-        var named = distribution.owners(of: [child.id], copies: copies, in: able).first ?? []
-        if named.count < copies {
-            let all = RendezvousHashing().owners(of: [child.id], copies: able.members.count, in: able)[0]
-            named += all.filter { !named.contains($0) }
-        }
-        return Array(named.filter { $0 != host }.prefix(others))
+        return state.withLock { $0.placement }.nodes(of: child, besides: host, atLeast: least, at: Clock.elapsed())
     }
 
     /// What the instance on a node does.
@@ -152,30 +128,26 @@ final class HubCopies: Sendable {
 extension HubCopies {
     /// The members changed.
     func see(_ view: MemberView) {
-        let members = view.members.filter { $0.service == .inService }.map {
-            PlacementView.Candidate(
-                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
-        }
-        let present = Set(view.members.map(\.name))
         let now = Clock.elapsed()
-        let (strangers, over) = state.withLock { state in
-            state.view = view
-            state.placement = PlacementView(version: view.version, node: own, members: members)
-            state.keepers = state.keepers.filter { present.contains($0.key) }
-            state.met = state.met.filter { present.contains($0.key) }
-            let strangers = view.members.filter { $0.name != own && !state.greeted.contains($0.incarnation) }
-            state.greeted = Set(view.members.map(\.incarnation))
-            for member in strangers { state.met[member.name] = now }
-            return (strangers.map(\.name), state.updateSearches { $0.see(present) })
+        let ((strangers, changes), over) = state.withLock { state in
+            let seen = state.placement.see(view, at: now)
+            let present = state.placement.present
+            return (seen, state.updateSearches { $0.see(present) })
         }
         // A process of that name may have been here before: the new one has nothing of what it held.
         for node in strangers { linked(node, isNew: true) }
         for search in over { search.open() }
         if view[own]?.service == .inService { storage?.remember(members: view.members.map(\.name)) }
-        if tellsMembers, !strangers.isEmpty {
-            let later = now.advanced(by: Limits.copyStranger + .milliseconds(10))
+        for change in changes where tellsMembers {
+            let later = change.advanced(by: .milliseconds(10))
             _ = calls.deadlines.add(.action { [weak self] in self?.chooseAgain() }, at: later)
         }
+        chooseAgain()
+    }
+
+    /// This side of the cluster may run children from now on, or no longer.
+    func see(hasQuorum: Bool) {
+        state.withLock { $0.placement.hasQuorum = hasQuorum }
         chooseAgain()
     }
 
@@ -196,16 +168,7 @@ extension HubCopies {
         guard !flows.isEmpty else { return }
         // It ends when all were looked at; whoever drives the hub does not wait for that.
         Task.detached {
-            var lacking = 0
-            for flow in flows {
-                let nodes = self.holders(of: flow)
-                let (present, view) = self.state.withLock {
-                    (Set(($0.view?.members ?? []).map(\.name)), $0.placement)
-                }
-                flow.update { $0.choose(nodes, present: present.union([self.own])) }
-                let wanted = self.strategy.copies(of: flow.child, in: view)
-                if wanted < .max, nodes.count(where: { $0 != self.own }) + 1 < wanted { lacking += 1 }
-            }
+            let lacking = flows.count { !self.chooseHolders(of: $0) }
             guard lacking > 0, self.faults.admits(at: Clock.elapsed()) else { return }
             self.logger.notice(
                 "there are too few nodes for all copies: more are made when nodes come",
@@ -213,22 +176,38 @@ extension HubCopies {
         }
     }
 
+    /// - Returns: whether there are nodes for all its copies.
+    private func chooseHolders(of flow: CopyFlow) -> Bool {
+        while true {
+            let (placement, number) = state.withLock { ($0.placement, $0.placements) }
+            let nodes = holders(of: flow)
+            let awaited = placement.awaited(at: Clock.elapsed())
+            flow.update { $0.choose(nodes, present: placement.present.union([own]), awaited: awaited) }
+            // Another thread may have chosen by later members meanwhile.
+            guard number == state.withLock({ $0.placements }) else { continue }
+            let wanted = placement.copies(of: flow.child)
+            return wanted == .max || nodes.count(where: { $0 != own }) + 1 >= wanted
+        }
+    }
+
     /// Readers of this node learn what the hub's machine knows.
     func published(_ rows: [ReadRow]) {
-        let (gone, missing) = state.withLock { state -> ([ChildID], [ChildID]) in
-            if state.vault.isEmpty, state.standbys.isEmpty { return ([], []) }
-            var (gone, missing) = ([ChildID](), [ChildID]())
+        var (gone, missing, moved) = ([ChildID](), [ChildID](), [NodeName: [ChildID]]())
+        state.withLock { state in
+            if state.vault.isEmpty, state.standbys.isEmpty { return }
             for row in rows {
-                if row.end != nil {
-                    if state.vault[row.child] != nil || state.standbys[row.child] != nil { gone.append(row.child) }
-                } else if case .wished = row.content, state.vault[row.child] != nil, state.standbys[row.child] == nil {
-                    missing.append(row.child)
+                let (kept, hasStandby) = (state.vault[row.child], state.standbys[row.child] != nil)
+                if row.end != nil, kept != nil || hasStandby { gone.append(row.child) }
+                guard let kept, case .wished = row.content else { continue }
+                if !hasStandby { missing.append(row.child) }
+                if let host = row.host, host.node != own, host.epoch > kept.epoch {
+                    moved[host.node, default: []].append(row.child)
                 }
             }
-            return (gone, missing)
         }
         for child in gone { drop(child, .stopped) }
         for child in missing { standBy(child) }
+        for (host, children) in moved { sendAll(children, to: host) { .holds($0) } }
     }
 
     /// An instance of the hub is in service.
@@ -238,10 +217,14 @@ extension HubCopies {
             guard let instance = calls.table.instance(ProcessID(hub: hub, child: activation.child)),
                 let flow = instance.copies
             else { continue }
-            state.withLock { $0.flows[activation.child] = flow }
+            let placements = state.withLock { state in
+                state.flows[activation.child] = flow
+                return state.placements
+            }
             endStandby(of: activation.child, .superseded(nil))
             let version = instance.gate.withLock { $0.version }
             flow.begin(version: version, on: holders(of: flow))
+            if placements != state.withLock({ $0.placements }) { _ = chooseHolders(of: flow) }
             if let idle = flow.child.idle { watch(activation.child, idle) }
         }
     }
@@ -300,6 +283,10 @@ extension HubCopies: CopyKeeper {
             // What failed is begun again, mostly here.
             guard let latest, case .failed = exit else { return }
             _ = state.vault.keep(latest, of: instance.child, from: own, at: now)
+        }
+        // Its successor may have sent a state while it ended.
+        if let kept = state.withLock({ $0.vault[instance.child] }), kept.epoch > instance.epoch {
+            standBy(instance.child)
         }
     }
 

@@ -48,8 +48,11 @@ final class HubEffectHandler: Sendable {
         self.state = state
         let sender = HubSender(hub, instances.calls, instances.carrier) { state.post($0) }
         let storage = configuration.store.map { HubStorage($0, of: hub, instances.calls, logger) }
+        let placement = CopyPlacement(
+            node: instances.calls.name, kinds: kinds, configuration.redundancy, configuration.distribution,
+            margin: configuration.partition.takeoverMargin)
         let copies = HubCopies(
-            hub, kinds: kinds, configuration.redundancy, configuration.distribution, storage, instances, logger
+            hub, kinds: kinds, configuration.redundancy, placement, storage, instances, logger
         ) { sender.send($0, to: $1) }
         let claimant = configuration.authority.map { authority in
             Claimant(authority, for: hub, instances.calls, logger) { state.post($0) }
@@ -143,7 +146,7 @@ final class HubEffectHandler: Sendable {
     private func count(_ activations: [InstanceID]) {
         for activation in activations {
             let instance = calls.table.instance(owner.process(activation.child))
-            let turns = instance?.gate.withLock { $0.version } ?? 0
+            let turns = instance?.copies?.confirmedTurns ?? instance?.gate.withLock { $0.version } ?? 0
             state.post(.turnsCounted(activation, turns))
         }
     }
@@ -178,6 +181,7 @@ extension HubEffectHandler {
             calls.informed(of: hub)
         case .quorumChanged(let hasQuorum, let members, let size):
             isPartitioned.store(!hasQuorum, ordering: .relaxed)
+            copies.see(hasQuorum: hasQuorum)
             let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
             if hasQuorum {
                 logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)

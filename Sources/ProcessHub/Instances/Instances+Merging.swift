@@ -33,6 +33,7 @@ extension Instances {
         Task.detached {
             do throws(SealFault) {
                 try await self.merge(order.state, into: instance, sealing)
+                instance.copies?.update { $0.renewed() }
             } catch {
                 self.warn(instance, "\(error)")
             }

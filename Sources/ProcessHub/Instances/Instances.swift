@@ -468,7 +468,7 @@ extension Instances {
     private func hasEnded(_ instance: Instance, _ end: End, _ isReported: Bool) {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
-        instance.owner.copies?.ended(instance, exit, isSafe: end.closing != .ended)
+        instance.owner.copies?.ended(instance, exit, isSafe: end.closing != .ended && !end.leavesState)
         let isNext = instance.hasEnded(exit)
         guard isReported, isNext else { return }
         let activation = instance.activation

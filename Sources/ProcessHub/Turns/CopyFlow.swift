@@ -85,8 +85,8 @@ final class CopyFlow: Sendable {
         }
     }
 
-    /// Whether the node is one of those that have a copy; `nil` before the instance is in service.
-    func isHolder(_ node: NodeName) -> Bool? { state.withLock { $0.source?.isHolder(node) } }
+    /// The turns that callers can have been answered for, where answers wait for copies.
+    var confirmedTurns: UInt64? { isSynchronous ? state.withLock { $0.source?.confirmed } : nil }
 
     // MARK: What happens
 
@@ -127,7 +127,7 @@ final class CopyFlow: Sendable {
         update { $0.held(number, by: node) }
     }
 
-    /// The store did not take the state: whoever waits for that is told, and it is tried again.
+    /// The state is not held for now: whoever waits for that is told, and it is tried again.
     func notHeld(_ why: String) {
         let left = state.withLock { state in
             defer { state.waiters = [] }
@@ -185,4 +185,5 @@ final class CopyFlow: Sendable {
     }
 
     static let ended = "the process ended before others had its state"
+    static let partitioned = "its side of the cluster lost quorum before others had its state"
 }

@@ -34,6 +34,8 @@ enum PlantedHubBug: String, CaseIterable, Sendable {
     case servesAfterSealing
     /// What was executed for whom stays behind when a process moves.
     case windowIsLeftBehind
+    /// An answer leaves before the copies of its process hold what it tells.
+    case answersBeforeCopies
 
     func meddler() -> BuggyHub { BuggyHub(self) }
 }
@@ -51,6 +53,7 @@ final class BuggyHub: Meddler {
 
     var looksAtHubTimersFirst: Bool { bug == .hubTimersBeforeMessages }
     var servesAfterSealing: Bool { bug == .servesAfterSealing }
+    var answersBeforeCopies: Bool { bug == .answersBeforeCopies }
 
     func change(_ state: inout HandedState) {
         guard bug == .windowIsLeftBehind else { return }
@@ -99,7 +102,7 @@ final class BuggyHub: Meddler {
                 _ = machine.registry.loseCopy(isHashed: false, using: &chance)
             }
         case .startsWithoutLooking, .hubTimersBeforeMessages, .actsOnUnsettledMembers, .servesAfterSealing,
-            .windowIsLeftBehind, .nobodyIsMissing:
+            .windowIsLeftBehind, .nobodyIsMissing, .answersBeforeCopies:
             break
         }
     }
@@ -137,7 +140,8 @@ extension BuggyHub {
                     continue
                 }
                 machine.hub.decided.unwatch(slot, place)
-                machine.acknowledgements.hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &machine.hub)
+                machine.acknowledgements.hold(
+                    .stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &machine.hub)
             }
         }
         machine.acknowledgements.awaitingDue = 0

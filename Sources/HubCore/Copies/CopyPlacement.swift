@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Which members are to hold the copies of a child, as one node sees it.
+package struct CopyPlacement: Sendable {
+    private let node: NodeName
+    private let kinds: Set<ProcessKind>
+    private let strategy: any RedundancyStrategy
+    private let distribution: any DistributionStrategy
+    private let margin: Duration
+
+    private var members: [Member] = []
+    /// The names of all members.
+    package private(set) var present: Set<NodeName> = []
+    /// The members that take something new.
+    private var candidates: PlacementView
+    /// Members that said that they keep copies, and of which kinds.
+    package private(set) var keepers: [NodeName: Set<ProcessKind>] = [:]
+    /// Until when each member counts as one without having said so.
+    private var presumed: [NodeName: Instant] = [:]
+    /// Members that fell silent, and until when answers wait for them at least.
+    private var silent: [NodeName: Instant] = [:]
+    /// Whether this side of the cluster may run children.
+    package var hasQuorum = true
+
+    /// - Parameter margin: the partition strategy's time in which a side notices that it lacks quorum.
+    package init(
+        node: NodeName, kinds: Set<ProcessKind>, _ strategy: any RedundancyStrategy,
+        _ distribution: any DistributionStrategy, margin: Duration
+    ) {
+        self.node = node
+        self.kinds = kinds
+        self.strategy = strategy
+        // Of a strategy whose answers are recorded another one may come each time.
+        self.distribution = distribution.decidedBy == .leader ? RendezvousHashing() : distribution
+        self.margin = margin
+        candidates = PlacementView(version: 0, node: node, members: [])
+    }
+
+    /// The members changed.
+    ///
+    /// - Returns: those that are new and hold nothing, and when holders are to be chosen once more.
+    package mutating func see(_ view: MemberView, at now: Instant) -> (new: [NodeName], changes: [Instant]) {
+        let lives = Set(members.map(\.incarnation))
+        let new = view.members.filter { $0.name != node && !lives.contains($0.incarnation) }.map(\.name)
+        let names = Set(view.members.map(\.name))
+        var changes: Set<Instant> = []
+        silent = silent.filter { !names.contains($0.key) && (now < $0.value || !hasQuorum) }
+        for member in members where margin > .zero && member.name != node && !names.contains(member.name) {
+            guard view.departure(of: member.name, member.incarnation) == .silent else { continue }
+            silent[member.name] = changes.insert(now.advanced(by: margin)).memberAfterInsert
+        }
+        keepers = keepers.filter { names.contains($0.key) }
+        presumed = presumed.filter { now < $0.value }
+        for name in new { presumed[name] = changes.insert(now.advanced(by: Limits.copyStranger)).memberAfterInsert }
+        (members, present) = (view.members, names)
+        let inService = members.filter { $0.service == .inService }.map {
+            PlacementView.Candidate(
+                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
+        }
+        candidates = PlacementView(version: view.version, node: node, members: inService)
+        return (new, changes.sorted())
+    }
+
+    /// A member says of which kinds it keeps copies.
+    ///
+    /// - Returns: whether that is news.
+    package mutating func note(_ peer: NodeName, keeps kinds: Set<ProcessKind>) -> Bool {
+        keepers.updateValue(kinds, forKey: peer) != kinds
+    }
+
+    /// On how many nodes the child should be, its host among them.
+    package func copies(of child: Child) -> Int { strategy.copies(of: child, in: candidates) }
+
+    /// The nodes that are to have a child which runs on `host`, but for that one.
+    ///
+    /// - Parameter least: how many nodes are to have it, whatever the strategy says.
+    package func nodes(of child: Child, besides host: NodeName, atLeast least: Int = 1, at now: Instant) -> [NodeName] {
+        var able = candidates
+        able.members = candidates.members.filter { $0.name == host || keeps($0.name, child.kind, at: now) }
+        let others = max(copies(of: child), least) - 1
+        guard others > 0, !able.members.isEmpty else { return [] }
+        let copies = min(others, able.members.count) + 1
+        var named = distribution.owners(of: [child.id], copies: copies, in: able).first ?? []
+        if named.count < copies {
+            let all = RendezvousHashing().owners(of: [child.id], copies: able.members.count, in: able)[0]
+            named += all.filter { !named.contains($0) }
+        }
+        return Array(named.filter { $0 != host }.prefix(others))
+    }
+
+    private func keeps(_ member: NodeName, _ kind: ProcessKind, at now: Instant) -> Bool {
+        if let known = member == node ? kinds : keepers[member] { return known.contains(kind) }
+        // What is answered before it has said so is to be on two nodes too.
+        return presumed[member].map { now < $0 } ?? false
+    }
+
+    /// Former members that answers still wait for. One that fell silent may be on the side that goes on, with the copy that it
+    /// has: this side does without it only once it is sure of its own quorum.
+    package func awaited(at now: Instant) -> Set<NodeName> {
+        Set(silent.filter { now < $0.value || !hasQuorum }.keys)
+    }
+}

@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Synchronous copies, as the shipped shell keeps them. The instances that wait to take over are left out: a copy is a state.
+
+/// What one life of a hub keeps beside its machine where children have copies.
+struct SimulatedCopies {
+    var placement: CopyPlacement
+    var vault = CopyVault()
+    /// By the number of the instance that is to begin with what is found.
+    var searches: [UInt64: CopySearch] = [:]
+}
+
+/// Copies the state of one instance, and holds its answers back.
+struct SimulatedFlow {
+    var source: CopySource
+    var latest: FoundCopy?
+    var answers: [(version: UInt64, waiter: CallWaiter, epoch: Epoch)] = []
+    var wake: Instant?
+    /// The gate is sealed, and the state is taken when its turn has ended.
+    var isTaking = false
+}
+
+// MARK: - Members
+
+extension HostedHub {
+    /// Copies hear of an event before the machine does.
+    func showCopies(_ event: HubEvent) {
+        switch event {
+        case .viewChanged(let view):
+            guard let (new, changes) = copies?.placement.see(view, at: now) else { return }
+            for node in new { greet(node, isNew: true) }
+            for change in changes { errands.add(.choosesHolders, at: change.nanoseconds) }
+            updateSearches { $0.see(Set(view.members.map(\.name))) }
+            chooseHolders()
+        case .linkUp(let peer, _): greet(peer, isNew: false)
+        case .received(.copy(let message), let peer, _): receive(message, from: peer)
+        default: break
+        }
+    }
+
+    private var flows: [UInt64] { instances.filter { $0.value.flow != nil }.keys.sorted() }
+
+    private func greet(_ peer: NodeName, isNew: Bool) {
+        send(.keeps(Behaviour.kinds(on: seat), asks: true), to: peer)
+        for number in flows { updateFlow(number) { $0.linked(peer, isNew: isNew) } }
+    }
+
+    func chooseHolders() { for number in flows { chooseHolders(number) } }
+
+    private func chooseHolders(_ number: UInt64) {
+        guard let placement = copies?.placement, let child = instances[number]?.order.child else { return }
+        let nodes = placement.nodes(of: child, besides: name, at: now)
+        updateFlow(number) { $0.choose(nodes, present: placement.present, awaited: placement.awaited(at: now)) }
+    }
+
+    private func send(_ message: CopyMessage, to peer: NodeName) {
+        world.reporter?(seat, "\(id)   > \(HubEffect.send(.copy(message), to: peer).words)")
+        if let bytes = encode(.copy(message)) { resident.frames.append(.send(bytes, to: peer)) }
+    }
+
+    private func receive(_ message: CopyMessage, from peer: NodeName) {
+        switch message {
+        case .keeps(let kinds, let asks): keeps(Set(kinds), peer, asks: asks)
+        case .state(let child, let copy):
+            let route = routes[child]?.route
+            guard copies?.vault.receive(copy, of: child, from: peer, route: route, at: now) == true else { return }
+            send(.held(child, copy.state.gate.epoch, number: copy.number), to: peer)
+        case .held(let child, let epoch, let held):
+            guard let number = open[child], instances[number]?.flow?.latest?.state.gate.epoch == epoch else { return }
+            updateFlow(number) { $0.held(held, by: peer) }
+        case .holds(let children):
+            for number in children.compactMap({ open[$0] }) { updateFlow(number) { $0.inherit(peer) } }
+        case .dropped(let children):
+            for child in children { _ = copies?.vault.dismiss(child, by: peer, route: routes[child]?.route, at: now) }
+        case .wanted(let children):
+            for child in children {
+                let own = flows.last { instances[$0]?.id.child == child }.flatMap { instances[$0]?.flow?.latest }
+                send(
+                    copies?.vault.found(child, own: own, at: now).map { .found(child, $0) } ?? .lacks([child]), to: peer
+                )
+            }
+        case .found(let child, let copy): updateSearches(of: child) { $0.heard(copy, from: peer) }
+        case .lacks(let children): for child in children { updateSearches(of: child) { $0.heard(nil, from: peer) } }
+        }
+    }
+
+    private func keeps(_ kinds: Set<ProcessKind>, _ peer: NodeName, asks: Bool) {
+        let isNews = copies?.placement.note(peer, keeps: kinds) ?? false
+        if asks { send(.keeps(Behaviour.kinds(on: seat), asks: false), to: peer) }
+        for number in copies?.searches.filter({ $0.value.awaits(peer) }).keys.sorted() ?? [] {
+            if let child = instances[number]?.id.child { send(.wanted([child]), to: peer) }
+        }
+        guard isNews else { return }
+        for number in flows { updateFlow(number) { $0.linked(peer, isNew: false) } }
+        chooseHolders()
+    }
+
+    func showCopies(_ row: ReadRow) {
+        guard let kept = copies?.vault[row.child] else { return }
+        if row.end != nil { copies?.vault.drop(row.child) }
+        if let host = row.host, host.node != name, host.epoch > kept.epoch { send(.holds([row.child]), to: host.node) }
+    }
+}
+
+// MARK: - Children that run here
+
+extension HostedHub {
+    func beginFlow(_ number: UInt64) {
+        guard copies != nil, let instance = instances[number], instance.behaviour.handsOver else { return }
+        instances[number]?.flow = SimulatedFlow(source: CopySource(every: .zero, version: instance.gate.version))
+        chooseHolders(number)
+    }
+
+    func updateFlow(_ number: UInt64, _ change: (inout CopySource) -> Void) {
+        guard copies != nil, var flow = instances[number]?.flow, let child = instances[number]?.id.child else { return }
+        change(&flow.source)
+        let step = flow.source.next(at: now)
+        let source = flow.source
+        let ready = flow.answers.filter { source.isHeld($0.version) }
+        flow.answers.removeAll { source.isHeld($0.version) }
+        if let wake = step.wake, flow.wake.map({ $0 <= now || wake < $0 }) ?? true {
+            flow.wake = wake
+            errands.add(.copiesDue(number), at: wake.nanoseconds)
+        }
+        instances[number]?.flow = flow
+        for answer in ready { replyNow(answer.waiter, answer.epoch, of: number) }
+        if let latest = flow.latest { for node in step.receivers { send(.state(child, latest), to: node) } }
+        for node in step.dismissed { send(.dropped([child]), to: node) }
+        if step.takes { later(.takesCopy(number), after: 0) }
+    }
+
+    /// Takes the state as soon as no turn runs.
+    func takeCopy(_ number: UInt64) {
+        instances[number]?.flow?.isTaking = false
+        guard instances[number]?.phase == .running else { return updateFlow(number) { $0.notTaken(at: now) } }
+        _ = instances[number]?.gate.seal()
+        guard let instance = instances[number], let gate = instance.gate.copy() else {
+            instances[number]?.flow?.isTaking = true
+            return
+        }
+        took(HandedState(bytes: CallBook.bytes(of: instance.state), gate: gate), number)
+        begin(instances[number]?.gate.unseal() ?? [], number)
+    }
+
+    func took(_ state: HandedState, _ number: UInt64) {
+        guard let given = instances[number]?.flow?.source.took(state.gate.version, at: now) else { return }
+        instances[number]?.flow?.latest = FoundCopy(state: state, number: given)
+        updateFlow(number) { _ in }
+    }
+
+    /// Answers once the copies hold what the answer tells.
+    func reply(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
+        guard let version = instances[number]?.flow?.source.version, world.meddler?.answersBeforeCopies != true else {
+            return replyNow(waiter, epoch, of: number)
+        }
+        instances[number]?.flow?.answers.append((version, waiter, epoch))
+        updateFlow(number) { _ in }
+    }
+
+    /// The deadline of a call passed, whose answer may wait for copies.
+    func answerExpires(_ number: UInt64, _ waiter: CallWaiter) {
+        let place = instances[number]?.flow?.answers.firstIndex { $0.waiter == waiter }
+        guard let place, let late = instances[number]?.flow?.answers.remove(at: place) else { return }
+        answer(waiter, .hub(HubFailure(HubError(.deadlineExceeded, "not copied", outcome: .unknown))), late.epoch)
+    }
+
+    /// Nobody waits for the copies of an instance any more.
+    ///
+    /// - Parameter isSafe: it goes on elsewhere with all that it did.
+    func releaseAnswers(_ number: UInt64, isSafe: Bool) {
+        guard let answers = instances[number]?.flow?.answers else { return }
+        instances[number]?.flow?.answers = []
+        let failure = HubFailure(HubError(.processStopped, "not copied", outcome: .unknown))
+        for (_, waiter, epoch) in answers {
+            if isSafe { replyNow(waiter, epoch, of: number) } else { answer(waiter, .hub(failure), epoch) }
+        }
+    }
+}
+
+// MARK: - Children that are lost
+
+extension HostedHub {
+    /// Asks all members for copies before an instance is made whose predecessor was lost.
+    ///
+    /// - Returns: whether that is to be done.
+    func searchCopies(_ number: UInt64) -> Bool {
+        guard let present = copies?.placement.present, let instance = instances[number], instance.behaviour.handsOver,
+            instance.order.cause != .start, !instance.isHidden, instance.handed == nil
+        else { return false }
+        let (child, others) = (instance.id.child, present.subtracting([name]))
+        let own = copies?.vault.found(child, at: now)
+        copies?.searches[number] = CopySearch(asking: others, since: instance.order.since)
+        for node in others.sorted() { send(.wanted([child]), to: node) }
+        later(.searchEnds(number), after: Time(Limits.copySearch))
+        updateSearch(number) { $0.heard(own, from: nil) }
+        return true
+    }
+
+    private func updateSearches(of child: ChildID? = nil, _ change: (inout CopySearch) -> Void) {
+        for number in copies?.searches.keys.sorted() ?? [] where child == nil || instances[number]?.id.child == child {
+            updateSearch(number, change)
+        }
+    }
+
+    func updateSearch(_ number: UInt64, _ change: (inout CopySearch) -> Void) {
+        guard var search = copies?.searches[number] else { return }
+        change(&search)
+        copies?.searches[number] = search.isOver ? nil : search
+        guard search.isOver else { return }
+        if let best = search.best { instances[number]?.take(best.state) }
+        instances[number]?.line = search.isComplete ? .unbroken : .newLine
+        initialize(number)
+    }
+}

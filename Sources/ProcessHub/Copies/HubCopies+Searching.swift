@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import Synchronization
+
+// The search for what is left of a child whose host was lost.
+
+extension HubCopies {
+    /// Looks for what is left of a child: on this node, and on all members that may have more of it.
+    func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning {
+        let child = order.child.id
+        var left = Beginning()
+        let plan = plan(of: kind)
+        // Nobody has copies of anything.
+        if isSingle, storage == nil || plan == nil,
+            state.withLock({ $0.placement.keepers.isEmpty && $0.vault.isEmpty && $0.standbys.isEmpty })
+        {
+            return left
+        }
+        if let plan {
+            // Who sleeps begins anew with each call that wakes it.
+            let (found, fault) = await search(child, since: order.child.idle == nil ? order.since : .zero)
+            left.copy = found.best
+            left.isUnbroken = found.isComplete && fault == nil && plan.isSynchronous
+            if found.best == nil, let fault {
+                left.fault = fault
+                return left
+            }
+        }
+        let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
+        // An earlier state that it still takes in would come after the newest.
+        let isReady = await standby?.taking?.wait(atMost: Limits.pauseLimit) ?? true
+        if let standby, standby.isMade, isReady,
+            let instance = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child)),
+            left.copy != nil || plan == nil
+        {
+            await instances.retire(instance)
+            left.standby = instance
+        } else if let standby, standby.epoch > .none {
+            let stop = StopOrder(
+                instance: InstanceID(child: child, epoch: standby.epoch), shutdown: Limits.childShutdown,
+                cause: .superseded(nil))
+            instances.stop([stop], for: standbys)
+        }
+        return left
+    }
+
+    /// - Returns: what was found, and why the store could not be read.
+    func search(_ child: ChildID, since: Stamp) async -> (CopySearch, fault: String?) {
+        do {
+            return (await search(child, since: since, stored: try await storage?.load([child])[child]), nil)
+        } catch {
+            return (await search(child, since: since, stored: nil), "its store cannot be read: \(error)")
+        }
+    }
+
+    private func search(_ child: ChildID, since: Stamp, stored: FoundCopy?) async -> CopySearch {
+        let now = Clock.elapsed()
+        let search = state.withLock { state -> Search in
+            let members = tellsMembers || !state.placement.keepers.isEmpty ? state.placement.present : []
+            let others = members.subtracting([own])
+            let strangers = others.filter { state.placement.keepers[$0] == nil }
+            var search = Search(
+                search: CopySearch(asking: others, since: since), strangers: strangers, isOver: Latch())
+            search.search.heard(state.vault.found(child, at: now), from: nil)
+            search.search.heard(stored, from: nil)
+            if search.search.isOver { return search }
+            state.searches[child, default: []].append(search)
+            return search
+        }
+        if search.search.isOver { return search.search }
+        ask(for: child)
+        if !search.strangers.isEmpty, await !search.isOver.wait(atMost: Limits.copySearchOfStrangers) {
+            giveUpStrangers(of: child)
+        }
+        _ = await search.isOver.wait(atMost: Limits.copySearch)
+        return state.withLock { state in
+            guard let place = state.searches[child]?.firstIndex(where: { $0.isOver === search.isOver }),
+                var found = state.searches[child]?.remove(at: place).search
+            else { return search.search }
+            if state.searches[child]?.isEmpty ?? false { state.searches[child] = nil }
+            found.giveUp()
+            return found
+        }
+    }
+
+    /// A member that was just met may not have heard what is looked for.
+    func askAgain(_ peer: NodeName) {
+        let children = state.withLock { state in
+            state.searches.filter { $0.value.contains { $0.search.awaits(peer) } }.map(\.key)
+        }
+        if !children.isEmpty { sendAll(children, to: peer) { .wanted($0) } }
+    }
+
+    /// Members of a version that knows no copies do not answer. Who is not connected yet may.
+    private func giveUpStrangers(of child: ChildID) {
+        let connected = Set(state.withLock { $0.searches[child] ?? [] }.flatMap(\.strangers)).filter {
+            calls.switchboard?.connection(to: $0)?.isOpen ?? false
+        }
+        let over = state.withLock { state in
+            let strangers = (state.searches[child] ?? []).reduce(into: Set<NodeName>()) { $0.formUnion($1.strangers) }
+            return strangers.filter { state.placement.keepers[$0] == nil && connected.contains($0) }.flatMap { node in
+                state.updateSearches(of: child) { $0.heard(nil, from: node) }
+            }
+        }
+        for search in over { search.open() }
+    }
+
+    /// Asks all members, for all children that are looked for at the same time.
+    private func ask(for child: ChildID) {
+        let isFirst = state.withLock { state in
+            state.wanted.append(child)
+            return state.wanted.count == 1
+        }
+        guard isFirst else { return }
+        // It ends when the questions are on their way.
+        Task.detached {
+            let (children, members) = self.state.withLock { state in
+                defer { state.wanted = [] }
+                return (state.wanted, state.placement.present)
+            }
+            for member in members where member != self.own { self.sendAll(children, to: member) { .wanted($0) } }
+        }
+    }
+
+    func answer(_ children: [ChildID], to peer: NodeName) {
+        let now = Clock.elapsed()
+        var lacking: [ChildID] = []
+        for child in children {
+            // Who takes the child over at the same time, for it sees other members, is to have its state too.
+            if let copy = state.withLock({ $0.vault.found(child, own: $0.flows[child]?.latest, at: now) }) {
+                send(.found(child, copy), to: peer)
+            } else {
+                lacking.append(child)
+            }
+        }
+        if lacking.isEmpty { return }
+        guard let storage, !storage.isShared else { return sendAll(lacking, to: peer) { .lacks($0) } }
+        // It ends when the disk has answered. If it does not, silence says that nobody knows.
+        Task.detached { [lacking] in
+            guard let stored = try? await storage.load(lacking) else { return }
+            for (child, copy) in stored { self.send(.found(child, copy), to: peer) }
+            let others = lacking.filter { stored[$0] == nil }
+            if !others.isEmpty { self.sendAll(others, to: peer) { .lacks($0) } }
+        }
+    }
+
+    func heard(_ copy: FoundCopy?, of child: ChildID, from peer: NodeName) {
+        let over = state.withLock { $0.updateSearches(of: child) { $0.heard(copy, from: peer) } }
+        for search in over { search.open() }
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Logging
+internal import Synchronization
+
+// Passive instances: they take in each state that comes, and wait to take over.
+
+extension HubCopies {
+    /// Makes an instance of a child that runs elsewhere, or gives it the newest state.
+    func standBy(_ child: ChildID) {
+        if isSingle { return }  // what is kept for others is kept for their stores
+        enum Next { case nothing, make, take(until: Latch) }
+        let next = state.withLock { state -> Next in
+            guard !state.isOver, state.flows[child] == nil, let kept = state.vault[child], kept.host != own else {
+                return .nothing
+            }
+            guard var standby = state.standbys[child] else {
+                state.standbys[child] = Standby()
+                return .make
+            }
+            guard standby.isMade, standby.taking == nil, kept.copy.hasState,
+                standby.taken.map(kept.copy.isNewer) ?? true
+            else { return .nothing }
+            let isOver = Latch()
+            standby.taking = isOver
+            state.standbys[child] = standby
+            return .take(until: isOver)
+        }
+        switch next {
+        case .nothing: return
+        // It ends when the order is given: on the loop of a connection nobody waits for the hub's machine.
+        case .make: Task.detached { self.make(child) }
+        case .take(let isOver): Task.detached { await self.takeStates(of: child, until: isOver) }
+        }
+    }
+
+    private func make(_ child: ChildID) {
+        guard let wished = state.withLock({ $0.child })?(child) else {
+            // The hub's machine has yet to hear of it: readers are told then.
+            return state.withLock { $0.standbys[child] = nil }
+        }
+        let epoch = calls.mintEpoch()
+        let kept = state.withLock { state -> CopyVault.Kept? in
+            guard let kept = state.vault[child], state.standbys[child] != nil else { return nil }
+            state.standbys[child]?.epoch = epoch
+            state.standbys[child]?.taken = kept.copy
+            return kept
+        }
+        guard let kept else { return }
+        var order = StartOrder(
+            child: wished, epoch: epoch, activation: .fresh, cause: .start, deadline: Limits.operationDeadline)
+        order.role = role(of: child, on: own, host: kept.host, among: nodes(of: wished, besides: kept.host) + [own])
+        if kept.copy.hasState { order.state = kept.copy.state }
+        instances.start([order], for: standbys)
+    }
+
+    /// What became of an instance that waits to take over.
+    func heard(_ report: InstanceOwner.Report) {
+        switch report {
+        case .started(let activations):
+            for activation in activations {
+                state.withLock { state in
+                    if state.standbys[activation.child]?.epoch == activation.epoch {
+                        state.standbys[activation.child]?.isMade = true
+                    }
+                }
+                standBy(activation.child)
+            }
+        case .failed(let activation, let fault):
+            warn("an instance that was to wait for another one's loss could not be made", activation.child, "\(fault)")
+            forget(activation)
+        case .ended(let activation, _), .slept(let activation): forget(activation)
+        default: break
+        }
+    }
+
+    /// The next state makes another one.
+    private func forget(_ activation: InstanceID) {
+        state.withLock { state in
+            if state.standbys[activation.child]?.epoch == activation.epoch { state.standbys[activation.child] = nil }
+        }
+    }
+
+    private func takeStates(of child: ChildID, until isOver: Latch) async {
+        defer { isOver.open() }
+        while let copy = nextState(of: child, until: isOver) {
+            guard let instance = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child)) else { break }
+            if let why = await instances.give(copy.state, to: instance) {
+                warn("an instance could not take a state in", child, why)
+            }
+        }
+        state.withLock { if $0.standbys[child]?.taking === isOver { $0.standbys[child]?.taking = nil } }
+    }
+
+    private func nextState(of child: ChildID, until isOver: Latch) -> FoundCopy? {
+        state.withLock { state in
+            // It may have taken over, and another one wait since.
+            guard let standby = state.standbys[child], standby.taking === isOver else { return nil }
+            guard let copy = state.vault[child]?.copy, standby.taken.map(copy.isNewer) ?? true else {
+                // Under the same lock, so that who brings the next state sees it.
+                state.standbys[child]?.taking = nil
+                return nil
+            }
+            state.standbys[child]?.taken = copy
+            return copy
+        }
+    }
+}
