@@ -44,6 +44,17 @@ struct CampaignTests {
         #expect(moves > 5)
     }
 
+    @Test("synchronous copies keep every answered update while one node at a time is lost (S4)")
+    func copies() async {
+        var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .copies)
+        for seed in Thorough.extent(1...40, otherwise: 10...10) as ClosedRange<UInt64> {
+            let result = campaign.run(seed)
+            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            await Task.yield()
+        }
+        #expect(campaign.calls > 100)
+    }
+
     @Test("in a small world every node runs hubs, in a large one some of them do, evenly spread")
     func hosts() {
         for nodes in [1, 5, 50, 51, 64, 200, 1_000] {

@@ -30,6 +30,34 @@ struct CopySourceTests {
         #expect(source.isHeld(1))
     }
 
+    @Test("answers wait for a silent holder while it is awaited, and what waits counts for nothing in a conflict")
+    func silentHolder() {
+        var source = CopySource(every: .zero, version: 4)
+        source.choose(["b"], present: ["b", "c"])
+        source.turnEnded(5)
+        source.choose(["c"], present: ["c"], awaited: ["b"])
+        let number = source.took(5, at: now)
+        _ = source.next(at: now)
+        source.held(number, by: "c")
+        _ = source.next(at: now)
+        #expect(!source.isHeld(5) && source.confirmed == 4)
+        source.choose(["c"], present: ["c"])
+        _ = source.next(at: now)
+        #expect(source.isHeld(5) && source.confirmed == 5)
+    }
+
+    @Test("the holder of an earlier host gets nothing, and is dismissed once the new one has the state")
+    func inherited() {
+        var source = CopySource(every: .zero, version: 0)
+        source.choose(["b"], present: ["b", "c"])
+        source.inherit("c")
+        let number = source.took(0, at: now)
+        let step = source.next(at: now)
+        #expect(step.receivers == ["b"] && step.dismissed == [])
+        source.held(number, by: "b")
+        #expect(source.next(at: now).dismissed == ["c"])
+    }
+
     @Test("who is slow gets the newest next, and not all in between")
     func newest() {
         var source = CopySource(every: .zero, version: 0)

@@ -25,6 +25,22 @@ distributed actor Ponderer: Replicated {
     }
 }
 
+/// Counts, and needs a while to end.
+distributed actor SlowToEnd: Replicated {
+    static var replication: CopyPace { .synchronous }
+    private var count = 0
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func add() -> Int {
+        count += 1
+        return count
+    }
+
+    func prepareHandoverState() -> Int { count }
+    func alterHandoverState(_ received: Int) { count = received }
+    func terminate(_ reason: TerminationReason) async { try? await Task.sleep(for: .milliseconds(300)) }
+}
+
 @Suite("Copies that take over", .live)
 struct TakeoverTests {
     @Test("a copy that takes over goes on with what was answered last, while it takes in what came before")
@@ -43,6 +59,45 @@ struct TakeoverTests {
             // To the other one it is as if its process had ended.
             await cluster.nodes[1].calls.switchboard?.shutdown()
             for id in ids { #expect(try await hub.process(id, as: Ponderer.self).add() == 21, "\(id)") }
+        }
+    }
+
+    @Test("a start that keeps what is there finds the state of a process whose node was just lost")
+    func keptStart() async throws {
+        try await Cluster.run(2) {
+            $0.processes = [SlowToEnd.self]
+            $0.redundancy = .replicated(2)
+        } body: { cluster in
+            let hub = cluster.hubs[0]
+            let ids = (0..<6).map { ChildID("p-\($0)") }
+            for id in ids {
+                #expect(try await hub.start(SlowToEnd.self, id: id).add() == 1)
+                try await hub.move(id, to: "b")
+            }
+            await cluster.nodes[1].calls.switchboard?.shutdown()
+            let children = ids.map { Child(SlowToEnd.self, id: $0) }
+            _ = try await hub.start(children, options: .init(deadline: .seconds(30), existing: .keep)).result.get()
+            for id in ids { #expect(try await hub.process(id, as: SlowToEnd.self).add() == 2, "\(id)") }
+        }
+    }
+
+    @Test("after each move a process answers while its old instance ends, and has one passive instance")
+    func moves() async throws {
+        try await Cluster.run(3) {
+            $0.processes = [SlowToEnd.self]
+            $0.redundancy = .replicated(2)
+        } body: { cluster in
+            let hub = cluster.hubs[0]
+            let process = try await hub.start(SlowToEnd.self, id: "p")
+            let passive = ProcessID(hub: hub.id.ofCopies, child: "p")
+            for (count, host) in zip(1..., ["a", "b", "c", "a"] as [NodeName]) {
+                try await hub.move("p", to: host)
+                #expect(try await withDeadline(Limits.copyResend - .seconds(1)) { try await process.add() } == count)
+                let named = { @Sendable in try? hub.replicas("p", as: SlowToEnd.self).dropFirst().map(\.node) }
+                try await eventually(within: 20) {
+                    cluster.nodes.filter { $0.calls.table.instance(passive) != nil }.map(\.name) == named()
+                }
+            }
         }
     }
 }
