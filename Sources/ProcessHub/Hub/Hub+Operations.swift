@@ -84,7 +84,7 @@ extension Hub {
     public func move(
         _ id: ChildID, to node: NodeName, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await runtime.move(id, to: node, deadline: deadline).outcome().expectChange()
+        try await runtime.move(id, to: node, deadline: deadline).outcome().check()
     }
 
     /// Makes the next instance of a child now, and waits until it runs: of one that failed and waits to be tried again, and of
@@ -99,14 +99,7 @@ extension Hub {
     ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``, and
     ///   others.
     public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
-        for (child, one) in try await runtime.restart(id, deadline: deadline).outcome().children {
-            switch one {
-            // A member of an older version takes note of it, and tries when it would have.
-            case .done(.started), .done(.changed), .done(.stopped): break
-            case .done(let outcome): throw outcome.failure(of: child).error
-            case .failed(let failure): throw failure.error
-            }
-        }
+        try await runtime.restart(id, deadline: deadline).outcome().check()
     }
 
     /// Changes metadata or tags of a child, for every node to see. `nil` leaves them as they are.
@@ -122,18 +115,6 @@ extension Hub {
         _ id: ChildID, metadata: [String: MetadataValue]? = nil, tags: Set<String>? = nil,
         deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await runtime.change(id, metadata: metadata, tags: tags, deadline: deadline).outcome().expectChange()
-    }
-}
-
-extension OperationOutcome {
-    fileprivate func expectChange() throws(HubError) {
-        for (child, one) in children {
-            switch one {
-            case .done(.changed): break
-            case .done(let outcome): throw outcome.failure(of: child).error
-            case .failed(let failure): throw failure.error
-            }
-        }
+        try await runtime.change(id, metadata: metadata, tags: tags, deadline: deadline).outcome().check()
     }
 }

@@ -106,7 +106,7 @@ final class HubEffectHandler: Sendable {
         case .suspendInstances(let activations): instances.suspend(activations, for: owner)
         case .resumeInstances(let activations): instances.resume(activations, for: owner)
         case .publish(let rows): publish(rows)
-        case .answer(let number, let answers): settle(state.operation(number)?.answer(answers))
+        case .answer(let number, let answers): state.operation(number)?.answer(answers)
         case .record(let records):
             let isAsked = state.hasOperations
             let life = instances.calls.incarnation
@@ -230,7 +230,7 @@ extension HubEffectHandler {
 extension HubEffectHandler {
     func add(_ record: OperationRecord, as number: OperationID) { state.add(record, as: number) }
     func remove(_ number: OperationID) { _ = state.take(number) }
-    func refuse(_ number: OperationID, _ fault: HubError) { settle(state.take(number)?.fail(fault)) }
+    func refuse(_ number: OperationID, _ fault: HubError) { state.take(number)?.fail(fault) }
     func post(_ event: HubEvent) { state.post(event) }
     func takeOperations() -> [OperationRecord] { state.takeAll() }
 
@@ -245,11 +245,7 @@ extension HubEffectHandler {
     }
 
     private func finish(_ number: OperationID, isRolledBack: Bool) {
-        settle(state.take(number)?.finish(isRolledBack: isRolledBack))
-    }
-
-    private func settle(_ timer: TimerID?) {
-        if let timer { calls.deadlines.cancel(timer) }
+        state.take(number)?.finish(isRolledBack: isRolledBack)
     }
 }
 

@@ -43,7 +43,12 @@ extension HubRuntime {
 
     /// Returns when these run, as far as they were put to sleep.
     func wake(_ children: [ChildID]) async {
-        for child in children where !isKnown(child) { await wake(child, nil) }
+        await withTaskGroup(of: Void.self) { group in
+            for (place, child) in children.filter({ !isKnown($0) }).enumerated() {
+                if place >= Limits.copiesPerMessage { await group.next() }
+                guard group.addTaskUnlessCancelled(operation: { await self.wake(child, nil) }) else { return }
+            }
+        }
     }
 
     private func wake(_ child: ChildID, _ origin: Child?) async {
@@ -70,13 +75,8 @@ extension HubRuntime {
     private func start(_ child: Child) async -> HubError? {
         do throws(HubError) {
             // Many may call it at a time, on all nodes: it is started once.
-            let outcome = try await start([child], StartOptions(existing: .keep)).outcome()
-            switch outcome.children.first?.1 {
-            case .done(.started): return nil
-            case .done(let outcome): return outcome.failure(of: child.id).error
-            case .failed(let failure): return failure.error
-            case nil: return HubError(.rolledBack, of: child.id)
-            }
+            try await start([child], StartOptions(existing: .keep)).outcome().check()
+            return nil
         } catch {
             return error
         }

@@ -35,8 +35,8 @@ final class HubRuntime: NodeComponent {
     private let driver: Driver<HubMachine>
     private let handler: HubEffectHandler
     private let distribution: HubDistribution
-    /// Nobody would look at the nodes that are named for a child.
-    private let ignoresNodes: Bool
+    /// Hashing names the place of each child that nobody moved: nodes that are named for one would not be looked at.
+    let isHashed: Bool
     private let state = Mutex(State())
     /// Children that are to begin because they are called.
     let waking = Mutex<[ChildID: Waking]>([:])
@@ -84,7 +84,7 @@ final class HubRuntime: NodeComponent {
         self.handler = handler
         self.hooks = hooks
         self.distribution = distribution
-        ignoresNodes = configuration.distribution is RendezvousHashing
+        isHashed = configuration.distribution is RendezvousHashing
         declared = configuration.children
         // Of operations that are over much falls due one by one, and is nothing.
         driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: { handler.hasPerformed() }) {
@@ -178,9 +178,6 @@ extension HubRuntime {
             return asked.home(of: id)
         }
     }
-
-    /// Whether hashing names the place of each child that nobody placed.
-    var isHashed: Bool { ignoresNodes }
 
     var isPartitioned: Bool { handler.isPartitioned.load(ordering: .relaxed) }
 
@@ -281,9 +278,9 @@ extension HubRuntime {
         handler.claimant?.end(isQuiet: instances.hasEnded(id))
         driver.stop()
         handler.unbind()
-        for one in early { settle(one.record.fail(left())) }
+        for one in early { one.record.fail(left()) }
         let leaves = HubError(.nodeStopped, "node \(calls.name) left before it was decided", outcome: .unknown)
-        for record in handler.takeOperations() { settle(record.abandon(leaves)) }
+        for record in handler.takeOperations() { record.abandon(leaves) }
         handler.ready.open()
         hooks.end()
     }
@@ -323,7 +320,7 @@ extension HubRuntime {
         for place in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[place])
-                if ignoresNodes, !children[place].nodes.isEmpty || !(nodes[children[place].id] ?? []).isEmpty {
+                if isHashed, !children[place].nodes.isEmpty || !(nodes[children[place].id] ?? []).isEmpty {
                     throw .unread(children[place].id)
                 }
                 guard !isUnique || seen.insert(children[place].id).inserted else {
@@ -368,12 +365,17 @@ extension HubRuntime {
             options.deadline = time
             return .stopAsked(number, accepted, options)
         }
-        let unknown = isInformed && storage != nil ? accepted.filter { !isKnown($0) } : []
-        if unknown.isEmpty { return ask(record, accepted.isEmpty, options.deadline, event) }
-        // It ends when they run or are known not to be there; the operation has its deadline all the same.
-        Task.detached { [options] in
-            await self.wake(unknown)
-            _ = self.ask(record, false, options.deadline, event)
+        let maySleep = storage != nil && !accepted.allSatisfy(isKnown)
+        guard maySleep else { return ask(record, accepted.isEmpty, options.deadline, event) }
+        let end = Clock.elapsed().advanced(by: options.deadline)
+        // It ends by the deadline.
+        Task.detached { [accepted, options] in
+            let woken = await self.calls.deadlines.within(options.deadline) {
+                try await self.whenReady()
+                await self.wake(accepted)
+            }
+            guard woken != nil else { return record.fail(self.neverAsked()) }
+            _ = self.ask(record, false, Clock.elapsed().duration(to: end), event)
         }
         return record
     }
@@ -389,7 +391,7 @@ extension HubRuntime {
     private func letGo(_ children: [ChildID], before record: OperationRecord) {
         for process in calls.occupied(among: children, of: id) {
             process.awaitsOwnStop { [weak record, child = process.id.child, count = children.count] in
-                self.settle(record?.stopArrived(at: child, on: self.calls.name, of: count))
+                record?.stopArrived(at: child, on: self.calls.name, of: count)
             }
         }
     }
@@ -419,11 +421,11 @@ extension HubRuntime {
         _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
     ) -> OperationRecord {
         if record.isOfNothing {
-            settle(record.fail(HubError(.noChildren, "no children are named", outcome: .notExecuted)))
+            record.fail(HubError(.noChildren, "no children are named", outcome: .notExecuted))
             return record
         }
         if isEmpty {
-            settle(record.finish(isRolledBack: false))
+            record.finish(isRolledBack: false)
             return record
         }
         let number = instances.nextOperation()
@@ -439,11 +441,11 @@ extension HubRuntime {
         }
         if isOver {
             handler.remove(number)
-            settle(record.fail(left()))
+            record.fail(left())
         } else if isFull {
             handler.remove(number)
             let full = "\(Limits.operations) operations wait for node \(calls.name) to run"
-            settle(record.fail(HubError(.overloaded, full, outcome: .notExecuted)))
+            record.fail(HubError(.overloaded, full, outcome: .notExecuted))
         } else if isReady, record.isSent() {
             driver.post(event(number, time))
         }
@@ -451,8 +453,7 @@ extension HubRuntime {
     }
 
     private func arm(_ record: OperationRecord, _ number: OperationID, at instant: Instant) {
-        let timer = calls.deadlines.add(.action { self.overdue(record, number, since: instant) }, at: instant)
-        settle(record.arm(timer))
+        record.arm(calls.deadlines, at: instant) { self.overdue(record, number, since: instant) }
     }
 
     /// The deadline passed. The machine keeps it by itself; should it not, its caller is told a little later all the same.
@@ -465,12 +466,15 @@ extension HubRuntime {
             record.abandon(HubError(.deadlineExceeded, "the deadline passed", outcome: .unknown))
         } else {
             state.withLock { state in state.early.removeAll { $0.record === record } }
-            record.fail(HubError(.nodeNotRunning, "node \(calls.name) has not been run", outcome: .notExecuted))
+            record.fail(neverAsked())
         }
     }
 
-    private func settle(_ timer: TimerID?) {
-        if let timer { calls.deadlines.cancel(timer) }
+    /// The deadline of an operation passed before the machine heard of it.
+    private func neverAsked() -> HubError {
+        state.withLock { $0.hasBegun }
+            ? HubError(.deadlineExceeded, "the deadline passed before the children were found", outcome: .notExecuted)
+            : HubError(.nodeNotRunning, "node \(calls.name) has not been run", outcome: .notExecuted)
     }
 
     private func left() -> HubError {
@@ -498,7 +502,7 @@ extension HubRuntime {
                     return self.logger.error(
                         "the declared children could not be started", metadata: ["why": "\(error)"])
                 }
-                if !missing.isEmpty { await self.pause(Limits.declaredRetry) }
+                if !missing.isEmpty { try? await Task.sleep(for: Limits.declaredRetry, clock: .continuous) }
             }
         }
     }
@@ -506,17 +510,12 @@ extension HubRuntime {
     /// The children that may yet be started if they are tried again. Those that cannot be are named in the log.
     private func unsettled(of children: [Child], after outcome: OperationOutcome) -> [Child] {
         zip(children, outcome.children).compactMap { child, decision in
-            let failure: ChildFailure
-            switch decision.1 {
-            case .done(.started): return nil
-            case .done(let outcome): failure = outcome.failure(of: child.id)
-            case .failed(let refused): failure = refused
-            }
-            if Self.passing.contains(failure.error.code) { return child }
-            if Self.settled.contains(failure.error.code) { return nil }
+            guard let error = decision.1.error(of: child.id) else { return nil }
+            if Self.passing.contains(error.code) { return child }
+            if Self.settled.contains(error.code) { return nil }
             logger.error(
                 "a declared child could not be started",
-                metadata: ["child": "\(Escaped(child.id.rawValue))", "why": "\(failure.error)"])
+                metadata: ["child": "\(Escaped(child.id.rawValue))", "why": "\(error)"])
             return nil
         }
     }
@@ -530,11 +529,4 @@ extension HubRuntime {
     private static let settled: Set<HubError.Code> = [.unknownProcess, .alreadyStarted]
 
     var isOver: Bool { state.withLock { $0.isOver } }
-
-    private func pause(_ time: Duration) async {
-        let pause = Latch()
-        let timer = calls.deadlines.add(.action { pause.open() }, at: Clock.elapsed().advanced(by: time))
-        defer { calls.deadlines.cancel(timer) }
-        await pause.wait()
-    }
 }

@@ -42,10 +42,26 @@ struct OperationOutcome: Sendable {
     enum One: Sendable {
         case done(ChildOutcome)
         case failed(ChildFailure)
+
+        /// Why it was not done; `nil` if it was.
+        func error(of child: ChildID) -> HubError? {
+            switch self {
+            case .done(.failed(let fault)): HubError(fault, of: child)
+            case .done: nil
+            case .failed(let failure): failure.error
+            }
+        }
     }
 
     var children: [(ChildID, One)] = []
     var isRolledBack = false
+
+    /// - Throws: the error of the first child that failed.
+    func check() throws(HubError) {
+        for (child, one) in children {
+            if let error = one.error(of: child) { throw error }
+        }
+    }
 
     func started(_ resolver: Resolver) -> StartResult {
         var started: [StartResult.Started] = []

@@ -12,7 +12,7 @@ final class OperationRecord: Sendable {
         var insiders: [ChildID: ChildOutcome] = [:]
         /// How many children the machine was asked to stop, if some may be insiders.
         var stopping = Int.max
-        var timer: TimerID?
+        var timer: (id: TimerID, deadlines: Deadlines)?
         var isSent = false
         var isRolledBack = false
         /// Why no child was tried.
@@ -52,22 +52,19 @@ final class OperationRecord: Sendable {
         }
     }
 
-    /// Keeps the timer of the deadline.
-    ///
-    /// - Returns: the one before it, or this one if it is not needed any more.
-    func arm(_ timer: TimerID) -> TimerID? {
-        state.withLock { state in
-            guard !state.isOver else { return timer }
-            defer { state.timer = timer }
-            return state.timer
+    /// Does something at an instant, unless the operation is over by then.
+    func arm(_ deadlines: Deadlines, at instant: Instant, _ action: @escaping @Sendable () -> Void) {
+        let timer = deadlines.add(.action(action), at: instant)
+        let isOver = state.withLock { state in
+            if !state.isOver { state.timer = (timer, deadlines) }
+            return state.isOver
         }
+        if isOver { deadlines.cancel(timer) }
     }
 
     var wasSent: Bool { state.withLock { $0.isSent } }
 
-    /// - Returns: the timer that nobody needs any more.
-    @discardableResult
-    func answer(_ answers: [ChildAnswer]) -> TimerID? {
+    func answer(_ answers: [ChildAnswer]) {
         let isDecided = state.withLock { state in
             // All at once: whoever brings the answers of many is not to copy them again and again.
             if state.answers.isEmpty { state.answers.reserveCapacity(children.count - refused.count) }
@@ -75,51 +72,47 @@ final class OperationRecord: Sendable {
             if !state.insiders.isEmpty { for answer in answers { state.insiders[answer.child] = nil } }
             return state.isDecided
         }
-        return isDecided ? finish(isRolledBack: false) : nil
+        if isDecided { finish(isRolledBack: false) }
     }
 
     /// The stop of a child has arrived whose own code may await this operation: that counts as stopped, for it ends once the
     /// code has.
     ///
     /// - Parameter count: how many children the machine was asked to stop.
-    /// - Returns: the timer that nobody needs any more.
-    func stopArrived(at child: ChildID, on node: NodeName, of count: Int) -> TimerID? {
+    func stopArrived(at child: ChildID, on node: NodeName, of count: Int) {
         let isDecided = state.withLock { state in
             guard !state.answers.contains(where: { $0.child == child }) else { return false }
             state.insiders[child] = .stopped(hosts: [node], holders: 1)
             state.stopping = count
             return state.isDecided
         }
-        return isDecided ? finish(isRolledBack: false) : nil
+        if isDecided { finish(isRolledBack: false) }
     }
 
-    /// - Returns: the timer that nobody needs any more.
-    func finish(isRolledBack: Bool) -> TimerID? {
+    func finish(isRolledBack: Bool) {
         end { $0.isRolledBack = isRolledBack }
     }
 
     /// No child was tried, and none will be.
-    @discardableResult
-    func fail(_ fault: HubError) -> TimerID? {
+    func fail(_ fault: HubError) {
         end { $0.fault = fault }
     }
 
     /// Whatever is not decided by now cannot be told.
-    @discardableResult
-    func abandon(_ leftover: HubError) -> TimerID? {
+    func abandon(_ leftover: HubError) {
         end { $0.leftover = leftover }
     }
 
-    private func end(_ change: (inout State) -> Void) -> TimerID? {
-        let (isFirst, timer) = state.withLock { state in
-            guard !state.isOver else { return (false, nil as TimerID?) }
+    private func end(_ change: (inout State) -> Void) {
+        let timer = state.withLock { state -> (id: TimerID, deadlines: Deadlines)? in
+            guard !state.isOver else { return nil }
             change(&state)
             state.answers += state.insiders.map { ChildAnswer($0.key, $0.value) }
             state.isOver = true
-            return (true, state.timer.take())
+            return state.timer.take()
         }
-        if isFirst { ended.open() }
-        return timer
+        ended.open()
+        if let timer { timer.deadlines.cancel(timer.id) }
     }
 
     // MARK: What came of it

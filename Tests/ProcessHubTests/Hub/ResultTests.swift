@@ -116,7 +116,7 @@ struct ResultTests {
         let record = OperationRecord(["a", "bad", "b", "a"], refused: refused)
         record.answer([ChildAnswer("a", .failed(.duplicate), at: 2), ChildAnswer("b", .changed(holders: 1), at: 1)])
         record.answer([ChildAnswer("a", .changed(holders: 2), at: 0)])
-        _ = record.finish(isRolledBack: false)
+        record.finish(isRolledBack: false)
         let shown = try await record.outcome().children.map { child, one in "\(child): \(one)" }
         #expect(shown[0].contains("changed(holders: 2)") && shown[2].contains("changed(holders: 1)"))
         #expect(shown[1].contains("wished") && shown[3].contains("duplicate"))
@@ -131,7 +131,7 @@ struct ResultTests {
         let result = try await record.outcome().stopped()
         #expect(result.ids == ["a", "c"])
         #expect(result.errors.map(\.child) == ["b"] && result.errors.map(\.error.outcome) == [.unknown])
-        _ = record.finish(isRolledBack: false)
+        record.finish(isRolledBack: false)
         #expect(try await record.outcome().stopped().ids == ["a", "c"])
     }
 }
