@@ -49,10 +49,6 @@ extension Duration {
         if high >= 0, high < 500_000_000 {
             return Int64(UInt64(1_000_000_000).dividingFullWidth((UInt64(high), low)).quotient)
         }
-        let (seconds, attoseconds) = components
-        let (scaled, overflow) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
-        if overflow { return seconds < 0 ? .min : .max }
-        let (sum, overflowed) = scaled.addingReportingOverflow(attoseconds / 1_000_000_000)
-        return overflowed ? (seconds < 0 ? .min : .max) : sum
+        return Int64(clamping: attoseconds / 1_000_000_000)
     }
 }

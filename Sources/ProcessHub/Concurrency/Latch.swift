@@ -10,6 +10,9 @@ final class Latch: Sendable {
         case open
     }
 
+    /// A century. The runtime traps on the longest durations, by which users mean "for ever".
+    private static let longestSleep: Duration = .seconds(100 * 365 * 86_400)
+
     private let state = Mutex(State.closed([:], next: 0))
 
     var isOpen: Bool {
@@ -54,7 +57,7 @@ final class Latch: Sendable {
         guard let (number, promise) = register() else { return true }
         // Detached: it sleeps under nobody's priority, and is cancelled as soon as it is not needed.
         let timer = Task.detached {
-            try? await Task.sleep(for: time, clock: .continuous)
+            try? await Task.sleep(for: min(time, Self.longestSleep), clock: .continuous)
             self.giveUp(number)
         }
         defer { timer.cancel() }

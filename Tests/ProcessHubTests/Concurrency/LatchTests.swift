@@ -18,7 +18,7 @@ struct LatchTests {
     @Test("who waits hears of it at once, and who comes later does not wait")
     func reached() async throws {
         let latch = Latch()
-        async let bounded = latch.wait(atMost: .seconds(600))
+        async let bounded = latch.wait(atMost: .seconds(Int.max) * 2)
         async let unbounded: Void = latch.wait()
         try await eventually { latch.waiterCount == 2 }
         latch.open()
