@@ -52,13 +52,15 @@ extension Instance {
 // MARK: - Answers that wait
 
 extension CallDriver {
-    /// Makes a call on this node whose answer waits until the copies of the process have its state.
+    /// Makes a call on this node. Its answer waits until the copies of the process have its state, where the kind asks for that.
     ///
     /// - Returns: `false` if the process has moved.
-    func callHeld(
-        _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace,
-        _ frame: CallFrame
+    func callHere(
+        _ instance: Instance, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, _ frame: CallFrame
     ) async throws -> Bool {
+        guard let copies = instance.copies, copies.isSynchronous, !instance.runs(anyOf: frame.chain) else {
+            return try await callLater(instance, method, arguments, result, frame)
+        }
         let limit = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
         do {
             guard try await callLater(instance, method, arguments, result, frame) else { return false }
@@ -107,12 +109,12 @@ extension CallDriver {
             return try await callRemotely(copy, method, try encode(arguments, for: copy, method), frame, to: node)
         }
         let copy = ProcessID(hub: target.id.hub.ofCopies, child: target.id.child)
-        let isRead = method.kind.isRead(method.name, in: kinds)
+        let isRead = kinds.plan(of: method.kind)?.replication?.reads.contains(method.name) ?? false
         if let instance = table.instance(target.id) ?? (isRead || target.node != nil ? table.instance(copy) : nil) {
             guard instance.kind.kind == method.kind else { throw wrongKind(instance, method) }
             guard instance.admits(method.name) else { throw HubError(passive: target.id, method.name) }
             note(instance, in: target)
-            if try await callLater(instance, method, arguments, result, frame) { return nil }
+            if try await callHere(instance, method, arguments, result, frame) { return nil }
         }
         if target.node != nil { throw HubError(refused: .notHere, "\(target.id)", outcome: .notExecuted) }
         return try await callRemotely(target.id, method, try encode(arguments, for: target.id, method), frame)
@@ -125,11 +127,5 @@ extension CallDriver {
         let age = held.map { $0.since.duration(to: Clock.elapsed()) } ?? .zero
         let version = isCopy ? held?.version : instance.gate.withLock { $0.version }
         target.answered.withLock { $0 = (version, age) }
-    }
-}
-
-extension ProcessKind {
-    fileprivate func isRead(_ method: MethodName, in kinds: Kinds) -> Bool {
-        kinds.plan(of: self)?.replication?.reads.contains(method) ?? false
     }
 }

@@ -45,16 +45,12 @@ extension CallDriver {
         }
         if let instance = table.instance(id) {
             guard instance.kind.kind == method.kind else { throw wrongKind(instance, method) }
-            if let copies = instance.copies, copies.isSynchronous, !instance.runs(anyOf: frame.chain) {
-                if try await callHeld(instance, copies, method, arguments, result, frame) { return nil }
-                return try await callRemotely(id, method, try encode(arguments, for: id, method), frame)
-            }
-            if !frame.boundsLocalTurns, let scope = admit(frame, to: instance) {
+            if !frame.boundsLocalTurns, instance.copies?.isSynchronous != true, let scope = admit(frame, to: instance) {
                 try await run(LocalTurn(instance: instance, scope: scope, method: method), method, arguments, result)
                 if scope.id.givesWay { await Task.yield() }
                 return nil
             }
-            if try await callLater(instance, method, arguments, result, frame) { return nil }
+            if try await callHere(instance, method, arguments, result, frame) { return nil }
         }
         return try await callRemotely(id, method, try encode(arguments, for: id, method), frame)
     }
@@ -239,6 +235,11 @@ extension CallDriver {
         instance.turnOver(turn)
         instance.copies?.turnEnded(instance.gate.withLock { $0.version }, of: method)
         if let call = follow(next, in: instance) { run(call) }
+    }
+
+    /// Runs the turns that a gate let begin when it opened.
+    func run(_ starts: [InstanceGate.Start], in instance: Instance) {
+        if let call = follow(InstanceGate.FollowUp(starts: starts), in: instance) { run(call) }
     }
 
     /// Does what follows from the end of a turn.

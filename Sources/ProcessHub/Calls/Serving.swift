@@ -69,8 +69,7 @@ extension CallDriver {
 
     /// What a caller is told who expected a process here.
     private func whereabouts(of id: ProcessID) -> Refusal {
-        guard let entry = table[id] else { return .notHere }
-        guard let route = entry.route, route.node != name else { return .notHere }
+        guard let route = table[id]?.route, route.node != name else { return .notHere }
         return .redirect(route)
     }
 

@@ -12,22 +12,18 @@ extension Instances {
     /// - Returns: `nil` if it moves or ends, or its turns take long.
     /// - Throws: why it gave none.
     func snapshot(of instance: Instance) async throws(SealFault) -> HandedState? {
-        guard let handover = instance.kind.handover, let sealing = instance.beginSnapshot() else { return nil }
-        defer { if instance.endSnapshot(sealing) { letTurnsBegin(in: instance) } }
-        guard await instance.turnsEnded(for: sealing, atMost: Limits.pauseLimit) else { return nil }
-        let (actor, codec) = (instance.actor, calls.codec)
-        switch await inTime({ try await handover.take(actor, codec) }) {
-        case .failure(let error): throw .noState(Self.text(of: error))
-        case .success(let bytes) where bytes.count > Limits.stateBytes: throw .tooLarge(bytes.count)
-        case .success(let bytes):
-            guard let gate = instance.gate.withLock({ $0.copy() }) else { return nil }
-            return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
+        await instance.untilTurnsResume(atMost: Limits.copyRetry)
+        guard let pause = instance.pauseTurns() else { return nil }
+        defer { calls.run(instance.resumeTurns(after: pause), in: instance) }
+        guard await instance.turnsEnded(for: pause, atMost: Limits.pauseLimit) else { return nil }
+        do throws(SealFault) {
+            let state = try await restingState(of: instance)
+            // A move that began meanwhile takes a later one.
+            return instance.isSealed(by: pause) ? state : nil
+        } catch {
+            if case .busy = error { return nil }
+            throw error
         }
-    }
-
-    private func letTurnsBegin(in instance: Instance) {
-        let next = InstanceGate.FollowUp(starts: instance.gate.withLock { $0.unseal() })
-        if let call = calls.follow(next, in: instance) { calls.run(call) }
     }
 
     /// The last state of an instance that moves goes to its copies too: whoever waits for that is answered before.
@@ -51,14 +47,10 @@ extension Instances {
 
     /// - Returns: whether all that are to have it do.
     func copyLast(of instance: Instance) async -> Bool {
-        guard let copies = instance.copies, let handover = instance.kind.handover, instance.isQuiet else {
+        guard let copies = instance.copies, instance.isQuiet, let state = try? await restingState(of: instance) else {
             return false
         }
-        let (actor, codec) = (instance.actor, calls.codec)
-        guard case .success(let bytes) = await inTime({ try await handover.take(actor, codec) }),
-            bytes.count <= Limits.stateBytes, let gate = instance.gate.withLock({ $0.copy() })
-        else { return false }
-        copies.took(HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate))
+        copies.took(state)
         let isHeld = Promise<Bool>()
         copies.afterHeld { loss in isHeld.fulfill(loss == nil) }
         let isLate: @Sendable () -> Void = { isHeld.fulfill(false) }
@@ -67,14 +59,17 @@ extension Instances {
         return await isHeld.value()
     }
 
-    /// An instance that moved here is told that it works, and its body begins.
-    func takeUpWork(_ instance: Instance) {
-        guard instance.owner.signal.tells(.active), let process = instance.actor as? any HubProcess else {
+    /// An instance that moved here is told that it works, and then its turns and its body begin.
+    ///
+    /// - Parameter pause: of its turns; `nil` if it is told nothing.
+    func takeUpWork(_ instance: Instance, after pause: Instance.Sealing?) {
+        guard let pause, let process = instance.actor as? any HubProcess else {
             return beginBody(of: instance)
         }
         // It ends when the process has heard it.
         Task.detached {
             await Self.tell(.active, to: process)
+            self.calls.run(instance.resumeTurns(after: pause), in: instance)
             self.beginBody(of: instance)
         }
     }

@@ -42,8 +42,7 @@ extension Instances {
     /// Takes the states of instances, each as soon as its turns and its body have ended.
     func seal(_ orders: [SealOrder], for owner: InstanceOwner) {
         for order in orders {
-            let id = owner.process(order.instance.child)
-            guard let instance = calls.table.instance(id), instance.epoch == order.instance.epoch else {
+            guard let instance = instance(order.instance, of: owner) else {
                 owner.report(.notSealed(order.instance, .noState("it has ended")))
                 continue
             }
@@ -71,33 +70,36 @@ extension Instances {
         guard await instance.turnsEnded(for: sealing, atMost: retention) else { throw .busy }
         guard await instance.endBody(for: sealing, atMost: instance.shutdown) else { throw .bodyRuns }
         guard instance.isSealed(by: sealing) else { throw .busy }
+        return try await restingState(of: instance)
+    }
+
+    /// The state of an instance in which no turn runs.
+    ///
+    /// - Throws: `busy` if one does, or did meanwhile: nobody could say which calls are in the state.
+    func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
         guard let handover = instance.kind.handover else { throw .noState("it hands nothing over") }
         let (actor, codec) = (instance.actor, calls.codec)
-        let result = await inTime { try await handover.take(actor, codec) }
+        let version = instance.gate.withLock { $0.version }
         let bytes: [UInt8]
-        switch result {
+        switch await inTime({ try await handover.take(actor, codec) }) {
         case .success(let taken): bytes = taken
         case .failure(let error): throw .noState(Self.text(of: error))
         }
         guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
-        guard let gate = instance.gate.withLock({ $0.copy() }) else { throw .busy }
+        guard let gate = instance.gate.withLock({ $0.copy() }), gate.version == version else { throw .busy }
         return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
     }
 
     /// Instances that were sealed go on: their bodies begin again, and calls that waited run.
     func unseal(_ instances: [InstanceID], for owner: InstanceOwner) {
         for id in instances {
-            guard let instance = calls.table.instance(owner.process(id.child)), instance.epoch == id.epoch else {
-                continue
-            }
-            unseal(instance)
+            if let instance = instance(id, of: owner) { unseal(instance) }
         }
     }
 
     func unseal(_ instance: Instance) {
         if instance.unseal() { beginBody(of: instance) }
-        let next = InstanceGate.FollowUp(starts: instance.gate.withLock { $0.open() })
-        if let call = calls.follow(next, in: instance) { calls.run(call) }
+        calls.run(instance.gate.withLock { $0.open() }, in: instance)
     }
 }
 
@@ -195,26 +197,26 @@ extension Instances {
             guard let hidden = state.withLock({ $0.hidden.take(id, order.instance.epoch) }) else { continue }
             let instance = hidden.instance
             let gate = hidden.gate ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
-            take(gate, instance, order)
+            goOn(from: gate, in: instance, under: order.epoch, isUnbroken: order.activation == .handedOver)
+            instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
+            let pause = owner.signal.tells(.active) ? instance.pauseTurns() : nil
             let displaced = calls.open(instance)
             owner.report(.started([InstanceID(child: order.instance.child, epoch: order.epoch)]))
             if let displaced { begin(ending: displaced, End(.superseded, displaced)) }
-            let next = InstanceGate.FollowUp(starts: instance.gate.withLock { $0.open() })
-            if let call = calls.follow(next, in: instance) { calls.run(call) }
             if instance.info.begin(instance) { endAsAsked(instance) }
-            if instance.isEnding { instance.info.end() } else { takeUpWork(instance) }
+            if instance.isEnding { instance.info.end() } else { takeUpWork(instance, after: pause) }
         }
     }
 
-    private func take(_ gate: GateCopy, _ instance: Instance, _ order: OpenOrder) {
-        let isUnbroken = order.activation == .handedOver
-        instance.gate.withLock { entrance in
-            entrance = InstanceGate(
-                continuing: gate, under: order.epoch, as: isUnbroken ? .unbroken : .newLine,
+    /// An instance that no call reaches yet takes over what its predecessor knew of calls.
+    func goOn(from copy: GateCopy, in instance: Instance, under epoch: Epoch, isUnbroken: Bool) {
+        instance.gate.withLock { gate in
+            gate = InstanceGate(
+                continuing: copy, under: epoch, as: isUnbroken ? .unbroken : .newLine,
                 concurrent: instance.kind.isConcurrent)
+            _ = gate.open()
         }
-        calls.memory.adopt(gate, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
-        instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
+        calls.memory.adopt(copy, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
     }
 
     /// Runs the body of an instance whose initializer ran before, in a task of its own.

@@ -21,15 +21,7 @@ extension Instances {
         for id in instances {
             guard let instance = instance(id, of: owner) else { continue }
             if instance.resumeBody() { beginBody(of: instance) }
-            let next = InstanceGate.FollowUp(starts: instance.gate.withLock { $0.open() })
-            if let call = calls.follow(next, in: instance) { calls.run(call) }
+            calls.run(instance.gate.withLock { $0.open() }, in: instance)
         }
-    }
-
-    private func instance(_ id: InstanceID, of owner: InstanceOwner) -> Instance? {
-        guard let instance = calls.table.instance(owner.process(id.child)), instance.epoch == id.epoch else {
-            return nil
-        }
-        return instance
     }
 }

@@ -60,6 +60,11 @@ final class Instances: Sendable {
         carrier = StateCarrier(calls.deadlines)
     }
 
+    /// This very activation, while calls reach it.
+    func instance(_ id: InstanceID, of owner: InstanceOwner) -> Instance? {
+        calls.table.instance(owner.process(id.child)).flatMap { $0.epoch == id.epoch ? $0 : nil }
+    }
+
     /// Numbers the operations of all hubs of the node: one that is stopped and begun again uses no number twice.
     func nextOperation() -> OperationID { OperationID(lastOperation.add(1, ordering: .relaxed).newValue) }
 }
@@ -190,13 +195,7 @@ extension Instances {
                 begin(ending: instance, End(.failed(failure), instance), isReported: false)
                 return fail(start, .initializerThrew(failure))
             }
-            instance.gate.withLock { gate in
-                gate = InstanceGate(
-                    continuing: handed.gate, under: start.order.epoch,
-                    as: left?.isUnbroken == true ? .unbroken : .newLine, concurrent: plan.isConcurrent)
-                _ = gate.open()
-            }
-            calls.memory.adopt(handed.gate, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
+            goOn(from: handed.gate, in: instance, under: start.order.epoch, isUnbroken: left?.isUnbroken == true)
         }
         if start.owner.signal.tells(start.order.role) { await Self.tell(start.order.role, to: process) }
         guard admit(instance, start), start.order.role == .active else { return }
@@ -314,7 +313,7 @@ extension Instances {
     func renew(_ orders: [RenewOrder], for owner: InstanceOwner) {
         for order in orders {
             let id = owner.process(order.instance.child)
-            if let instance = calls.table.instance(id), instance.epoch == order.instance.epoch {
+            if let instance = instance(order.instance, of: owner) {
                 calls.renew(instance, under: order.epoch)
             } else if let ending = ending(id, order.instance.epoch) {
                 ending.gate.withLock { $0.take(order.epoch) }  // it is known by that when it is to be stopped
@@ -350,11 +349,11 @@ extension Instances {
     func stop(_ orders: [StopOrder], for owner: InstanceOwner) {
         for order in orders {
             let id = owner.process(order.instance.child)
-            if let instance = calls.table.instance(id), instance.epoch == order.instance.epoch {
+            if let instance = instance(order.instance, of: owner) {
                 stop(instance, order)
             } else if let start = state.withLock({ $0.starts.find(id, order.instance.epoch) }), start.stop(order) {
                 continue
-            } else if let instance = calls.table.instance(id), instance.epoch == order.instance.epoch {
+            } else if let instance = instance(order.instance, of: owner) {
                 stop(instance, order)  // It was made in between.
             } else if discard(order, for: owner) {
                 continue

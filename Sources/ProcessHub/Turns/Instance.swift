@@ -30,14 +30,17 @@ final class Instance: Sendable {
         let owed = Mutex<ExitReason?>(nil)
     }
 
-    /// What only an instance that is to move needs.
+    /// What an instance needs only while no turn may begin.
     final class Sealing: Sendable {
         fileprivate let turnsEnded = Latch()
         fileprivate let bodyEnded = Latch()
+        fileprivate let resumed = Latch()
     }
 
     /// A body that was cancelled for a while: for a move, or because the node's side of the cluster lacks quorum.
     private enum Pause {
+        /// No body ran, and none may begin. → rests, or none
+        case barred
         /// → begins, or none
         case rests
         /// It begins anew once it has ended. → rests, or none
@@ -76,6 +79,12 @@ final class Instance: Sendable {
                 if more.isEmpty { more.append(More()) }
                 more[0].pause = newValue
             }
+        }
+
+        /// - Returns: what is to be cancelled.
+        mutating func pauseBody() -> (any TurnTask)? {
+            pause = body == nil ? pause ?? .barred : .rests
+            return body
         }
 
         var ending: Ending? {
@@ -152,14 +161,14 @@ final class Instance: Sendable {
 
     // MARK: The body
 
-    /// Lets the body begin, unless the instance ends already: then it has none.
+    /// Lets the body begin, unless the instance ends already: then it has none. During a pause it begins after that.
     ///
     /// - Parameter task: what cancels it.
     func beginBody(in task: any TurnTask) -> Bool {
         state.withLock { state in
             guard !endingFlag.load(ordering: .relaxed) else { return false }
-            state.body = task
-            return true
+            if state.pause == nil { state.body = task } else { state.pause = .rests }
+            return state.pause == nil
         }
     }
 
@@ -178,18 +187,13 @@ final class Instance: Sendable {
         return begins
     }
 
-    /// Ends the body until ``resumeBody()``, if it runs.
-    func pauseBody() {
-        let body = state.withLock { state in
-            if state.body != nil { state.pause = .rests }
-            return state.body
-        }
-        body?.cancel()
-    }
+    /// Ends the body until ``resumeBody()``, if it runs or is about to.
+    func pauseBody() { state.withLock { $0.pauseBody() }?.cancel() }
 
     /// - Returns: whether the body is to begin anew. One that has yet to end says so when it has.
     func resumeBody() -> Bool {
         state.withLock { state in
+            if state.pause == .barred { state.pause = nil }
             guard state.pause != nil else { return false }
             state.pause = state.body == nil ? nil : .begins
             return state.body == nil
@@ -249,34 +253,39 @@ final class Instance: Sendable {
 
     /// Lets no more turns begin from now on. The last one to be begun counts, and ``unseal()`` ends it.
     func beginSealing() -> Sealing {
+        state.withLock { seal(&$0) }
+    }
+
+    /// The gate is sealed and opened under the lock of the state: else the end of a pause could open what a move has just sealed.
+    private func seal(_ state: inout State) -> Sealing {
         let sealing = Sealing()
-        state.withLock { $0.sealing = sealing }
-        if gate.withLock({ $0.seal() }) { sealing.turnsEnded.open() }
+        state.sealing = sealing
+        if gate.withLock({ $0.seal() }) { sealing.turnsEnded.open() }  // nobody waits yet
         return sealing
     }
 
-    /// The same for a moment, to copy its state.
+    /// Lets no turn begin for a moment: to copy its state, or to tell its role.
     ///
     /// - Returns: `nil` if it is sealed already, or ends.
-    func beginSnapshot() -> Sealing? {
-        let sealing = Sealing()
-        let isFirst = state.withLock { state in
-            guard state.sealing == nil, !endingFlag.load(ordering: .relaxed) else { return false }
-            state.sealing = sealing
-            return true
+    func pauseTurns() -> Sealing? {
+        state.withLock { state in
+            guard state.sealing == nil, !endingFlag.load(ordering: .relaxed) else { return nil }
+            return seal(&state)
         }
-        guard isFirst else { return nil }
-        if gate.withLock({ $0.seal() }) { sealing.turnsEnded.open() }
-        return sealing
     }
 
-    /// - Returns: whether turns may begin again: no move has sealed it meanwhile.
-    func endSnapshot(_ sealing: Sealing) -> Bool {
-        state.withLock { state in
-            guard state.sealing === sealing else { return false }
+    /// - Returns: the turns that begin now; none if a move has sealed it meanwhile.
+    func resumeTurns(after pause: Sealing) -> [InstanceGate.Start] {
+        defer { pause.resumed.open() }
+        return state.withLock { state in
+            guard state.sealing === pause else { return [] }
             state.sealing = nil
-            return true
+            return gate.withLock { $0.unseal() }
         }
+    }
+
+    func untilTurnsResume(atMost time: Duration) async {
+        _ = await state.withLock { $0.sealing }?.resumed.wait(atMost: time)
     }
 
     func isSealed(by sealing: Sealing) -> Bool { state.withLock { $0.sealing === sealing } }
@@ -295,11 +304,7 @@ final class Instance: Sendable {
     ///
     /// - Returns: whether it did in time.
     func endBody(for sealing: Sealing, atMost time: Duration) async -> Bool {
-        let body = state.withLock { state -> (any TurnTask)? in
-            guard state.sealing === sealing, let body = state.body else { return nil }
-            state.pause = .rests
-            return body
-        }
+        let body = state.withLock { $0.sealing === sealing ? $0.pauseBody() : nil }
         guard let body else { return true }
         body.cancel()
         return await sealing.bodyEnded.wait(atMost: time)
