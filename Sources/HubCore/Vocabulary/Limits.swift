@@ -50,6 +50,8 @@ package enum Limits {
     /// Until children that a configuration declares are tried again.
     package static let declaredRetry: Duration = .seconds(1)
     package static let chainTurns = 64
+    /// The tracing context in the envelope of a call.
+    package static let traceBytes = 2 << 10
     /// The encoded arguments of a call: what a frame holds beside the longest envelope.
     package static let argumentBytes = frameBytes - (4 << 10)
     package static let resultBytes = frameBytes - (4 << 10)

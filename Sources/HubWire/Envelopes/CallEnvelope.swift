@@ -18,6 +18,9 @@ package struct CallEnvelope: Hashable, Sendable {
     package var flags: UInt8
     /// The call is for the copy of the process that waits there to take over.
     package static var forCopy: UInt8 { 1 }
+    /// The caller's tracing context, if it has one. A node that knows no tracing skips it.
+    package var trace: [UInt8] = []
+    private static var traceField: UInt64 { 2 }
 
     package init(
         to child: ChildID, of hub: HubID, method: UInt32, request: RequestID, mode: CallMode
@@ -49,9 +52,11 @@ extension CallEnvelope: Envelope {
                 words.u8(UInt8(truncatingIfNeeded: chain.count))
                 if chain.isEmpty { words.u8(flags) }
             }
-            guard !chain.isEmpty else { return }
-            for turn in chain { writer.turn(turn) }
-            writer.u8(flags)
+            if !chain.isEmpty {
+                for turn in chain { writer.turn(turn) }
+                writer.u8(flags)
+            }
+            if !trace.isEmpty { writer.extensionField(Self.traceField, trace) }
         }
     }
 
@@ -65,7 +70,10 @@ extension CallEnvelope: Envelope {
         remainingNanoseconds = Int64(min(try fields.varint(), UInt64(Limits.remainingTimeNanoseconds)))
         chain = try fields.chain()
         flags = try fields.u8()
-        try fields.skipExtensionFields()
+        while !fields.isAtEnd {
+            let (tag, content) = (try fields.varint(), try fields.prefixed())
+            if tag == Self.traceField, content.count <= Limits.traceBytes { trace = Array(content) }
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import Instrumentation
 internal import Synchronization
 
 extension CallDriver {
@@ -58,7 +59,9 @@ extension CallDriver {
                 if self.pause.isOn { await self.pause.untilServing() }
                 guard instance.isOwned else { throw OwnershipLost() }
                 try await CallFrame.$current.withValue(CallFrame(in: scope)) {
-                    try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+                    try await ServiceContext.$current.withValue(cast.context) {
+                        try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+                    }
                 }
             } catch {
                 self.meters.count(.failedCast)

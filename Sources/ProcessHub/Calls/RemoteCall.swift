@@ -29,6 +29,8 @@ final class RemoteCall: Sendable {
     let method: MethodPlan
     let arguments: [UInt8]
     let chain: [TurnID]
+    /// Taken in the caller's task: a call may be sent again from any thread.
+    let trace = CallTrace.current
     /// A cast ends when it was sent.
     let isCast: Bool
     let deadline: Instant

@@ -194,6 +194,7 @@ extension CallDriver {
             if call.id.hub.isOfCopies { envelope.flags = CallEnvelope.forCopy }
             envelope.remainingNanoseconds = remaining.wholeNanoseconds
             envelope.chain = call.chain
+            envelope.trace = call.trace.bytes
             do {
                 try writer.frame(
                     call.isCast ? .cast : .call, stream: stream, envelope, payload: call.arguments)
@@ -214,7 +215,8 @@ extension CallDriver {
             return call.tell { $0.refused(.notHere, sending: sending, at: now) }
         }
         let order = CallOrder(
-            request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments)
+            request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments,
+            trace: call.trace)
         let arrival = WireCall(
             origin: .loopback, stream: stream, wantsAnswer: !call.isCast, instance: instance, method: call.method,
             order: order, turn: mintTurn())

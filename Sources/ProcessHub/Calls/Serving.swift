@@ -3,6 +3,7 @@
 internal import HubCore
 internal import HubTransport
 internal import HubWire
+internal import Instrumentation
 internal import Logging
 internal import Synchronization
 
@@ -31,7 +32,8 @@ extension CallDriver {
         let now = Clock.elapsed()
         let order = CallOrder(
             request: envelope.request, mode: envelope.mode, chain: wantsAnswer ? envelope.chain : [],
-            deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments)
+            deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments,
+            trace: CallTrace(bytes: envelope.trace))
         let call = WireCall(
             origin: .session(session), stream: stream, wantsAnswer: wantsAnswer, instance: instance, method: method,
             order: order, turn: mintTurn())
@@ -168,7 +170,12 @@ extension CallDriver {
             if pause.isOn { await pause.untilServing() }
             guard call.instance.isOwned else { throw OwnershipLost() }
             let result = try await CallFrame.$current.withValue(CallFrame(in: scope)) {
-                try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
+                guard let context = call.trace.context else {
+                    return try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
+                }
+                return try await ServiceContext.$current.withValue(context) {
+                    try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
+                }
             }
             answer = result.count <= Limits.resultBytes ? .result(result) : .error(tooLarge(result.count, call))
         } catch {

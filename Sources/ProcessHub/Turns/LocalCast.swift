@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import Instrumentation
 internal import Synchronization
 
 /// A cast to a process of this node: it has no caller whose task could run it.
@@ -8,6 +9,8 @@ final class LocalCast: Sendable {
     let method: MethodPlan
     let arguments: Handed<Arguments>
     let deadline: Instant
+    /// The tracing context of the task that casts.
+    let context = ServiceContext.current
     let handle = TurnHandle()
     private let timer = Mutex<TimerID?>(nil)
 

@@ -29,6 +29,7 @@ final class WireCall: TurnTask {
     let method: MethodPlan
     let arguments: [UInt8]
     let chain: [TurnID]
+    let trace: CallTrace
     let deadline: Instant
     let turn: TurnID
     private let state = Mutex(State())
@@ -45,6 +46,7 @@ final class WireCall: TurnTask {
         request = order.request
         arguments = order.arguments
         chain = order.chain
+        trace = order.trace
         deadline = order.deadline
         self.turn = turn
     }
@@ -112,4 +114,5 @@ struct CallOrder: Sendable {
     var chain: [TurnID]
     var deadline: Instant
     var arguments: [UInt8]
+    var trace = CallTrace()
 }

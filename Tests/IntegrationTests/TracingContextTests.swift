@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Instrumentation
+import ProcessHub
+import TestSupport
+import Testing
+
+/// Says in which trace its turns run.
+distributed actor Traced: HubProcess {
+    private var noted: [String: String]?
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func seen() -> [String: String] { ServiceContext.current?[HeaderInstrument.self] ?? [:] }
+    distributed func note() { noted = seen() }
+    distributed func lastNoted() -> [String: String]? { noted }
+}
+
+private struct HeaderInstrument: Instrument, ServiceContextKey {
+    typealias Value = [String: String]
+
+    func inject<Carrier, Inject: Injector>(
+        _ context: ServiceContext, into carrier: inout Carrier, using injector: Inject
+    ) where Inject.Carrier == Carrier {
+        for (name, value) in context[Self.self] ?? [:] { injector.inject(value, forKey: name, into: &carrier) }
+    }
+
+    func extract<Carrier, Extract: Extractor>(
+        _ carrier: Carrier, into context: inout ServiceContext, using extractor: Extract
+    ) where Extract.Carrier == Carrier {
+        context[Self.self] = ["traceparent", "baggage"].reduce(into: [:]) {
+            $0[$1] = extractor.extract(key: $1, from: carrier)
+        }
+    }
+}
+
+@Suite("Tracing context", .live)
+struct TracingContextTests {
+    private func tracing<T>(_ headers: [String: String], _ body: () async throws -> T) async rethrows -> T {
+        var context = ServiceContext.topLevel
+        context[HeaderInstrument.self] = headers
+        return try await ServiceContext.$current.withValue(context, operation: body)
+    }
+
+    private func expectOwnContexts(of process: Traced) async throws {
+        try await withThrowingDiscardingTaskGroup { group in
+            // Turns that wait for each other share a task.
+            for number in 0..<20 {
+                let headers = ["traceparent": "t-\(number)", "baggage": "b"]
+                group.addTask {
+                    let traced = try await tracing(headers) { try await process.seen() }
+                    let plain = try await process.seen()
+                    #expect(traced == headers && plain.isEmpty)
+                }
+            }
+        }
+        let headers = ["traceparent": "cast-\(Int.random(in: 0 ... .max))"]
+        try await tracing(headers) { try await process.cast { try await $0.note() } }
+        #expect(try await process.lastNoted() == headers)
+    }
+
+    @Test("each call and cast runs in its caller's tracing context, on any node; too long a header stays behind")
+    func crosses() async throws {
+        InstrumentationSystem.bootstrap(HeaderInstrument())
+        let a = Node(name: "a", cluster: "tracing")
+        let near = try Hub("traced", on: a) { $0.processes = [Traced.self] }
+        try await a.run {
+            try await expectOwnContexts(of: near.start(Traced.self, id: "t"))
+            let seed = try await a.whenListening()
+            let b = Node(name: "b", discovery: .seeds([seed]), cluster: "tracing", traits: NodeTraits(weight: 0))
+            let far = try Hub("traced", on: b) { $0.processes = [Traced.self] }
+            try await b.run {
+                try await until("b knows the process") { far.lookup("t")?.host?.node == "a" }
+                let process = try far.process("t", as: Traced.self)
+                try await expectOwnContexts(of: process)
+                let long = ["traceparent": "t", "baggage": String(repeating: "b", count: 8_000)]
+                let seen = try await tracing(long) { try await process.seen() }
+                #expect(seen == ["traceparent": "t"])
+            }
+        }
+    }
+}
