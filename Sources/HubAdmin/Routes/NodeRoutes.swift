@@ -35,6 +35,10 @@ struct NodeRoutes: Sendable {
         guard standing == .serving else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is \(standing)")
         }
+        // A rollout would go on to end the nodes that hold the states.
+        if node.awaitsNameServer {
+            throw AdminFault(.serviceUnavailable, "notReady", "the node is alone, and its DNS names have no address")
+        }
         guard node.hubs.allSatisfy(\.isInformed) else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is yet to hear what runs on the members")
         }

@@ -39,6 +39,8 @@ public final class Node: Service, Home {
     let components = NodeComponents()
     let companions = Companions()
     let logger: Logger
+    /// It is to find others by DNS names, and none of them had an address yet.
+    let lacksAddresses = Atomic(false)
 
     /// Prepares a node. Settings are checked when it runs.
     ///

@@ -157,8 +157,10 @@ extension Node {
     ) async {
         let resolution = Resolution(names: names, logger: logger)
         await resolution.run { found in
+            self.lacksAddresses.store(!names.isEmpty && found.isEmpty, ordering: .relaxed)
             membership.begin(at: address, seeds: seeds, found: found, hubs: self.components.ids)
         } more: { found in
+            self.lacksAddresses.store(false, ordering: .relaxed)
             membership.post(.candidatesFound(found))
         }
     }
@@ -244,6 +246,9 @@ extension Node {
         }
         for component in components.all { try await component.whenReady() }
     }
+
+    /// Whether the node may be alone only because no name server told it of the others.
+    package var awaitsNameServer: Bool { lacksAddresses.load(ordering: .relaxed) && members.count < 2 }
 
     /// Where other nodes reach this one, once it runs.
     package func whenListening() async throws(HubError) -> String {
