@@ -10,11 +10,10 @@ public import HubCore
 ///
 /// Each hub of a node has one lease there. A child is one short key, which is deleted when the child is stopped.
 public struct EtcdAuthority: Authority {
-    let endpoints: [String]
-    let tls: EtcdTLS?
-    let user: EtcdUser?
-    let leaseTime: Duration
-    let prefix: String
+    private let leaseTime: Duration
+    private let prefix: String
+    /// One for all leases: it knows which member answers.
+    private let etcd: Result<EtcdClient, HubError>
 
     /// - Parameters:
     ///   - endpoints: the client addresses of all members of etcd, as `http://10.0.0.1:2379`.
@@ -27,9 +26,9 @@ public struct EtcdAuthority: Authority {
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, leaseTime: Duration = .seconds(10),
         prefix: String = "/process-hub/"
     ) {
-        self.endpoints = endpoints
-        self.tls = tls
-        self.user = user
+        etcd = Result { () throws(HubError) in
+            try EtcdClient(endpoints, tls: tls, user: user, patience: leaseTime / 6)
+        }
         self.leaseTime = leaseTime
         self.prefix = prefix
     }
@@ -51,7 +50,7 @@ public struct EtcdAuthority: Authority {
                 .invalidConfiguration, "a lease of \(leaseTime) is not of whole seconds, at least 2",
                 outcome: .notExecuted)
         }
-        return try EtcdClient(endpoints, tls: tls, user: user, patience: leaseTime / 6)
+        return try etcd.get()
     }
 }
 

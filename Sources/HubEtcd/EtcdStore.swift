@@ -15,7 +15,7 @@ public import HubStores
 /// All functions throw when no member of etcd answers, or etcd refuses: for a full disk, say. The hub asks again.
 public struct EtcdStore: HubStore {
     /// How many bytes a value may have: etcd takes requests of 1.5 MiB. ``write(_:)`` throws ``HubStores/OversizedRecords`` for
-    /// more.
+    /// more, and for what an etcd refuses that has a lower `--max-request-bytes`.
     public static let largestValueBytes = 1_500_000
 
     /// How long a member may take: for the largest request on a busy disk.
@@ -69,14 +69,22 @@ extension EtcdStore {
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         let client = try client.get()
         var refused: Set<StoredRecord.Key> = []
+        var large = records.filter { $0.value.count > Self.largestValueBytes }
         for batch in batches(of: records.filter { $0.value.count <= Self.largestValueBytes }) {
-            refused.formUnion(try await write(batch, to: client))
+            let late: [StoredRecord.Key] = try await batch.inParts { part in
+                do {
+                    return try await write(part, to: client)
+                } catch let fault as EtcdFault where fault.isOfLength && part.count == 1 {
+                    large += part
+                    return []
+                }
+            }
+            refused.formUnion(late)
         }
-        let large = records.filter { $0.value.count > Self.largestValueBytes }
         if large.isEmpty { return refused }
         throw OversizedRecords(
             sizes: Dictionary(large.map { ($0.key, $0.value.count) }, uniquingKeysWith: max),
-            limitBytes: Self.largestValueBytes, refused: refused)
+            limitBytes: large.reduce(Self.largestValueBytes) { min($0, $1.value.count - 1) }, refused: refused)
     }
 
     /// What etcd takes in one request. It refuses one that writes a key twice.
@@ -153,7 +161,7 @@ extension EtcdStore {
         let client = try client.get()
         var found: [StoredRecord] = []
         for start in stride(from: 0, to: keys.count, by: EtcdTransaction.steps) {
-            found += try await read(keys[start..<min(keys.count, start + EtcdTransaction.steps)], from: client)
+            found += try await keys[start...].prefix(EtcdTransaction.steps).inParts { try await read($0, from: client) }
         }
         return found
     }
@@ -162,14 +170,9 @@ extension EtcdStore {
         _ wanted: ArraySlice<StoredRecord.Key>, from client: EtcdClient
     ) async throws -> [StoredRecord] {
         let names = Dictionary(wanted.map { (keys.key($0), $0) }) { first, _ in first }
-        do {
-            let answer: EtcdTransaction.Answer = try await client.send(
-                "kv/txn", EtcdTransaction(success: names.keys.map { .get($0) }))
-            return answer.entries.compactMap { entry in names[entry.key].map { StoredRecord($0, entry) } }
-        } catch let fault as EtcdFault where fault.isOfLength && wanted.count > 1 {
-            let middle = wanted.startIndex + wanted.count / 2
-            return try await read(wanted[..<middle], from: client) + read(wanted[middle...], from: client)
-        }
+        let answer: EtcdTransaction.Answer = try await client.send(
+            "kv/txn", EtcdTransaction(success: names.keys.map { .get($0) }))
+        return answer.entries.compactMap { entry in names[entry.key].map { StoredRecord($0, entry) } }
     }
 
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {

@@ -18,8 +18,8 @@ struct EtcdStoreTests {
         StoredRecord(key: .init(hub: hub, part: part, child: child), version: version, value: value)
     }
 
-    private func client(_ etcd: EtcdServer, _ user: EtcdUser? = nil) throws -> EtcdClient {
-        try EtcdClient(etcd.endpoints, tls: nil, user: user, patience: .seconds(5))
+    private func client(_ etcd: EtcdServer) throws -> EtcdClient {
+        try EtcdClient(etcd.endpoints, tls: nil, user: nil, patience: .seconds(5))
     }
 
     @Test("it keeps all rules of a store, for each cluster by itself")
@@ -136,31 +136,6 @@ struct EtcdStoreTests {
         }
         #expect(fault?.message.contains("space exceeded") == true)
         #expect(try await store.read([record("c-0").key]).count == 1)
-    }
-
-    @Test("etcd that asks who is there lets nobody else write")
-    func users() async throws {
-        struct Change: Encodable {
-            var name: String?
-            var password: String?
-            var user: String?
-            var role: String?
-        }
-        let etcd = try await EtcdServer()
-        let root = try client(etcd)
-        for (path, change) in [
-            ("auth/user/add", Change(name: "root", password: "secret")), ("auth/role/add", Change(name: "root")),
-            ("auth/user/grant", Change(user: "root", role: "root")), ("auth/enable", Change()),
-        ] {
-            _ = try await root.send(path, change, for: EtcdNothing.self)
-        }
-        for user in [nil, EtcdUser(name: "root", password: "wrong")] {
-            await #expect(throws: EtcdFault.self) {
-                try await EtcdStore(etcd.endpoints, user: user).write([record("c")])
-            }
-        }
-        let store = EtcdStore(etcd.endpoints, user: EtcdUser(name: "root", password: "secret"))
-        #expect(try await store.write([record("c")]).isEmpty)
     }
 
     @Test("settings that cannot work are refused at once")

@@ -15,6 +15,8 @@ public final class EtcdServer: Sendable {
     }
 
     public let endpoints: [String]
+    public let secureEndpoints: [String]
+    private let launcher: @Sendable (Int) -> [String]
     private let peers: [String]
     private let folder: URL
     private let members: Mutex<[Process]>
@@ -24,16 +26,24 @@ public final class EtcdServer: Sendable {
     /// - Parameters:
     ///   - fast: an etcd that finds its leader within a tenth of a second, and may lose what it has in a power cut.
     ///   - quotaBytes: how much it may keep; 2 GiB by default.
-    public init(members count: Int = 1, fast: Bool = true, quotaBytes: Int? = nil) async throws {
-        let ports = try Self.freePorts(2 * count)
+    ///   - flags: more for its command line. With `--cert-file` it also serves ``secureEndpoints``.
+    ///   - launcher: the command that a member is run by, if any.
+    public init(
+        members count: Int = 1, fast: Bool = true, quotaBytes: Int? = nil, flags: [String] = [],
+        launcher: @escaping @Sendable (_ member: Int) -> [String] = { _ in [] }
+    ) async throws {
+        let ports = try Self.freePorts(3 * count)
+        let isSecure = flags.contains { $0.hasPrefix("--cert-file") }
+        self.launcher = launcher
+        secureEndpoints = isSecure ? ports.suffix(count).map { "https://127.0.0.1:\($0)" } : []
         endpoints = ports.prefix(count).map { "http://127.0.0.1:\($0)" }
-        peers = ports.dropFirst(count).map { "http://127.0.0.1:\($0)" }
+        peers = ports.dropFirst(count).prefix(count).map { "http://127.0.0.1:\($0)" }
         folder = FileManager.default.temporaryDirectory.appending(path: "etcd-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         members = Mutex([])
         options =
             (fast ? ["--heartbeat-interval=20", "--election-timeout=200", "--unsafe-no-fsync"] : [])
-            + (quotaBytes.map { ["--quota-backend-bytes=\($0)"] } ?? [])
+            + (quotaBytes.map { ["--quota-backend-bytes=\($0)"] } ?? []) + flags
         for member in 0..<count { try start(member) }
         for endpoint in endpoints { try await Self.untilServing(endpoint, log) }
     }
@@ -55,12 +65,13 @@ public final class EtcdServer: Sendable {
     /// Starts a member, or starts it again with the data it has.
     public func start(_ member: Int) throws {
         let process = Process()
-        process.executableURL = Self.program
+        process.executableURL = URL(filePath: "/usr/bin/env")
+        let clients = ([endpoints[member]] + secureEndpoints.dropFirst(member).prefix(1)).joined(separator: ",")
         let cluster = peers.enumerated().map { "m\($0.offset)=\($0.element)" }.joined(separator: ",")
         process.arguments =
-            [
-                "--name=m\(member)", "--data-dir=\(folder.appending(path: "m\(member)").path)",
-                "--listen-client-urls=\(endpoints[member])", "--advertise-client-urls=\(endpoints[member])",
+            launcher(member) + [
+                "etcd", "--name=m\(member)", "--data-dir=\(folder.appending(path: "m\(member)").path)",
+                "--listen-client-urls=\(clients)", "--advertise-client-urls=\(endpoints[member])",
                 "--listen-peer-urls=\(peers[member])", "--initial-advertise-peer-urls=\(peers[member])",
                 "--initial-cluster=\(cluster)", "--log-level=error", "--logger=zap",
             ] + options
@@ -81,24 +92,54 @@ public final class EtcdServer: Sendable {
         if signal == SIGKILL { process.waitUntilExit() }
     }
 
+    /// On which a member listens: for clients, and for the others.
+    public func ports(of member: Int) -> [Int] { [endpoints[member], peers[member]].map { Int(Self.port(of: $0)) } }
+
+    /// Asks a member as its operator would; the answer is empty if there is none.
+    @discardableResult
+    public func post(_ path: String, _ json: String = "{}", to member: Int = 0) -> [String: Any] {
+        let request = "POST /v3/\(path) HTTP/1.0\r\nContent-Length: \(json.utf8.count)\r\n\r\n\(json)"
+        let body = Self.answer(to: request, at: Self.port(of: endpoints[member])).drop { $0 != "{" }
+        return (try? JSONSerialization.jsonObject(with: Data(body.utf8))) as? [String: Any] ?? [:]
+    }
+
+    /// The member that says that it leads.
+    public var leader: Int? {
+        endpoints.indices.first { member in
+            let status = post("maintenance/status", to: member)
+            guard let leader = status["leader"] as? String else { return false }
+            return leader == (status["header"] as? [String: Any])?["member_id"] as? String
+        }
+    }
+
+    /// Ends all leases.
+    public func revokeLeases() {
+        for lease in post("lease/leases")["leases"] as? [[String: String]] ?? [] {
+            post("lease/revoke", #"{"ID": "\#(lease["ID"] ?? "")"}"#)
+        }
+    }
+
+    private static func port(of endpoint: String) -> UInt16 {
+        endpoint.split(separator: ":").last.flatMap { UInt16($0) } ?? 0
+    }
+
     private static func untilServing(_ endpoint: String, _ log: URL) async throws {
-        let port = endpoint.split(separator: ":").last.flatMap { UInt16($0) } ?? 0
         let end = ContinuousClock.now + .seconds(30)
         while ContinuousClock.now < end {
-            if health(at: port).contains("true") { return }
+            if answer(to: "GET /health HTTP/1.0\r\n\r\n", at: port(of: endpoint)).contains("true") { return }
             try await Task.sleep(for: .milliseconds(20))
         }
         throw Fault(description: "etcd does not serve: \((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
     }
 
-    /// What a member says of itself, if anything.
-    private static func health(at port: UInt16) -> String {
+    /// What a member says, if anything.
+    private static func answer(to text: String, at port: UInt16) -> String {
         let descriptor = newSocket()
         defer { close(descriptor) }
-        var limit = timeval(tv_sec: 1, tv_usec: 0)
+        var limit = timeval(tv_sec: 5, tv_usec: 0)
         setsockopt(descriptor, SOL_SOCKET, SO_RCVTIMEO, &limit, socklen_t(MemoryLayout<timeval>.size))
         let isConnected = withAddress(port) { connect(descriptor, $0, $1) == 0 }
-        let request = Array("GET /health HTTP/1.0\r\n\r\n".utf8)
+        let request = Array(text.utf8)
         guard isConnected, write(descriptor, request, request.count) == request.count else { return "" }
         var (answer, buffer) = ([UInt8](), [UInt8](repeating: 0, count: 1_024))
         while case let count = read(descriptor, &buffer, buffer.count), count > 0 { answer += buffer.prefix(count) }

@@ -21,6 +21,24 @@ final class EtcdClient: Sendable {
         var trust: TLSConfiguration?
     }
 
+    /// Renewals of leases have connections of their own: they never wait behind a thousand reads.
+    private static let renewals = makeConnections()
+    private static let requests = makeConnections()
+
+    /// They last as long as the program.
+    private static func makeConnections() -> HTTPClient {
+        var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
+        // A request that is given up closes its connection; with HTTP/2 the next one would take the same dead one.
+        configuration.httpVersion = .http1Only
+        // A member that is down, or not trusted, fails at once and with its reason.
+        configuration.connectionPool.retryConnectionEstablishment = false
+        configuration.networkFrameworkWaitForConnectivity = false
+        configuration.timeout.connect = .seconds(5)
+        return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
+    }
+
+    static let renewal = "lease/keepalive"
+
     private let members: [String]
     private let tls: EtcdTLS?
     private let user: EtcdUser?
@@ -46,7 +64,7 @@ final class EtcdClient: Sendable {
         HubError(.invalidConfiguration, why, outcome: .notExecuted)
     }
 
-    /// - Throws: ``EtcdFault`` if etcd refused; else what the last member that was asked failed with.
+    /// - Throws: ``EtcdFault`` if etcd refused; else what one of its members failed with.
     func send<Answer: Decodable>(
         _ path: String, _ request: some Encodable, for _: Answer.Type = Answer.self
     ) async throws -> Answer {
@@ -63,23 +81,24 @@ final class EtcdClient: Sendable {
             } catch let fault as EtcdFault where !fault.isOfMember {
                 throw fault
             } catch {
-                failure = error
+                // What etcd said tells more than that another member is down.
+                if error is EtcdFault || number == first { failure = error }
+                // At once: this caller may have no time left for the next member.
+                state.withLock { if $0.member == member { $0.member = (member + 1) % members.count } }
             }
         }
-        // Whoever asks next begins with another member, and reads the certificates anew.
-        state.withLock { state in
-            state.member = (first + 1) % members.count
-            state.trust = nil
-        }
+        // Whoever asks next reads the certificates anew.
+        state.withLock { $0.trust = nil }
         throw failure
     }
 
     private func ask(_ member: String, _ path: String, _ body: ByteBuffer) async throws -> Data {
         guard user != nil else { return try await post(member, path, body, nil) }
+        let known = try await token(from: member)
         do {
-            return try await post(member, path, body, try await token(from: member))
+            return try await post(member, path, body, known)
         } catch let fault as EtcdFault where fault.isOfToken {
-            state.withLock { $0.token = nil }
+            state.withLock { if $0.token == known { $0.token = nil } }
             return try await post(member, path, body, try await token(from: member))
         }
     }
@@ -103,8 +122,22 @@ final class EtcdClient: Sendable {
         if let token { request.headers.add(name: "Authorization", value: token) }
         request.tlsConfiguration = try trust()
         request.body = .bytes(body)
-        let deadline = NIODeadline.now() + .nanoseconds(Int64(patience / .nanoseconds(1)))
-        let response = try await HTTPClient.shared.execute(request, deadline: deadline)
+        let connections = path == Self.renewal ? Self.renewals : Self.requests
+        // The deadline of a request ends with the head of its answer, and a member may stand still after that.
+        return try await withThrowingTaskGroup(of: Data?.self) { [request, patience] group in
+            group.addTask { try await Self.answer(to: request, over: connections) }
+            group.addTask {
+                try await Task.sleep(for: patience)
+                return nil
+            }
+            defer { group.cancelAll() }
+            guard case let answer?? = try await group.next() else { throw HTTPClientError.deadlineExceeded }
+            return answer
+        }
+    }
+
+    private static func answer(to request: HTTPClientRequest, over connections: HTTPClient) async throws -> Data {
+        let response = try await connections.execute(request, deadline: .distantFuture)
         let answer: Data
         do {
             answer = Data(buffer: try await response.body.collect(upTo: Self.answerBytes))
@@ -140,6 +173,17 @@ final class EtcdClient: Sendable {
     }
 }
 
+extension ArraySlice {
+    /// Does something with all, and with each half if that is too much for etcd: its limits are its operator's to set.
+    func inParts<Result>(_ body: (Self) async throws -> [Result]) async throws -> [Result] {
+        do {
+            return try await body(self)
+        } catch let fault as EtcdFault where fault.isOfLength && count > 1 {
+            return try await prefix(count / 2).inParts(body) + dropFirst(count / 2).inParts(body)
+        }
+    }
+}
+
 /// What etcd refused a request with.
 struct EtcdFault: Error, CustomStringConvertible {
     let message: String
@@ -147,7 +191,7 @@ struct EtcdFault: Error, CustomStringConvertible {
     private(set) var isOfMember = false
     /// It needs to know once more who asks.
     private(set) var isOfToken = false
-    /// There was more to say than anybody takes at a time: ask for less.
+    /// The request or its answer is more than is taken at a time: ask for less.
     private(set) var isOfLength = false
     /// A lease is not there any more.
     var isOfLease: Bool { message.contains("lease not found") }
@@ -166,8 +210,13 @@ struct EtcdFault: Error, CustomStringConvertible {
             var message: String?
         }
         let text = try? JSONDecoder().decode(Text.self, from: body)
-        message = text?.error ?? text?.message ?? "status \(status.code)"
-        isOfMember = status.code >= 500 || [408, 429].contains(status.code)
+        let plain = "status \(status.code): \(String(decoding: body.prefix(300), as: UTF8.self))"
+        let message = text?.error ?? text?.message ?? plain
+        self.message = message
+        isOfLength =
+            status == .payloadTooLarge
+            || ["too many operations", "request is too large", "larger than max"].contains { message.contains($0) }
+        isOfMember = !isOfLength && (status.code >= 500 || [408, 429].contains(status.code))
         isOfToken = status == .unauthorized || message.contains("auth")
     }
 

@@ -24,8 +24,9 @@ struct EtcdLease: OwnershipLease {
     }
 
     func renew() async throws -> Duration? {
-        let answer: EtcdLeaseMessage.Renewed = try await client.send("lease/keepalive", EtcdLeaseMessage(id: id))
-        guard let seconds = answer.result?.seconds, seconds > 0 else { return nil }
+        let answer: EtcdLeaseMessage.Renewed = try await client.send(EtcdClient.renewal, EtcdLeaseMessage(id: id))
+        guard let seconds = answer.result?.seconds else { throw EtcdFault(message: "a renewal had no result") }
+        guard seconds > 0 else { return nil }
         // Clocks run differently, by far less than that.
         return .milliseconds(seconds * 900)
     }
@@ -47,7 +48,7 @@ extension EtcdLease {
         var answers: [OwnershipAnswer] = []
         answers.reserveCapacity(claims.count)
         for start in stride(from: 0, to: claims.count, by: Self.batch) {
-            answers += try await answer(claims[start..<min(claims.count, start + Self.batch)])
+            answers += try await claims[start...].prefix(Self.batch).inParts(answer)
         }
         return answers
     }
@@ -138,7 +139,7 @@ extension EtcdLease {
 extension EtcdLease {
     func release(_ claims: [OwnershipClaim]) async throws {
         for start in stride(from: 0, to: claims.count, by: Self.batch) {
-            try await release(claims[start..<min(claims.count, start + Self.batch)])
+            _ = try await claims[start...].prefix(Self.batch).inParts { [try await release($0)] }
         }
     }
 
