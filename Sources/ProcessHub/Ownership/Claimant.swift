@@ -31,6 +31,7 @@ final class Claimant: Sendable {
     private let logger: Logger
     private let post: @Sendable (HubEvent) -> Void
     private let state = Mutex(State())
+    private let faults = LogRate()
     private let hasBegun = Atomic(false)
     private let isOver = Latch()
     private let givesBack = Atomic(false)
@@ -75,6 +76,13 @@ final class Claimant: Sendable {
     /// Waits until nobody has to wait for the lease to end.
     func ended() async { _ = await hasEnded.wait(atMost: Limits.leaseEnd) }
 
+    private func log<Value>(_ failure: Result<Value, any Error>?) {
+        guard faults.admits(at: Clock.elapsed()) else { return }
+        var why = "no answer"
+        if case .failure(let error)? = failure { why = "\(error)" }
+        logger.error("nobody grants ownership: processes wait", metadata: ["why": "\(Escaped(why))"])
+    }
+
     private func within<Value: Sendable>(
         _ time: Duration, _ body: @escaping @Sendable () async throws -> Value
     ) async -> Result<Value, any Error>? {
@@ -91,9 +99,7 @@ extension Claimant {
             try await authority.lease(for: hub, in: cluster, to: name)
         }
         if case .success(let lease)? = answer { return lease }
-        var why = "no answer"
-        if case .failure(let error)? = answer { why = "\(error)" }
-        logger.error("nobody grants ownership: processes wait", metadata: ["why": "\(Escaped(why))"])
+        log(answer)
         _ = await isOver.wait(atMost: Limits.leaseRetry)
         return nil
     }
@@ -188,8 +194,12 @@ extension Claimant {
         switch answer {
         case .success(let answers)?: hear(answers, to: request)
         case .failure?, nil:
+            log(answer)
             hear([], to: request)
+            // Another node may wait for these, while nothing more happens on this one.
+            guard !request.releases.isEmpty, await !isOver.wait(atMost: Limits.leaseRetry) else { return }
             state.withLock { $0.children.releaseAgain(request.releases) }
+            flush()
         }
     }
 

@@ -102,6 +102,17 @@ struct OwnershipTests {
         }
     }
 
+    @Test("a release that failed is made again, though nothing else happens")
+    func release() async throws {
+        let register = Register()
+        try await run(1, register) { cluster in
+            try await cluster.hubs[0].start(Bench.self, id: "c", .init())
+            register.change { $0.failingReleases = 2 }
+            try await cluster.hubs[0].stop("c")
+            try await eventually(within: 9) { register.state.withLock { $0.entries.isEmpty } }
+        }
+    }
+
     @Test("several instances that all work have no owner")
     func everywhere() throws {
         #expect(throws: HubError.self) {

@@ -23,6 +23,7 @@ final class Register: Authority {
         var ignored: Set<ChildID> = []
         /// Answers this many claims of a request and no more.
         var answers = Int.max
+        var failingReleases = 0
     }
 
     struct Away: Error {}
@@ -66,7 +67,8 @@ final class Register: Authority {
 
         func release(_ claims: [OwnershipClaim]) async throws {
             try register.state.withLock { state in
-                if state.isAway { throw Away() }
+                state.failingReleases -= 1
+                if state.isAway || state.failingReleases >= 0 { throw Away() }
                 for claim in claims {
                     state.floor = max(state.floor, claim.epoch)
                     if let entry = state.entries[claim.child], entry.lease == number, entry.epoch <= claim.epoch {
