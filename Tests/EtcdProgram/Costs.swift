@@ -12,6 +12,7 @@ struct Costs {
 
     func run() async throws {
         let etcd = try await EtcdServer(fast: false)
+        defer { etcd.end() }
         EtcdProgram.say("| | nobody grants ownership | etcd does | etcd is the store, too |")
         EtcdProgram.say("|---|---|---|---|")
         let without = try await measure([])

@@ -15,6 +15,14 @@ final class Faults: Sendable {
         case stopMember = "a member of etcd stands still"
         case killMember = "a member of etcd is killed and started again"
         case stopMajority = "two members of etcd stand still for longer than any lease"
+        case stopLeader = "etcd's leader stands still"
+        case killLeader = "etcd's leader is killed and started again"
+        case revoke = "all leases are revoked"
+        case cutFromNodes = "a node reaches etcd, and no other node"
+        case cutFromEtcd = "a node reaches the others, and not etcd"
+        case split = "a node and etcd's leader are cut off from the rest"
+
+        var isOfNetwork: Bool { [.cutFromNodes, .cutFromEtcd, .split].contains(self) }
     }
 
     private struct Tally {
@@ -27,10 +35,11 @@ final class Faults: Sendable {
 
     private static let leaseSeconds = 5
     private let etcd: EtcdServer
+    private let network: Network?
     private let folder: URL
     private let nodes: [NodeSettings]
     private let caller: Hub
-    private let children = (0..<60).map { ChildID("w-\($0)") }
+    private let children = Hub.writers.map(\.id)
     private let processes: Mutex<[Process]>
     private let tally = Mutex(Tally())
     private let isOver = Atomic(false)
@@ -38,7 +47,9 @@ final class Faults: Sendable {
     private let random: Mutex<UInt64>
 
     init(seed: UInt64) async throws {
-        etcd = try await EtcdServer(members: 3, fast: false)
+        let network = try Network()
+        self.network = network
+        etcd = try await EtcdServer(members: 3, fast: false) { network?.launcher(Network.group(ofMember: $0)) ?? [] }
         folder = FileManager.default.temporaryDirectory.appending(path: "writers-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         let ports = try EtcdServer.freePorts(4).map(Int.init)
@@ -52,7 +63,7 @@ final class Faults: Sendable {
         caller = try all[3].hub(hosts: false, logger: EtcdProgram.logger(.error))
         processes = Mutex([])
         random = Mutex(seed)
-        let running = try nodes.map { try $0.launch(log: folder.appending(path: "\($0.name).log")) }
+        let running = try nodes.indices.map(launch)
         processes.withLock { $0 = running }
     }
 
@@ -67,12 +78,18 @@ final class Faults: Sendable {
         defer { end() }
         let end = ContinuousClock.now + .seconds(minutes * 60)
         try await caller.node.run { [self] in
-            let started = caller.start(children.map { Child(Writer.self, id: $0) }, options: .init(existing: .keep))
+            let started = caller.start(Hub.writers, options: .init(existing: .keep))
             EtcdProgram.say("\(try await started.result.ids.count) writers run")
-            await withTaskGroup(of: Void.self) { group in
-                for number in 0..<12 { group.addTask { await self.call(number) } }
-                while ContinuousClock.now < end { await suffer(Fault.allCases[next(Fault.allCases.count)]) }
-                isOver.store(true, ordering: .relaxed)
+            if network == nil { EtcdProgram.say("no splits: they need a network namespace, see dev/etcd.sh") }
+            try await withThrowingTaskGroup(of: Void.self) { group in
+                defer { isOver.store(true, ordering: .relaxed) }
+                for number in 0..<8 { group.addTask { await self.call(number) } }
+                var left: [Fault] = []
+                while ContinuousClock.now < end, !Task.isCancelled {
+                    // Each once, before any comes again.
+                    if left.isEmpty { left = Fault.allCases.filter { network != nil || !$0.isOfNetwork } }
+                    try await suffer(left.remove(at: next(left.count)))
+                }
             }
         }
         return judge()
@@ -92,17 +109,16 @@ final class Faults: Sendable {
         while !isOver.load(ordering: .relaxed) {
             turn += 7
             await write(to: children[turn % children.count])
-            try? await Task.sleep(for: .milliseconds(3))
+            try? await Task.sleep(for: .milliseconds(70))
         }
     }
 
-    /// S1: what a caller is told never goes back behind what one was told before he called.
+    /// S1: what a caller is told never goes back behind what one was told before the call.
     @discardableResult
     private func write(to child: ChildID) async -> Bool {
         let before = tally.withLock { $0.told[child] }
         do {
-            let writer = try caller.process(child, as: Writer.self)
-            let written = try await withDeadline(.seconds(2)) { try await writer.write() }
+            let written = try await caller.write(to: child)
             tally.withLock { tally in
                 tally.written += 1
                 if let before, written.epoch < before.epoch || written.number <= before.number {
@@ -120,8 +136,9 @@ final class Faults: Sendable {
 
     // MARK: - Faults
 
-    private func suffer(_ fault: Fault) async {
-        let (node, member) = (next(3), next(3))
+    private func suffer(_ fault: Fault) async throws {
+        let (node, some) = (next(3), next(3))
+        let member = [.stopLeader, .killLeader, .split].contains(fault) ? etcd.leader ?? some : some
         let lease = Duration.seconds(Self.leaseSeconds)
         switch fault {
         case .stopNode:
@@ -131,41 +148,60 @@ final class Faults: Sendable {
         case .killNode:
             signal(SIGKILL, node)
             await rest(.seconds(next(3)))
-            start(node)
+            try start(node)
         case .endNode:
             signal(SIGTERM, node)
             while processes.withLock({ $0[node].isRunning }) { await rest(.milliseconds(50)) }
-            start(node)
-        case .stopMember:
+            try start(node)
+        case .stopMember, .stopLeader:
             etcd.send(SIGSTOP, to: member)
             await rest(.seconds(6))
             etcd.send(SIGCONT, to: member)
-        case .killMember:
+        case .killMember, .killLeader:
             etcd.send(SIGKILL, to: member)
             await rest(.seconds(3))
-            try? etcd.start(member)
+            try etcd.start(member)
         case .stopMajority:
             for one in 0..<3 where one != member { etcd.send(SIGSTOP, to: one) }
             await rest(lease + .seconds(2))
             for one in 0..<3 where one != member { etcd.send(SIGCONT, to: one) }
+        case .revoke:
+            etcd.revokeLeases()
+            await rest(lease / 2)
+        case .cutFromNodes, .cutFromEtcd, .split:
+            try cut(fault, node, member)
+            await rest(lease + .seconds(5 + next(10)))
+            try network?.heal()
         }
         await recover(from: fault)
     }
 
+    private func cut(_ fault: Fault, _ node: Int, _ member: Int) throws {
+        var others = nodes[0].ports.enumerated().map { place, port in
+            Network.Party(group: place < nodes.count ? Network.group(ofNode: place) : 0, ports: [port])
+        }
+        var members = (0..<3).map { Network.Party(group: Network.group(ofMember: $0), ports: etcd.ports(of: $0)) }
+        let side = [others.remove(at: node)] + (fault == .split ? [members.remove(at: member)] : [])
+        try network?.cut(side, from: (fault == .cutFromEtcd ? [] : others) + (fault == .cutFromNodes ? [] : members))
+    }
+
     private func recover(from fault: Fault) async {
         let healed = ContinuousClock.now
-        for child in children {
-            while await !write(to: child) {
-                if ContinuousClock.now - healed > .seconds(60) {
-                    tally.withLock { $0.violations.append("\(child) does not answer after: \(fault.rawValue)") }
-                    break
-                }
-                await rest(.milliseconds(20))
-            }
+        await withDiscardingTaskGroup { group in
+            for child in children { group.addTask { await self.recover(child, from: fault, since: healed) } }
         }
         let time = ((ContinuousClock.now - healed) / .milliseconds(100)).rounded() / 10
         let written = tally.withLock { $0.written }
         EtcdProgram.say("\(fault.rawValue): all answer \(time) s after it was over; \(written) writes")
+    }
+
+    private func recover(_ child: ChildID, from fault: Fault, since healed: ContinuousClock.Instant) async {
+        while await !write(to: child), !Task.isCancelled {
+            guard ContinuousClock.now - healed < .seconds(60) else {
+                return tally.withLock { $0.violations.append("\(child) does not answer after: \(fault.rawValue)") }
+            }
+            await rest(.milliseconds(300))
+        }
     }
 
     private func signal(_ signal: Int32, _ node: Int) {
@@ -174,10 +210,14 @@ final class Faults: Sendable {
         if signal == SIGKILL { process.waitUntilExit() }
     }
 
-    private func start(_ node: Int) {
-        guard let process = try? nodes[node].launch(log: folder.appending(path: "\(nodes[node].name).log")) else {
-            return
-        }
+    private func launch(_ node: Int) throws -> Process {
+        try nodes[node].launch(
+            log: folder.appending(path: "\(nodes[node].name).log"),
+            by: network?.launcher(Network.group(ofNode: node)) ?? [])
+    }
+
+    private func start(_ node: Int) throws {
+        let process = try launch(node)
         processes.withLock { $0[node] = process }
     }
 
@@ -195,6 +235,8 @@ final class Faults: Sendable {
             if epochs != epochs.sorted() { tally.violations.append("\(child) had two owners in turn") }
         }
         EtcdProgram.say("\(tally.written) writes under \(owners) epochs; not written: \(tally.refused)")
+        EtcdProgram.say("the store refused \(store.notes("late").count) late writes of former owners")
+        tally.violations += store.notes("wrong")
         for violation in tally.violations.prefix(20) { EtcdProgram.say("WRONG: \(violation)") }
         if !tally.violations.isEmpty {
             for node in nodes {

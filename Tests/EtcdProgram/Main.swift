@@ -25,7 +25,7 @@ struct EtcdProgram {
             exit(try await trial.run(minutes: numbers.first ?? 5) ? 0 : 1)
         case "costs":
             guard EtcdServer.isInstalled else { return say("there is no etcd in PATH") }
-            try await Costs(children: arguments.dropFirst().first.flatMap { Int($0) } ?? 20_000).run()
+            try await Costs(children: arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000).run()
         default: say("usage: etcd-program faults MINUTES [SEED] | costs [CHILDREN]")
         }
     }
@@ -33,7 +33,14 @@ struct EtcdProgram {
     private static func run(_ settings: NodeSettings) async throws {
         let hub = try settings.hub(logger: logger(.warning))
         // Until a signal ends it, which a node that runs without a body leaves to others.
-        try await hub.node.run { try await Task.sleep(for: .seconds(86_400)) }
+        try await hub.node.run {
+            while true {
+                try await Task.sleep(for: .milliseconds(100))
+                // A node that is cut off has callers too.
+                let own = Hub.writers.filter { hub.lookup($0.id)?.host?.node == hub.node.name }
+                if let child = own.randomElement() { _ = try? await hub.write(to: child.id) }
+            }
+        }
     }
 
     static func logger(_ level: Logger.Level) -> Logger {
@@ -86,17 +93,17 @@ struct NodeSettings {
             name: NodeName(name), listen: .loopback(port), discovery: .seeds(ports.map { "127.0.0.1:\($0)" }),
             traits: NodeTraits(weight: hosts ? 1 : 0), logger: logger)
         return try Hub("writers", on: node) {
-            $0.processes = hosts ? [Writer.self] : []
+            $0.processes = hosts ? [Writer.self, CountingWriter.self] : []
             if !endpoints.isEmpty { $0.authority = .etcd(endpoints, leaseTime: .seconds(leaseSeconds)) }
             if isStored { $0.store = .etcd(endpoints) }
         }
     }
 
     /// Runs the node in a process of its own.
-    func launch(log: URL) throws -> Process {
+    func launch(log: URL, by launcher: [String] = []) throws -> Process {
         let process = Process()
-        process.executableURL = URL(filePath: CommandLine.arguments[0])
-        process.arguments = arguments
+        process.executableURL = URL(filePath: "/usr/bin/env")
+        process.arguments = launcher + [CommandLine.arguments[0]] + arguments
         if !FileManager.default.fileExists(atPath: log.path) { try Data().write(to: log) }
         let output = try FileHandle(forWritingTo: log)
         try output.seekToEnd()

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Distributed
 internal import Foundation
 internal import ProcessHub
-internal import Synchronization
 
 /// A store that fences: it refuses a write under a lower epoch than that of the last one.
 ///
@@ -25,6 +23,7 @@ struct Store: Sendable {
         while true {
             last = newest(of: child, from: last)
             if last > 0, let other = self.epoch(of: child, last), other > epoch {
+                note("late", "\(child)")
                 throw Fenced(epoch: epoch, last: other)
             }
             if symlink(text(epoch), path(child, last + 1)) == 0 { return last + 1 }
@@ -35,6 +34,22 @@ struct Store: Sendable {
     /// The epochs of all writes, in their order.
     func epochs(of child: String) -> [Epoch] {
         (1...max(1, newest(of: child, from: 0))).compactMap { epoch(of: child, $0) }
+    }
+
+    /// Of the last write.
+    func epoch(of child: String) -> Epoch? { epoch(of: child, newest(of: child, from: 0)) }
+
+    /// Whether nobody has said before that this epoch is theirs.
+    func isFirst(under epoch: Epoch, of child: String) -> Bool {
+        symlink("taken", "\(folder)/owner \(child) \(text(epoch))") == 0 || errno != EEXIST
+    }
+
+    /// Leaves a line for whoever judges the run.
+    func note(_ sort: String, _ text: String) { symlink(text, "\(folder)/\(sort) \(UUID())") }
+
+    func notes(_ sort: String) -> [String] {
+        ((try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []).filter { $0.hasPrefix(sort) }
+            .compactMap { try? FileManager.default.destinationOfSymbolicLink(atPath: "\(folder)/\($0)") }
     }
 
     private func newest(of child: String, from known: Int) -> Int {
@@ -59,31 +74,4 @@ struct Store: Sendable {
         }
         return Epoch(bytes: text.split(separator: " ").compactMap { UInt8($0) })
     }
-}
-
-/// Writes into the store whenever it is called.
-distributed actor Writer: HubProcess {
-    struct Written: Codable, Sendable {
-        var number: Int
-        var epoch: Epoch
-    }
-
-    private static let slot = Mutex(Store(folder: "/nowhere"))
-    static var store: Store {
-        get { slot.withLock { $0 } }
-        set { slot.withLock { $0 = newValue } }
-    }
-    static var errors: [any (Error & Codable & Sendable).Type] { [Store.Fenced.self] }
-
-    private var last = 0
-
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-    distributed func write() throws -> Written {
-        let epoch = context.epoch
-        last = try Self.store.write("\(context.id.child)", under: epoch, after: last)
-        return Written(number: last, epoch: epoch)
-    }
-
-    distributed func nothing() {}
 }
