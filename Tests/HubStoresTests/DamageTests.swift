@@ -42,14 +42,17 @@ struct DamageTests {
         return (files, found, problems.all)
     }
 
-    @Test("a journal that is cut off anywhere has what was written before, and nothing is wrong with it")
+    @Test("a journal that is cut off anywhere has what was written before, and is named")
     func cutJournal() throws {
         let (bytes, ends) = try written(merged: false)
         for count in stride(from: 0, through: bytes.count, by: Thorough.extent(1, otherwise: 23)) {
-            let (_, found, told) = try open(journal, Array(bytes[..<count]))
+            let (files, found, told) = try open(journal, Array(bytes[..<count]))
             let whole = ends.count { $0 <= count } * 2
             #expect(found.starts(with: records[..<whole]) && found.count <= whole + 1)
-            #expect(told.isEmpty)
+            #expect(!files.isMergeDue)
+            // Records end at multiples of 8: a cut between two of them leaves no trace.
+            if count % 8 != 0 { #expect(told.count == 1 && told[0].contains("\(journal) is cut off")) }
+            if ends.contains(count) { #expect(told.isEmpty) }
         }
     }
 

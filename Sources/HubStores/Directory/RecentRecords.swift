@@ -26,7 +26,9 @@ struct RecentRecords: Sendable {
         let isIntact = try FileHeader.isIntact(in: journal)
         var scanner = RecordScanner(journal, min(FileHeader.count, count)..<count, readsValues: true)
         while let record = try scanner.next() { add(record) }
-        if let damage = isIntact ? scanner.damage : 0, damage < scanner.flushed { journal.noteDamage() }
+        if let damage = isIntact ? scanner.damage : 0, count > 0 {
+            if damage < scanner.flushed { journal.noteDamage() } else { journal.noteCut(at: damage) }
+        }
         add(journal: journal, bytes: count)
     }
 

@@ -105,6 +105,12 @@ final class StoreFile: Sendable {
         problems.add("\(path) is damaged: what can be read is kept, and the file gets the ending \(Self.asideEnding)")
     }
 
+    /// Nobody can tell a crash during a write from a file that lost its end later.
+    func noteCut(at offset: Int) {
+        problems.add(
+            "\(path) is cut off at byte \(offset): harmless after a crash during a write, else records are lost")
+    }
+
     /// Deletes the file, or sets it aside if it is damaged: the records in it are in another one by now.
     func retire() { _ = isDamaged ? rename(path, path + Self.asideEnding) : unlink(path) }
 }
