@@ -178,7 +178,7 @@ let package = Package(
             swiftSettings: settings),
         .testTarget(name: "HubCoreTests", dependencies: ["HubCore", "TestSupport"], swiftSettings: settings),
         .executableTarget(
-            name: "store-program", dependencies: ["HubStores", "HubCore"], path: "Tests/StoreProgram",
+            name: "store-program", dependencies: ["HubStores", "HubCore", "ProcessHub"], path: "Tests/StoreProgram",
             swiftSettings: settings),
         .testTarget(
             name: "HubStoresTests", dependencies: ["store-program", "HubStores", "HubCore", "TestSupport"],

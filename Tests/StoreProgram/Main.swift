@@ -7,7 +7,7 @@ internal import HubStores
 /// Writes to a store, for the tests that kill it in the middle, or let its disk fill up.
 ///
 /// By hand, `store-program DIRECTORY load 1000000` tells how long so many states take to write and to read, and in how
-/// much memory.
+/// much memory. `store-program DIRECTORY carts 1000000` tells the memory of a hub in which so many sleep.
 @main
 struct StoreProgram {
     static func main() async throws {
@@ -19,6 +19,7 @@ struct StoreProgram {
         case "fill": try await fill(DirectoryStore(path, limits: limits))
         case "check": try await DirectoryStore(path).check()
         case "load": try await load(DirectoryStore(path), records: Int(CommandLine.arguments[3]) ?? 1_000_000)
+        case "carts": try await Carts(store: .directory(path), count: Int(CommandLine.arguments[3]) ?? 1_000_000).run()
         default: try await writeForEver(to: DirectoryStore(path, limits: limits), run: UInt8(role) ?? 0)
         }
     }
@@ -94,7 +95,7 @@ struct StoreProgram {
     }
 
     /// On Linux.
-    private static var memory: Int {
+    static var memory: Int {
         let pages = (try? String(contentsOfFile: "/proc/self/statm", encoding: .utf8))?.split(separator: " ")[1]
         return (pages.flatMap { Int($0) } ?? 0) * 4
     }
@@ -112,7 +113,7 @@ struct StoreProgram {
     }
 
     /// In one piece, and at once: what was said before the end counts.
-    private static func say(_ line: String) {
+    static func say(_ line: String) {
         let bytes = Array("\(line)\n".utf8)
         _ = write(1, bytes, bytes.count)
     }
