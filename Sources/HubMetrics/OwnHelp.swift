@@ -25,5 +25,6 @@ extension PrometheusMetrics {
         "process_hub_refused_epochs_total": "Epochs from more than a year ahead: a clock is wrong.",
         "process_hub_refused_frames_total": "Frames from peers that this node does not take.",
         "process_hub_transport_events_total": "What happened to connections, certificates and the listener.",
+        "process_hub_unsaved_records": "States, starts and stops that a hub's store has yet to take.",
     ]
 }

@@ -12,7 +12,8 @@ public import HubCore
 ///     primary key (hub, part, child));
 /// ```
 ///
-/// A function that throws is called again after a while; meanwhile the hub goes on. ``check()`` tries a store.
+/// A function that throws is called again after a while; meanwhile the hub goes on. So is one that takes more than 15 seconds,
+/// whose task is cancelled. ``check()`` tries a store.
 public protocol HubStore: Sendable {
     /// Whether all nodes read what each of them wrote, as in a database. The directory of a node is its own: then nodes
     /// ask each other.

@@ -210,8 +210,12 @@ package enum Limits {
     package static let storeBatchBytes = 4 * 1_024 * 1_024
     /// Children that are read from a store at a time.
     package static let storePage = 1_000
-    /// After how long a store that took nothing is asked again; doubles up to 32 times.
+    /// After how long a store that took nothing is asked again; grows while it fails.
     package static let storeRetry: Duration = .milliseconds(250)
+    /// After how long a request to a store counts as failed; for a write it doubles each time that it was too short.
+    package static let storeAnswer: Duration = .seconds(15)
+    /// How long a node waits for a shared store before it looks for members that know what runs.
+    package static let storeBeforeJoining: Duration = .seconds(2)
     /// How long processes wait for the members that were there before all nodes were gone.
     package static let reunion: Duration = .seconds(30)
     /// Claims of one request to an authority, and requests at a time.

@@ -32,12 +32,16 @@ extension HubCopies {
         guard let instance = calls.table.instance(ProcessID(hub: hub, child: child)) else { return }
         let now = Clock.elapsed()
         let (turns, isBusy) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
+        // While the store lacks its state, it could not end.
+        let isStored = instance.copies?.isHeld ?? true
         let next = state.withLock { state -> Instant? in
             // Of an earlier instance nobody asks any more.
             guard var sleeper = state.sleepers[child], sleeper.next == instant else { return nil }
             if isBusy || turns != sleeper.turns {
                 (sleeper.turns, sleeper.since) = (turns, now)
                 sleeper.next = now.advanced(by: sleeper.idle / 4)  // it may have been called long before now
+            } else if !isStored {
+                sleeper.next = now.advanced(by: Limits.wakingPause)
             } else {
                 sleeper.next = sleeper.since.advanced(by: sleeper.idle)
             }
@@ -49,8 +53,12 @@ extension HubCopies {
     }
 
     /// What a child is made from that sleeps somewhere; `nil` if there is none.
-    func sleeping(_ child: ChildID) async -> Child? {
+    ///
+    /// - Throws: ``HubError`` if the store cannot say.
+    func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
         guard storage != nil else { return nil }
-        return await search(child, since: .zero).0.best?.child
+        let (found, fault) = await search(child, since: .zero)
+        if found.best == nil, let fault { throw HubError(.notStored, "\(child): \(fault)", outcome: .notExecuted) }
+        return found.best?.child
     }
 }

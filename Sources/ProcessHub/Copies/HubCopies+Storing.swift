@@ -8,7 +8,15 @@ internal import HubStores
 
 extension HubCopies {
     /// How the states of a kind are copied; `nil` if they are not.
-    func plan(of kind: KindPlan) -> CopyPlan? { kind.replication ?? (storage == nil ? nil : kind.handover?.saving) }
+    ///
+    /// Other nodes and the store get the same states, at the faster of the two paces.
+    func plan(of kind: KindPlan) -> CopyPlan? {
+        guard storage != nil, let saving = kind.handover?.saving else { return kind.replication }
+        guard let copying = kind.replication else { return saving }
+        return CopyPlan(
+            interval: min(saving.interval, copying.interval),
+            isSynchronous: saving.isSynchronous || copying.isSynchronous, reads: copying.reads)
+    }
 
     /// Who is to have the state of an instance that runs here: this node stands for the store.
     func holders(of flow: CopyFlow) -> [NodeName] {
@@ -18,9 +26,13 @@ extension HubCopies {
 
     func store(_ copy: FoundCopy, of flow: CopyFlow) {
         let epoch = copy.state.gate.epoch
+        let tenure = calls.table.instance(ProcessID(hub: hub, child: flow.child.id))?.owner.tenure
         storage?.save(copy, of: flow.child.id) { [own] outcome in
             switch outcome {
-            case .kept: flow.held(copy.number, under: epoch, by: own)
+            case .kept:
+                // The next owner may have read the store before, and will write over this.
+                if tenure?.holds == false { flow.notHeld("the node's lease ended before the store answered") }
+                flow.held(copy.number, under: epoch, by: own)
             case .refused: flow.notHeld("the store has the state of a later activation")
             case .failed(let why): flow.notHeld("the store took nothing: \(why)")
             }
@@ -33,7 +45,8 @@ extension HubCopies {
         for row in rows {
             guard case .stopped(let stamp)? = row.end,
                 let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind,
-                calls.kinds.plan(of: kind)?.handover != nil
+                // A kind that this node does not run may have a state.
+                calls.kinds.plan(of: kind).map({ $0.handover != nil }) ?? true
             else { continue }
             // One node is enough to tell a store that all share.
             if !storage.isShared || stamp.incarnation == calls.incarnation { storage.erase(row.child, at: stamp) }

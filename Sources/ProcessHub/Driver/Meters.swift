@@ -58,6 +58,12 @@ struct Meters: Sendable {
         Gauge(label: "process_hub_certificate_seconds_left").record(seconds)
     }
 
+    /// Shows how many records of a hub its store has yet to take.
+    func unsavedRecords(of hub: String) -> @Sendable (Int) -> Void {
+        let gauge = Gauge(label: "process_hub_unsaved_records", dimensions: [("hub", hub)])
+        return { gauge.record($0) }
+    }
+
     /// Counts what the transport reports, by its word: refused handshakes, lost links and the like.
     func transport(_ word: String) {
         transports.count(word)

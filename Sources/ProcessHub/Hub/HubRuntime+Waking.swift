@@ -42,22 +42,37 @@ extension HubRuntime {
     }
 
     /// Returns when these run, as far as they were put to sleep.
-    func wake(_ children: [ChildID]) async {
-        await withTaskGroup(of: Void.self) { group in
+    ///
+    /// - Throws: ``HubError`` if the store cannot say whether one of them sleeps.
+    func wake(_ children: [ChildID]) async throws {
+        try await withThrowingTaskGroup(of: Void.self) { group in
             for (place, child) in children.filter({ !isKnown($0) }).enumerated() {
-                if place >= Limits.copiesPerMessage { await group.next() }
-                guard group.addTaskUnlessCancelled(operation: { await self.wake(child, nil) }) else { return }
+                if place >= Limits.copiesPerMessage { try await group.next() }
+                try Task.checkCancellation()
+                group.addTask { if let made = try await self.sleeping(child) { _ = await self.start(made) } }
             }
+            try await group.waitForAll()
         }
     }
 
+    private func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
+        // Begun without the member that has its state, it would write over that.
+        while storage?.isShared == false, !isReunited, !isOver {
+            guard (try? await Task.sleep(for: Limits.storeRetry)) != nil else { return nil }
+        }
+        return try await copies.sleeping(child)
+    }
+
     private func wake(_ child: ChildID, _ origin: Child?) async {
-        // What sleeps knows best what it is made from.
-        let sleeping = await copies.sleeping(child)
         var (isStarted, fault) = (false, nil as HubError?)
-        if let made = sleeping ?? origin {
-            fault = await start(made)
-            isStarted = fault == nil
+        do throws(HubError) {
+            // What sleeps knows best what it is made from.
+            if let made = try await sleeping(child) ?? origin {
+                fault = await start(made)
+                isStarted = fault == nil
+            }
+        } catch {
+            fault = error
         }
         waking.withLock { $0[child] = isStarted ? nil : .failed(fault, hadOrigin: origin != nil) }
         calls.changed(ProcessID(hub: id, child: child))

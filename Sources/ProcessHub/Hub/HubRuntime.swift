@@ -12,8 +12,6 @@ final class HubRuntime: NodeComponent {
         /// What was asked before the node ran.
         var early: [Early] = []
         var view: MemberView?
-        /// What the store kept of an earlier life.
-        var recalled: HubEvent?
         var hasBegun = false
         var isOver = false
     }
@@ -35,6 +33,7 @@ final class HubRuntime: NodeComponent {
     private let driver: Driver<HubMachine>
     private let handler: HubEffectHandler
     private let distribution: HubDistribution
+    private let recall: StoreRecall?
     /// Hashing names the place of each child that nobody moved: nodes that are named for one would not be looked at.
     let isHashed: Bool
     private let state = Mutex(State())
@@ -84,6 +83,7 @@ final class HubRuntime: NodeComponent {
         self.handler = handler
         self.hooks = hooks
         self.distribution = distribution
+        recall = handler.storage.map { StoreRecall($0, calls.deadlines, logger) }
         isHashed = configuration.distribution is RendezvousHashing
         declared = configuration.children
         // Of operations that are over much falls due one by one, and is nothing.
@@ -101,31 +101,28 @@ extension HubRuntime {
     var storage: HubStorage? { handler.storage }
     var copies: HubCopies { handler.copies }
 
-    var isPrepared: Bool { storage == nil || state.withLock { $0.recalled != nil } }
+    var mayJoin: Bool { recall?.mayJoin.isOpen ?? true }
+    var isPrepared: Bool { recall?.isPrepared.isOpen ?? true }
+    private var hasBegun: Bool { state.withLock { $0.hasBegun } }
+
+    func prepareToJoin() async {
+        recall?.start()
+        _ = await recall?.mayJoin.waitUnlessCancelled()
+    }
 
     func prepare() async {
-        guard let storage else { return }
-        var wait = Limits.storeRetry
-        while !isPrepared, !Task.isCancelled, !isOver {
-            do {
-                let (records, members) = try await storage.recall()
-                state.withLock { $0.recalled = .recalled(records, members: members) }
-            } catch {
-                logger.error(
-                    "the store cannot be read: the node joins when it can", metadata: ["why": "\(error)"])
-                try? await Task.sleep(for: wait)
-                wait = min(wait * 2, Limits.storeRetry * 32)
-            }
-        }
+        recall?.start()
+        _ = await recall?.isPrepared.waitUnlessCancelled()
     }
 
     func begin() {
         if isOver { return }
-        let (early, recalled) = state.withLock { state in
+        let early = state.withLock { state in
             defer { state.early = [] }
             state.hasBegun = true
-            return (state.early, state.recalled)
+            return state.early
         }
+        let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         driver.start(with: recalled.map { [$0] } ?? [])
         handler.claimant?.begin()
         for one in early where one.record.isSent() {
@@ -137,6 +134,10 @@ extension HubRuntime {
 
     func viewChanged(_ view: MemberView) {
         let own = view.members(running: id)
+        guard hasBegun else {
+            if own.members.contains(where: { $0.name != calls.name }) { recall?.sawMember() }
+            return
+        }
         handler.see(own)
         handler.copies.see(own)  // before anything is begun for it
         driver.post(.viewChanged(own))
@@ -149,6 +150,8 @@ extension HubRuntime {
     var members: [Member] { state.withLock { $0.view?.members ?? [] } }
 
     var isInformed: Bool { handler.isInformed.load(ordering: .relaxed) }
+    /// After a restart of all nodes: those whose directories may have later states are back, or had the time to.
+    var isReunited: Bool { driver.look { $0.isReunited(at: Clock.elapsed()) } }
     var isLocked: Bool { handler.isLocked.load(ordering: .relaxed) }
 
     /// What the hub's machine wishes for.
@@ -237,6 +240,7 @@ extension HubRuntime {
 
     private func moveOff(within time: Duration) async {
         driver.post(.drainAsked(deadline: time))
+        guard hasBegun else { return }
         // What is left at the deadline is stopped then, which takes a moment.
         guard await handler.drained.wait(atMost: time + Limits.childShutdown) else { return }
         let (moved, left) = handler.drainResult.withLock(\.self)
@@ -261,6 +265,7 @@ extension HubRuntime {
     }
 
     func empty(within time: Duration) async -> DrainReceipt {
+        guard hasBegun else { return DrainReceipt() }
         let emptying = handler.beginEmptying()
         driver.post(.emptyAsked(deadline: time))
         _ = await emptying.isOver.wait(atMost: time + Limits.operationGrace)
@@ -273,6 +278,7 @@ extension HubRuntime {
             state.isOver = true
             return state.early
         }
+        recall?.end()
         distribution.end()
         handler.copies.end()
         handler.claimant?.end(isQuiet: instances.hasEnded(id))
@@ -372,9 +378,10 @@ extension HubRuntime {
         Task.detached { [accepted, options] in
             let woken = await self.calls.deadlines.within(options.deadline) {
                 try await self.whenReady()
-                await self.wake(accepted)
+                try await self.wake(accepted)
             }
             guard woken != nil else { return record.fail(self.neverAsked()) }
+            if case .failure(let fault as HubError)? = woken { return record.fail(fault) }
             _ = self.ask(record, false, Clock.elapsed().duration(to: end), event)
         }
         return record
@@ -472,9 +479,10 @@ extension HubRuntime {
 
     /// The deadline of an operation passed before the machine heard of it.
     private func neverAsked() -> HubError {
-        state.withLock { $0.hasBegun }
+        let why = isPrepared ? "has not been run" : "has not been run, or waits for the store of hub \(id)"
+        return hasBegun
             ? HubError(.deadlineExceeded, "the deadline passed before the children were found", outcome: .notExecuted)
-            : HubError(.nodeNotRunning, "node \(calls.name) has not been run", outcome: .notExecuted)
+            : HubError(.nodeNotRunning, "node \(calls.name) \(why)", outcome: .notExecuted)
     }
 
     private func left() -> HubError {

@@ -97,6 +97,7 @@ public final class Node: Service, Home {
     ///
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node has a hub of this id, or too many.
     func admit(_ component: any NodeComponent) throws(HubError) {
+        if let view = board.view { component.viewChanged(view) }
         // A node that runs tells the members, and the hub's first view follows; one that is yet to run does so when it begins.
         try components.admit(component) { [weak self] in
             self?.membership.withLock { $0 }?.post(.hubStarted(component.id))

@@ -11,11 +11,15 @@ internal import HubWire
 protocol NodeComponent: AnyObject, Sendable {
     var id: HubID { get }
 
-    /// It may begin: it knows what outlived its earlier lives.
+    /// Its node may join: it is prepared, or needs members for that.
+    var mayJoin: Bool { get }
+    /// Prepares until then. Returns early if the task is cancelled.
+    func prepareToJoin() async
+    /// It may begin: it knows what outlived its earlier lives, or a member does.
     var isPrepared: Bool { get }
     /// Reads that, however long it takes. Returns early if the task is cancelled.
     func prepare() async
-    /// The node runs, and connections may come from now on. The first thing that a component hears, once.
+    /// The node runs, and connections may come from now on. Once; before it a component only looks on.
     func begin()
     /// Whether it knows what runs on all members: until then it can say of no child that there is none.
     var isInformed: Bool { get }

@@ -66,18 +66,25 @@ final class NodeComponents: Sendable {
 
     /// Sorted by their ids.
     var all: [any NodeComponent] { state.withLock { $0.all } }
-    var ids: [HubID] { all.map(\.id) }
 
-    var arePrepared: Bool { all.allSatisfy(\.isPrepared) }
+    var mayJoin: Bool { all.allSatisfy(\.mayJoin) }
 
     /// Returns early if the task is cancelled.
-    func prepare() async {
+    func prepareToJoin() async {
         await withDiscardingTaskGroup { group in
-            for component in all { group.addTask { await component.prepare() } }
+            for component in all { group.addTask { await component.prepareToJoin() } }
         }
     }
 
-    func begin() { for component in enter(.running) { begin(component) {} } }
+    /// - Parameter onBegin: called for each that begins later, because it is not prepared yet.
+    /// - Returns: those that began at once.
+    func begin(later onBegin: @escaping @Sendable (HubID) -> Void) -> [HubID] {
+        enter(.running).compactMap { component in
+            let isPrepared = component.isPrepared
+            begin(component) { if !isPrepared { onBegin(component.id) } }
+            return isPrepared ? component.id : nil
+        }
+    }
 
     private func begin(_ component: any NodeComponent, _ onBegin: @escaping @Sendable () -> Void) {
         if component.isPrepared {
@@ -87,6 +94,7 @@ final class NodeComponents: Sendable {
         // It ends when the component knows what it kept, or with it.
         Task.detached {
             await component.prepare()
+            guard self[component.id] === component else { return }
             component.begin()
             onBegin()
         }

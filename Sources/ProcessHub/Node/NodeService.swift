@@ -61,7 +61,7 @@ extension Node {
         membership.show(on: status)
         logger.info("listening", metadata: ["address": "\(bound.map(String.init(describing:)) ?? "nowhere")"])
         self.membership.withLock { $0 = membership }
-        components.begin()
+        let hubs = components.begin { membership.post(.hubStarted($0)) }
         life.begin(listeningAt: bound)
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
@@ -76,7 +76,9 @@ extension Node {
                 }
             }
             let address = settings.advertised ?? bound.flatMap { $0.isEveryAddress ? nil : $0 }
-            group.addTask { await self.discover(names, besides: settings.seeds, at: address, for: membership) }
+            group.addTask {
+                await self.discover(names, besides: settings.seeds, at: address, hubs: hubs, for: membership)
+            }
             if let tls = settings.tls {
                 let watch = CertificateWatch(tls)
                 group.addTask { await self.reload(watch, every: Limits.certificateLook, switchboard) }
@@ -97,19 +99,19 @@ extension Node {
         await status?.remove()
     }
 
-    /// Reads what outlived an earlier life of the node, before others see it: a store that is away keeps it from joining.
+    /// Reads what outlived an earlier life of the node, before others see it: a directory that fails keeps it from joining.
     ///
     /// - Returns: whether the node may join; if not, it is to leave.
     private func prepareComponents() async -> Bool {
-        if components.arePrepared { return true }
+        if components.mayJoin { return true }
         await withTaskGroup(of: Void.self) { group in
-            group.addTask { await self.components.prepare() }
+            group.addTask { await self.components.prepareToJoin() }
             group.addTask { try? await gracefulShutdown() }
             group.addTask { await self.life.untilLeavingOrCancelled() }
             await group.next()
             group.cancelAll()
         }
-        return components.arePrepared
+        return components.mayJoin
     }
 
     /// As after an error, and nobody is told of one.
@@ -153,12 +155,13 @@ extension Node {
 
     /// Lets the machine begin, and tells it of the addresses behind names, for as long as the node runs.
     private func discover(
-        _ names: [PeerAddress], besides seeds: [PeerAddress], at address: PeerAddress?, for membership: NodeDriver
+        _ names: [PeerAddress], besides seeds: [PeerAddress], at address: PeerAddress?, hubs: [HubID],
+        for membership: NodeDriver
     ) async {
         let resolution = Resolution(names: names, logger: logger)
         await resolution.run { found in
             self.lacksAddresses.store(!names.isEmpty && found.isEmpty, ordering: .relaxed)
-            membership.begin(at: address, seeds: seeds, found: found, hubs: self.components.ids)
+            membership.begin(at: address, seeds: seeds, found: found, hubs: hubs)
         } more: { found in
             self.lacksAddresses.store(false, ordering: .relaxed)
             membership.post(.candidatesFound(found))

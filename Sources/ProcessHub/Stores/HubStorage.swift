@@ -37,7 +37,7 @@ final class HubStorage: Sendable {
         self.store = store
         self.logger = logger
         self.calls = calls
-        writer = StoreWriter(store, meters: calls.meters, logger: logger)
+        writer = StoreWriter(store, of: hub, calls, logger)
     }
 
     /// Every node reads what the others wrote.
@@ -54,6 +54,15 @@ final class HubStorage: Sendable {
 
     private func key(_ part: StoredRecord.Part, _ child: ChildID) -> StoredRecord.Key {
         StoredRecord.Key(hub: hub, part: part, child: child)
+    }
+
+    /// A store may never answer: over a connection that broke without a word, say.
+    private func read(
+        _ body: @escaping @Sendable (any HubStore) async throws -> [StoredRecord]
+    ) async throws -> [StoredRecord] {
+        let answer = await calls.deadlines.within(Limits.storeAnswer) { [store] in try await body(store) }
+        guard let answer else { throw Fault(description: "no answer in \(Limits.storeAnswer)") }
+        return try answer.get()
     }
 
     private func write(
@@ -109,7 +118,8 @@ extension HubStorage {
                 }
             }
         }
-        guard let own = try await store.read([key(.hub, ChildID(node.rawValue))]).first, !own.value.isEmpty else {
+        let key = key(.hub, ChildID(node.rawValue))
+        guard let own = try await read({ try await $0.read([key]) }).first, !own.value.isEmpty else {
             return (records, [])
         }
         // What is written from now on is later, also if the clock was set back.
@@ -126,7 +136,7 @@ extension HubStorage {
     }
 
     private func page(after last: ChildID?) async throws -> [StoredRecord]? {
-        let page = try await store.children(of: hub, after: last, limit: Limits.storePage)
+        let page = try await read { [hub] in try await $0.children(of: hub, after: last, limit: Limits.storePage) }
         guard let first = page.first, let end = page.last else { return nil }
         guard first.key.child > last ?? "", end.key.child >= first.key.child else {
             throw Fault(description: "the store's pages of children are in no order")
@@ -173,16 +183,16 @@ extension HubStorage {
     /// - Throws: what the store throws, and a ``Fault`` for a state that only a later release can read: whoever began without it
     ///   would write over it.
     func load(_ children: [ChildID]) async throws -> [ChildID: FoundCopy] {
-        var found: [ChildID: FoundCopy] = [:]
-        var missing: [StoredRecord.Key] = []
-        for child in children {
-            let key = key(.state, child)
-            if let record = writer.unwritten(key) { found[child] = try copy(from: record) } else { missing.append(key) }
-        }
-        guard !missing.isEmpty else { return found }
         defer { logProblems() }
-        for record in try await store.read(missing) { found[record.key.child] = try copy(from: record) }
-        return found
+        var newest: [ChildID: StoredRecord] = [:]
+        for child in children { newest[child] = writer.unwritten(key(.state, child)) }
+        // To a store that all share another node may have written a later state than the one that waits here.
+        let keys = children.filter { isShared || newest[$0] == nil }.map { key(.state, $0) }
+        for record in keys.isEmpty ? [] : try await read({ try await $0.read(keys) }) {
+            let isLater = newest[record.key.child]?.version.lexicographicallyPrecedes(record.version) ?? true
+            if isLater { newest[record.key.child] = record }
+        }
+        return try newest.compactMapValues(copy(from:))
     }
 
     private func copy(from record: StoredRecord) throws -> FoundCopy? {

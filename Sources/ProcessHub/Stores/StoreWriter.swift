@@ -44,18 +44,30 @@ final class StoreWriter: Sendable {
         var pause: Latch?
         /// Who waits until all is written.
         var ends: [Latch] = []
+
+        var unsaved: Int { batch.count + waiting.count }
     }
 
     private let store: any HubStore
     private let meters: Meters
+    private let showUnsaved: @Sendable (Int) -> Void
+    private let deadlines: Deadlines
+    private let patience: Duration
     private let logger: Logger
     private let faults = LogRate()
     private let state = Mutex(State())
 
-    init(_ store: any HubStore, meters: Meters, logger: Logger) {
+    /// - Parameter patience: after how long a write is cancelled, and made again with twice the time.
+    init(
+        _ store: any HubStore, of hub: HubID, _ calls: CallDriver, _ logger: Logger,
+        patience: Duration = Limits.storeAnswer
+    ) {
         self.store = store
-        self.meters = meters
         self.logger = logger
+        self.patience = patience
+        meters = calls.meters
+        deadlines = calls.deadlines
+        showUnsaved = meters.unsavedRecords(of: hub.rawValue)
     }
 
     /// - Parameter done: what became of the record, or of a newer one of its key; none if a newer one has a `done` of its own.
@@ -75,8 +87,18 @@ final class StoreWriter: Sendable {
             defer { state.isWriting = true }
             return !state.isWriting
         }
+        show()
         // It ends when everything is written.
         if isFirst { Task.detached { await self.work() } }
+    }
+
+    /// Again if it changed meanwhile, so that of two threads the later count stays.
+    private func show() {
+        var shown: Int?
+        while case let count = state.withLock({ $0.unsaved }), count != shown {
+            showUnsaved(count)
+            shown = count
+        }
     }
 
     /// What was given to ``write(_:done:)`` and is perhaps not in the store yet.
@@ -106,20 +128,26 @@ final class StoreWriter: Sendable {
         guard isWriting else { return 0 }
         pause?.open()
         _ = await isOver.wait(atMost: Clock.elapsed().duration(to: end))
-        return state.withLock { $0.batch.count + $0.waiting.count }
+        return state.withLock { $0.unsaved }
     }
 
     // MARK: - One batch after the other
 
     private func work() async {
+        var time = patience
         while let batch = take() {
-            do {
-                told(try await store.write(batch), of: batch)
-            } catch let fault as OversizedRecords {
-                told(fault.refused, fault, of: batch)
-            } catch {
-                await failed("\(error)".capped(bytes: Limits.shownBytes))
+            switch await deadlines.within(time, { [store] in try await store.write(batch) }) {
+            case .success(let refused)?:
+                told(refused, of: batch)
+                time = patience
+            case .failure(let fault as OversizedRecords)?: told(fault.refused, fault, of: batch)
+            case .failure(let error)?: await failed("\(error)".capped(bytes: Limits.shownBytes))
+            case nil:
+                // Should it be carried out late, its versions keep it from doing harm.
+                await failed("no answer in \(time)")
+                time *= 2
             }
+            show()
         }
         let ends = state.withLock { state -> [Latch] in
             guard !state.isWriting else { return [] }  // somebody else goes on already
@@ -194,11 +222,12 @@ final class StoreWriter: Sendable {
         let (done, flushes, unsaved, failures) = state.withLock { state in
             state.failures += 1
             defer { state.flushes = [] }
-            let unsaved = state.batch.count + state.waiting.count
-            return (state.batch.values.compactMap(\.done), state.flushes, unsaved, state.failures)
+            // What waits behind the batch is not stored either.
+            let done = state.batch.values.compactMap(\.done) + state.waiting.values.compactMap(\.done)
+            return (done, state.flushes, state.unsaved, state.failures)
         }
         meters.count(.failedStore)
-        if faults.admits(at: Clock.elapsed()) {
+        if failures % 10 == 1, faults.admits(at: Clock.elapsed()) {
             logger.error(
                 "the store took nothing: what is not stored is lost if all nodes end",
                 metadata: ["records": "\(unsaved)", "why": "\(Escaped(why))"])
@@ -210,6 +239,7 @@ final class StoreWriter: Sendable {
             state.pause = pause
             return !state.ends.isEmpty
         }
-        _ = await pause.wait(atMost: Limits.storeRetry * (isEnding ? 1 : 1 << min(failures - 1, 5)))
+        // Far shorter than a call may take: who comes meanwhile is told after the next attempt.
+        _ = await pause.wait(atMost: Limits.storeRetry * (isEnding ? 1 : min(failures, 4)))
     }
 }
