@@ -9,7 +9,7 @@ cd "$(dirname "$0")/.."
 
 # The packages beside ours link our sources in; only what is their own is checked with them.
 mapfile -t others < <(find Benchmarks Fuzz Examples -name '*.swift' -not -path '*/.build*' 2>/dev/null)
-swift format lint --strict --recursive Sources Tests Package.swift "${others[@]}"
+swift format lint --strict --recursive Sources Tests Plugins Package.swift "${others[@]}"
 
 export SWIFT_BACKTRACE=enable=no
 log=$(mktemp)
