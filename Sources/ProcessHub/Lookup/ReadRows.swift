@@ -41,6 +41,12 @@ struct ReadRows {
             get { marks.contains(.coming) }
             set { marks.set(.coming, newValue) }
         }
+
+        /// The hub's machine has named this activation; otherwise a call or an instance told of it first.
+        var isPublished: Bool {
+            get { marks.contains(.published) }
+            set { marks.set(.published, newValue) }
+        }
     }
 
     /// In one byte, as every child has them.
@@ -49,6 +55,7 @@ struct ReadRows {
         static let wished = Marks(rawValue: 1)
         static let more = Marks(rawValue: 2)
         static let coming = Marks(rawValue: 4)
+        static let published = Marks(rawValue: 8)
 
         mutating func set(_ mark: Marks, _ isSet: Bool) {
             if isSet { insert(mark) } else { remove(mark) }
@@ -133,6 +140,7 @@ extension ReadRows {
 
     private mutating func setRoute(_ route: Route?, isComing: Bool = false, _ slot: UInt32) {
         rows[Int(slot)].isComing = isComing && route != nil
+        if route?.epoch != rows[Int(slot)].epoch { rows[Int(slot)].isPublished = false }
         guard let route, let number = nodes.number(of: route.node) ?? number(route.node) else {
             (rows[Int(slot)].node, rows[Int(slot)].epoch) = (Row.nowhere, .none)
             return
@@ -230,17 +238,22 @@ extension ReadRows {
         if !isKnownBetter(than: whereabouts, slot) {
             setRoute(whereabouts.hosts.first, isComing: whereabouts.isComing, slot)
         }
+        if whereabouts.hosts.first?.epoch == rows[Int(slot)].epoch { rows[Int(slot)].isPublished = true }
         keep(about, others: Array(whereabouts.hosts.dropFirst()), of: slot)
     }
 
     /// Calls go where the hub says, unless this node knows of a newer activation, or that this one runs; an instance of this
-    /// node is here whatever the hub has heard yet.
+    /// node is here whatever the hub has heard yet. What the hub named itself it may take back: of two instances that met after a
+    /// split, the one with the lower epoch may be left.
     private func isKnownBetter(than told: Whereabouts, _ slot: UInt32) -> Bool {
         guard let known = route(slot) else { return false }
         guard let told = told.hosts.first.map({ ($0.epoch, told.isComing) }) else {
             return rows[Int(slot)].instance != nil
         }
-        return told.0 < known.epoch || (told.0 == known.epoch && told.1 && !rows[Int(slot)].isComing)
+        if told.0 < known.epoch {
+            return !rows[Int(slot)].isPublished || rows[Int(slot)].instance?.epoch == known.epoch
+        }
+        return told.0 == known.epoch && told.1 && !rows[Int(slot)].isComing
     }
 
     mutating func forget(_ id: ProcessID, _ hash: UInt32) {

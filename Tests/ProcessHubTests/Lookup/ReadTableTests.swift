@@ -109,6 +109,17 @@ struct ReadTableTests {
         #expect(table[child]?.route == nil && table[child]?.kind == "k")
     }
 
+    @Test("of two instances that met, calls go to the one that is left, also if its epoch is the lower one (S12)")
+    func survivor() {
+        let table = ReadTable()
+        let child = id("c")
+        table.publish(wished(at: route("a", 1)), of: child)
+        #expect(table.raise(child, to: route("b", 5)))
+        table.publish(wished(at: route("b", 5), route("a", 1)), of: child)
+        table.publish(wished(at: route("a", 1)), of: child)
+        #expect(table[child]?.route == route("a", 1))
+    }
+
     @Test("a listing shows kind, hosts, tags and metadata, and what changed")
     func listing() {
         let table = ReadTable()
