@@ -11,7 +11,7 @@ struct PostgresStore: HubStore {
     init(_ options: String) async throws {
         database = Database(options)
         // With the collation "C", names are compared and sorted by their bytes.
-        try await database.run {
+        _ = try await database.run {
             try $0.query(
                 """
                 create table if not exists hub_records (
