@@ -14,7 +14,7 @@ extension LinkHandler {
             let fault = TrustFault.wrongName(certificateNames ?? [])
             return end(.untrusted(fault), telling: reason)
         }
-        if id.isDialed { host.established(id) }
+        if id.isDialed, let context { host.established(id, by: NIOLoopBound(self, eventLoop: context.eventLoop)) }
     }
 
     /// Dialer: says hello.

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import NIOCore
 
 /// Whom a connection's handler tells what happens to it; what is to be done comes back as orders.
 protocol LinkHost: AnyObject, Sendable {
     var receiver: any TransportReceiver { get }
     /// A dialed connection stands, with TLS where there is TLS.
-    func established(_ id: LinkID)
+    func established(_ id: LinkID, by handler: NIOLoopBound<LinkHandler>)
     /// The peer's hello is valid.
     func offered(_ id: LinkID, _ greeting: Greeting, from host: String?)
     /// The dialer of an answered connection sent its first frame.

@@ -137,7 +137,9 @@ struct LinkHandle: Sendable {
 // MARK: - What connections tell
 
 extension LinkDriver: LinkHost {
-    func established(_ id: LinkID) {
+    func established(_ id: LinkID, by handler: NIOLoopBound<LinkHandler>) {
+        // NIO races the addresses of a name, each with a handler of its own, and any of them may win.
+        register(LinkHandle(loop: handler.eventLoop, handler: handler), id)
         loop.execute {
             guard self.state.value.machine.knows(id) else { return self.order(id) { $0.end(.shutdown) } }
             self.handle { machine, _ in machine.established(id) }
