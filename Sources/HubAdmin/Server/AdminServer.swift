@@ -82,9 +82,10 @@ struct AdminServer: Sendable {
     }
 
     private func channel() throws(HubError) -> HTTPServerBuilder {
+        let idle = IdleConnections(limit: AdminLimits.idleConnections)
         let plain = HTTPServerBuilder.http1(
             configuration: HTTP1Channel.Configuration(
-                additionalChannelHandlers: [RequestTimer(limit: AdminLimits.bodyTime)],
+                additionalChannelHandlers: [RequestTimer(limit: AdminLimits.bodyTime), IdleWatch(idle)],
                 idleTimeout: .seconds(AdminLimits.idleSeconds),
                 httpDecoderConfiguration: .init(
                     maxHeaderFieldSize: AdminLimits.headerBytes, maxHeaderListSize: AdminLimits.headerBytes,

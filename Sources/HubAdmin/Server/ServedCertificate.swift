@@ -64,6 +64,7 @@ final class ServedCertificate: Sendable {
             certificateChain: try NIOSSLCertificate.fromPEMFile(files.certificateChain).map { .certificate($0) },
             privateKey: .privateKey(try NIOSSLPrivateKey(file: files.privateKey, format: .pem)))
         settings.minimumTLSVersion = .tlsv12
+        settings.shutdownTimeout = .seconds(AdminLimits.closingSeconds)
         // This refuses a key that does not fit.
         _ = try NIOSSLContext(configuration: settings)
         return settings

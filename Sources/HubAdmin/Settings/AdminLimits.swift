@@ -10,7 +10,11 @@ package enum AdminLimits {
     static let idleSeconds: Int64 = 60
     static let headerBytes = 16 << 10
     static let headers = 100
-    static let connections = 256
+    static let connections = 512
+    /// Of these, how many may have no whole request to be answered.
+    package static let idleConnections = 256
+    /// For a client to confirm the end of a TLS connection.
+    static let closingSeconds: Int64 = 1
     /// Readers of events at a time.
     static let streams = 32
     /// Events that a slow reader has yet to see.
