@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
-internal import DemoProcesses
 internal import Foundation
 internal import HubCommand
 internal import Logging
 internal import ProcessHub
-internal import Synchronization
 
-/// A node with counters that it calls all the time, for `dev/cuts.sh`: its lines tell what a split costs.
+/// A node for `dev/cuts.sh`: a hub for each partition strategy, with counters that it calls all the time. `dev/cuts.mjs`
+/// judges its lines.
 struct SplitNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "split-node", abstract: "A node that tells what a split costs.", shouldDisplay: false)
@@ -17,69 +16,70 @@ struct SplitNodeCommand: AsyncParsableCommand {
     /// How many nodes there are.
     @Option var members: Int
 
-    private static let counters = (1...20).map { ChildID("c-\($0)") }
+    /// With these ids each of the nodes n1 to n5 runs one at least.
+    private static let counters = (1...10).map { ChildID("t-\($0)") }
 
     func run() async throws {
         signal(SIGPIPE, SIG_IGN)
         let node = try node.settings().node(log: StreamLogHandler.standardError)
-        let hub = try Hub("split", on: node) {
-            $0.processes = [Counter.self]
-            $0.children = Self.counters.map { Child(Counter.self, id: $0, .init()) }
-            $0.partition = .majority
+        let hubs = try [
+            hub("divergence", on: node, .divergence),
+            hub("majority", on: node, .majority),
+            hub("static", on: node, .staticQuorum(members / 2 + 1)),
+            hub("dynamic", on: node, .dynamicQuorum(percent: 55)),
+            hub("majority-gossip", on: node, .majority) { $0.synchronization = .gossip(fanout: 2) },
+            hub("majority-replicas", on: node, .majority) { $0.redundancy = .replicated(2) },
+            hub("divergence-replicas", on: node, .divergence) { $0.redundancy = .replicated(2) },
+        ]
+        try await node.run {
+            try await withThrowingDiscardingTaskGroup { group in
+                for hub in hubs {
+                    for id in Self.counters { group.addTask { try await Self.call(id, in: hub) } }
+                }
+            }
+        }
+    }
+
+    private func hub(
+        _ name: String, on node: Node, _ partition: any PartitionStrategy,
+        _ configure: (inout HubConfiguration) -> Void = { _ in }
+    ) throws -> Hub {
+        try Hub(HubID(name), on: node) {
+            $0.processes = [SplitCounter.self]
+            $0.children = Self.counters.map { Child(SplitCounter.self, id: $0, .init()) }
+            $0.partition = partition
             $0.minimumMembers = members
             $0.hooks = [
-                .on(.activated, id: "say") { Self.say("activated \($0.child), \($0.cause), \($0.activation)") },
-                .on(.partitionChanged, id: "say") { Self.say($0.isPartitioned ? "no quorum" : "quorum") },
-                .on(.conflictResolved, id: "say") { Self.say("two of \($0.child)") },
+                .on(.activated, id: "say") { Self.say(name, $0.child.rawValue, "activated", "\($0.cause)") },
+                .on(.partitionChanged, id: "say") { Self.say(name, "-", "quorum", $0.isPartitioned ? "no" : "yes") },
             ]
-        }
-        try await node.run { await Self.call(hub) }
-    }
-
-    /// The counters whose last call was answered.
-    private final class Answering: Sendable {
-        private let counters = Mutex<Set<ChildID>>([])
-        var count: Int { counters.withLock(\.count) }
-
-        func note(_ id: ChildID, _ isAnswered: Bool) {
-            counters.withLock { if isAnswered { $0.insert(id) } else { $0.remove(id) } }
+            configure(&$0)
         }
     }
 
-    private static func call(_ hub: Hub) async {
-        let answering = Answering()
-        await withTaskGroup(of: Void.self) { group in
-            for id in counters {
-                group.addTask { await call(id, in: hub, answering) }
-            }
-            var shown = -1
-            while !Task.isCancelled {
-                let count = answering.count
-                if count != shown { say("answering \(count)") }
-                shown = count
-                try? await Task.sleep(for: .milliseconds(50))
-            }
+    /// Increments a counter again and again. An answer is `behind` if it lacks something that an earlier one had.
+    private static func call(_ id: ChildID, in hub: Hub) async throws {
+        var seen: [Int: Int] = [:]
+        var said: [String: String] = [:]
+        func note(_ fact: String, _ value: String) {
+            if said.updateValue(value, forKey: fact) != value { say(hub.id.rawValue, id.rawValue, fact, value) }
         }
-    }
-
-    /// Increments a counter again and again. Each answer is higher than the one before, unless a state was lost.
-    private static func call(_ id: ChildID, in hub: Hub, _ answering: Answering) async {
-        var last = 0
-        while !Task.isCancelled {
+        let counter = try hub.process(id, as: SplitCounter.self)
+        while true {
             do {
-                let counter = try hub.process(id, as: Counter.self)
-                let sum = try await withDeadline(.milliseconds(500)) { try await counter.increment(by: 1) }
-                if sum <= last { say("lost \(id), \(last) and then \(sum)") }
-                last = sum
-                answering.note(id, true)
+                let slots = try await withDeadline(.seconds(1)) { try await counter.increment() }
+                seen.merge(slots, uniquingKeysWith: max)
+                note("answer", seen == slots ? "whole" : "behind")
             } catch {
-                answering.note(id, false)
+                note("answer", (error as? HubError).map { "\($0.code)" } ?? "thrown")
             }
-            try? await Task.sleep(for: .milliseconds(20))
+            note("host", hub.lookup(id)?.host?.node.rawValue ?? "none")
+            try await Task.sleep(for: .milliseconds(.random(in: 300...600)))
         }
     }
 
-    private static func say(_ text: String) {
-        try? FileHandle.standardOutput.write(contentsOf: Data("\(text)\n".utf8))
+    static func say(_ hub: String, _ child: String, _ fact: String, _ value: String, instance: Int = 0) {
+        let line = "\(Int(Date().timeIntervalSince1970 * 1_000)) \(hub) \(child) \(instance) \(fact) \(value)\n"
+        try? FileHandle.standardOutput.write(contentsOf: Data(line.utf8))
     }
 }
