@@ -41,6 +41,7 @@ paths:
       tags: [node]
       summary: Whether the node serves, and knows what runs on the members
       operationId: ready
+      description: A node that finds others by DNS is not ready while it is alone and no name has had an address.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Text"}
@@ -82,7 +83,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                seconds: {type: number, exclusiveMinimum: 0, maximum: 3600, default: 25, description: How long it may take}
+                seconds: {type: [number, "null"], exclusiveMinimum: 0, maximum: 3600, default: 25, description: How long it may take}
       responses:
         "200":
           description: What became of them
@@ -165,12 +166,13 @@ paths:
               additionalProperties: false
               properties:
                 id: {$ref: "#/components/schemas/ID"}
-                kind: {type: string, minLength: 1, description: One that the node that is asked knows}
+                kind: {type: string, minLength: 1, examples: [counter], description: One that the node that is asked knows}
                 arguments: {description: "What the kind's initializer takes, as its type reads it"}
-                metadata: {type: object, description: Any JSON without null}
-                tags: {type: array, maxItems: 16, items: {type: string, maxLength: 64}}
+                metadata: {type: [object, "null"], additionalProperties: {$ref: "#/components/schemas/MetadataValue"}}
+                tags: {type: [array, "null"], maxItems: 16, items: {$ref: "#/components/schemas/Tag"}}
       responses:
         "201": {$ref: "#/components/responses/Change"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}:
     parameters:
@@ -238,8 +240,8 @@ paths:
               required: [method]
               additionalProperties: false
               properties:
-                method: {type: string, minLength: 1, description: "`increment(by:)`, or `increment` where that is clear"}
-                arguments: {type: array, description: In order; each as the method's type reads it}
+                method: {type: string, minLength: 1, examples: [value], description: "`increment(by:)`, or `increment` where that is clear"}
+                arguments: {type: [array, "null"], description: In order; each as the method's type reads it}
       responses:
         "200":
           description: What it returned
@@ -251,6 +253,7 @@ paths:
                 properties:
                   outcome: {$ref: "#/components/schemas/Outcome"}
                   result: {description: Null if the method returns nothing}
+        "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}/move:
     parameters:
@@ -269,9 +272,10 @@ paths:
               required: [to]
               additionalProperties: false
               properties:
-                to: {type: string, minLength: 1, description: The name of a node}
+                to: {type: string, minLength: 1, examples: [b], description: The name of a node}
       responses:
         "200": {$ref: "#/components/responses/Change"}
+        "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}/restart:
     parameters:
@@ -338,24 +342,46 @@ components:
       description: Why it was not done, or what is not known of it
       content:
         application/json:
-          schema:
-            type: object
-            required: [error]
-            properties:
-              error:
-                type: object
-                required: [code, message, outcome]
-                properties:
-                  code: {type: string}
-                  message: {type: string}
-                  outcome: {$ref: "#/components/schemas/Outcome"}
+          schema: {$ref: "#/components/schemas/Fault"}
+    BadRequest:
+      description: The request does not fit this description, or, with a code of `Mismatch`, not this cluster
+      content:
+        application/json:
+          schema: {$ref: "#/components/schemas/Fault"}
   schemas:
+    Fault:
+      type: object
+      required: [error]
+      properties:
+        error:
+          type: object
+          required: [code, message, outcome]
+          properties:
+            code: {type: string}
+            message: {type: string}
+            outcome: {$ref: "#/components/schemas/Outcome"}
+    Mismatch:
+      description: Codes for a kind, method or node that the cluster does not have, and for arguments of another type
+      enum: [unknownKind, unknownMethod, unknownNode, undecodableArguments]
+    MetadataValue:
+      description: Any JSON without null
+      anyOf:
+        - {type: [string, number, boolean]}
+        - {type: array, items: {$ref: "#/components/schemas/MetadataValue"}}
+        - {type: object, additionalProperties: {$ref: "#/components/schemas/MetadataValue"}}
     ID:
       type: string
+      examples: [visits]
       minLength: 1
       maxLength: 255
       pattern: '^[^\x00-\x1f\x7f-\x9f]+$'
       description: At most 255 bytes of UTF-8 without control characters
+    Tag:
+      type: string
+      minLength: 1
+      maxLength: 64
+      pattern: '^[^\x00-\x1f\x7f-\x9f]+$'
+      description: At most 64 bytes of UTF-8 without control characters; a longer one is answered with 413
     Outcome: {enum: [executed, notExecuted, unknown]}
     State:
       description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again"

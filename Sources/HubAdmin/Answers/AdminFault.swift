@@ -30,6 +30,21 @@ struct AdminFault: Error {
 
     static func bad(_ message: String) -> AdminFault { AdminFault(.badRequest, "badRequest", message) }
 
+    /// Arguments are JSON, but not of the types that their kind or method takes.
+    static func arguments(_ message: String) -> AdminFault { AdminFault(.badRequest, "undecodableArguments", message) }
+
+    /// Decodes the arguments in a body that is known to be JSON.
+    static func readingArguments<Value>(_ decode: () throws -> Value) throws -> Value {
+        do {
+            return try decode()
+        } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
+            // Foundation reports 1.5 for an Int as broken JSON, without a place.
+            throw arguments("an argument does not fit its type: a fraction or too large a number, say")
+        } catch let error as DecodingError {
+            throw arguments(error.words)
+        }
+    }
+
     var response: Response {
         let text = FaultAnswer(error: .init(code: code, message: message, outcome: outcome.word))
         return Response.json(text, status: status, headers: headers)

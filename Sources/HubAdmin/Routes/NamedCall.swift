@@ -32,7 +32,9 @@ struct NamedCall: Sendable {
         let decoder = JSONDecoder.admin
         decoder.userInfo[.actorSystemKey] = node.actorSystem
         decoder.userInfo[TypedArguments.key] = ParameterTypes(all: types)
-        let arguments = types.isEmpty ? [] : try decoder.decode(TypedArguments.self, from: data).values
+        let arguments = try AdminFault.readingArguments {
+            types.isEmpty ? [] : try decoder.decode(TypedArguments.self, from: data).values
+        }
         let result: (any Encodable)?
         do {
             result = try await hub.call(method, of: ChildID(process.id), arguments)
@@ -67,7 +69,7 @@ struct NamedCall: Sendable {
             .filter { $0.1.count == count }
         guard let first = fitting.first else {
             let names = found.map(\.name.rawValue).joined(separator: ", ")
-            throw AdminFault(.badRequest, "undecodableArguments", "\(names) does not take \(count) arguments")
+            throw AdminFault.arguments("\(names) does not take \(count) arguments")
         }
         guard fitting.count == 1 else {
             let names = fitting.map(\.0.name.rawValue).joined(separator: ", ")

@@ -31,7 +31,7 @@ struct NamedStart: Sendable {
         kind = body.kind
     }
 
-    func child(of type: any HubProcess.Type) throws -> Child { try typed(type) }
+    func child(of type: any HubProcess.Type) throws -> Child { try AdminFault.readingArguments { try typed(type) } }
 
     private func typed<P: HubProcess>(_ type: P.Type) throws -> Child {
         let decoder = JSONDecoder.admin
@@ -53,7 +53,7 @@ struct NamedStart: Sendable {
         // What is null there is left out here.
         guard let stranger = given.filter({ $0.value != .null && known[$0.key] == nil }).keys.min() else { return }
         let names = AdminRequest.known(known.keys.sorted())
-        throw AdminFault.bad("\"\(stranger.prefix(64))\" means nothing to the kind \(kind); \(names)")
+        throw AdminFault.arguments("\"\(stranger.prefix(64))\" means nothing to the kind \(kind); \(names)")
     }
 
     private func metadata() throws -> [String: MetadataValue] {

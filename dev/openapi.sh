@@ -1,0 +1,43 @@
+#!/usr/bin/env bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# Compares openapi.yaml with a node of its own on 127.0.0.1. Needs schemathesis 4 (`pip install schemathesis`).
+#
+#   dev/openapi.sh [PROGRAM] [OPTIONS OF SCHEMATHESIS...]        PROGRAM is a built phub
+set -euo pipefail
+
+here=$(cd "$(dirname "$0")/.." && pwd)
+phub=$(realpath "${1:-$here/.build/release/phub}")
+work=$(mktemp -d)
+cd "$work"
+trap 'kill $(jobs -p); wait; rm -rf "$work"' EXIT
+
+start() { # name, options
+    "$phub" node --name "$@" --status "$work" > "$1.out" &
+    for _ in $(seq 300); do grep -qs serving "$1.out" && grep -q ^admin "$1.out" && return; sleep 0.1; done
+    return 1
+}
+
+start a
+# Processes need somewhere to go when the first node is drained.
+start b --seed "$(sed -n 's/^listening: .* at \(.*\),.*/\1/p' a.out)"
+"$phub" start counter visits --status "$work"
+
+# No schema can say which kinds, methods and nodes a cluster has. So a request that fits the description may get a 400, but only
+# with a code that the description names for that. This check takes the place of the one that allows no 400 at all.
+cat > hooks.py << 'END'
+import schemathesis
+
+@schemathesis.check
+def valid_requests_are_understood(context, response, case):
+    if case.meta.generation.mode.is_positive and response.status_code == 400:
+        codes = case.operation.schema.raw_schema["components"]["schemas"]["Mismatch"]["enum"]
+        assert response.json()["error"]["code"] in codes, "a request that fits the description was refused as malformed"
+END
+# What is too long is refused with 413, which schemathesis does not count as a refusal by itself.
+printf '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n' > schemathesis.toml
+export SCHEMATHESIS_HOOKS=hooks PYTHONPATH=$work
+
+# The stream of events never ends: AdminTests reads it.
+schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all --exclude-path /v1/events \
+    --exclude-checks positive_data_acceptance --header "Authorization: Bearer $(< token)" --rate-limit 200/s "${@:2}"
