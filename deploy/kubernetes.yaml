@@ -34,6 +34,8 @@ metadata:
 spec:
   serviceName: phub-nodes
   replicas: 3
+  # CoreDNS may repeat an answer for 30 seconds. After a quicker rollout it names only pods that are gone.
+  minReadySeconds: 30
   selector:
     matchLabels:
       app: phub

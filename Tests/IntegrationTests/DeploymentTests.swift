@@ -54,6 +54,11 @@ struct DeploymentTests {
         #expect(Duration.seconds(grace) >= Limits.leaving + .seconds(wait) + .seconds(5))
     }
 
+    @Test("a rollout is slower than the cache of the name server")
+    func pace() {
+        #expect(values("minReadySeconds").first.flatMap { Int($0) } ?? 0 >= 30)
+    }
+
     @Test("the tokens lie where the image's user looks for it")
     func user() throws {
         let user = try #require(values("runAsUser").first)
