@@ -17,7 +17,7 @@ public distributed actor Crasher: HubProcess {
 
     public init(_ arguments: Arguments, actorSystem: HubActorSystem) {
         self.actorSystem = actorSystem
-        life = .seconds(min(max(arguments.seconds ?? 1, 0.01), 3_600))
+        life = .seconds((arguments.seconds ?? 1).clamped(to: 0.01...3_600))
     }
 
     public func run() async throws {

@@ -16,9 +16,9 @@ public distributed actor Ledger: Handover {
 
     public init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-    /// Adds to an account and says what it has then.
+    /// Adds to an account and says what it has then; a sum that no longer fits wraps around.
     public distributed func deposit(_ amount: Int, to account: String) -> Int {
-        accounts[account, default: 0] += amount
+        accounts[account, default: 0] &+= amount
         return accounts[account, default: 0]
     }
 
@@ -26,7 +26,7 @@ public distributed actor Ledger: Handover {
         let balance = accounts[source, default: 0]
         guard amount >= 0, balance >= amount else { throw Overdrawn(account: source, balance: balance) }
         accounts[source] = balance - amount
-        accounts[target, default: 0] += amount
+        accounts[target, default: 0] &+= amount
     }
 
     public distributed func balances() -> [String: Int] { accounts }

@@ -9,7 +9,7 @@ public distributed actor Slow: HubProcess {
 
     /// Answers after a while.
     public distributed func work(seconds: Double) async throws -> String {
-        let time = min(max(seconds, 0), 3_600)
+        let time = seconds.clamped(to: 0...3_600)
         try await Task.sleep(for: .seconds(time))
         return "done after \(time) s"
     }

@@ -16,7 +16,7 @@ public distributed actor Ticker: Handover {
 
     public init(_ arguments: Arguments, actorSystem: HubActorSystem) {
         self.actorSystem = actorSystem
-        pause = .seconds(min(max(arguments.seconds ?? 1, 0.01), 3_600))
+        pause = .seconds((arguments.seconds ?? 1).clamped(to: 0.01...3_600))
     }
 
     public func run() async throws {

@@ -4,8 +4,12 @@ import ArgumentParser
 import DemoProcesses
 import Foundation
 import HubAdmin
+import HubTransport
+import NIOCore
 import NIOHTTP1
+import NIOPosix
 import ProcessHub
+import Synchronization
 import TestSupport
 import Testing
 
@@ -16,11 +20,12 @@ import Testing
 struct AdminTests {
     /// A node with the kinds of the demo, and a client that knows one of its tokens.
     private func asking(
-        _ access: AdminAccess = .all, _ body: @escaping @Sendable (AdminClient) async throws -> Void
+        _ access: AdminAccess = .all, discovery: Discovery = .none,
+        _ body: @escaping @Sendable (AdminClient) async throws -> Void
     ) async throws {
         let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
         defer { try? FileManager.default.removeItem(atPath: directory.path) }
-        let node = Node(name: "a", cluster: "admin")
+        let node = Node(name: "a", discovery: discovery, cluster: "admin")
         _ = try Hub("demo", on: node) { $0.processes = DemoKinds.all }
         try node.serveAdmin(AdminConfiguration(directory: directory) { "up 1\n" })
         try await node.run {
@@ -86,6 +91,7 @@ struct AdminTests {
             (.POST, "/v1/processes/k/call", #"{"method": "odd"}"#, 400, "increment(by:)"),
             (.POST, "/v1/processes/k/call", #"{"method": "increment"}"#, 400, "0 arguments"),
             (.POST, "/v1/processes/k/call", #"{"method": "increment", "arguments": ["x"]}"#, 400, "arguments[0]"),
+            (.POST, "/v1/processes/k/call", #"{"method": "add", "arguments": [1.5]}"#, 400, "undecodableArguments"),
             (.POST, "/v1/processes/k/move", #"{"to": "z"}"#, 400, "there are a"),
             (.DELETE, "/v1/processes/%00", nil, 400, "control"),
             (.POST, "/v1/node/drain", #"{"seconds": -1}"#, 400, "seconds"),
@@ -113,6 +119,7 @@ struct AdminTests {
         "an address that cannot be asked is refused with a word about what is missing",
         arguments: [
             ("https://127.0.0.1:1", "--via"), ("https://a:1", "/nowhere/ca.pem"), ("ftp://a", "https://host:port"),
+            ("http://127.0.0.1:99999", "host:port"),
         ])
     func addresses(url: String, word: String) async throws {
         do {
@@ -173,6 +180,67 @@ struct AdminTests {
             for (method, path) in changes {
                 let (status, text) = try await send(client.target, method, path)
                 #expect(status == 403 && text.contains("readOnly"), "\(method) \(path): \(status) \(text)")
+            }
+        }
+    }
+
+    @Test("no number that is given to a demo kind or to drain ends the program")
+    func numbers() async throws {
+        #expect(throws: (any Error).self) { try DrainCommand.parse(["a", "--seconds", "nan"]) }
+        let deposit = ("/l/call", #"{"method": "deposit", "arguments": [\#(Int.max), "x"]}"#)
+        let requests = [
+            ("", #"{"id": "t", "kind": "ticker", "arguments": {"seconds": "NaN"}}"#),
+            ("", #"{"id": "s", "kind": "slow"}"#), ("/s/call", #"{"method": "work", "arguments": ["NaN"]}"#),
+            ("", #"{"id": "l", "kind": "ledger"}"#), deposit, deposit,
+        ]
+        try await asking { client in
+            for (path, body) in requests {
+                let (status, text) = try await send(client.target, .POST, "/v1/processes\(path)", body)
+                #expect(status < 300, "\(text)")
+            }
+        }
+    }
+
+    @Test("a command about one node does not change another one that --url leads to")
+    func otherNode() async throws {
+        try await asking { client in
+            let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+            defer { try? FileManager.default.removeItem(atPath: file) }
+            try client.target.token.write(toFile: file, atomically: false, encoding: .utf8)
+            chmod(file, 0o600)
+            let flags = ["--url", "http://127.0.0.1:\(client.target.port)", "--token-file", file]
+            _ = try await NodeTarget.parse(["a"] + flags).client()
+            await #expect(throws: AdminTarget.Fault.self) { try await NodeTarget.parse(["b"] + flags).client() }
+        }
+    }
+
+    @Test("silent clients make room for a probe")
+    func silent() async throws {
+        try await asking { client in
+            var channels: [any Channel] = []
+            defer { for channel in channels { channel.close(promise: nil) } }
+            for _ in 0..<AdminLimits.idleConnections {
+                let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+                channels.append(try await bootstrap.connect(host: client.target.host, port: client.target.port).get())
+            }
+            #expect(try await send(client.target, .GET, "/live").0 == 200)
+            try await until("one of them is closed") { [channels] in channels.contains { !$0.isActive } }
+        }
+    }
+
+    @Test("a node that is alone is not ready before a name server has answered")
+    func unresolved() async throws {
+        let answer = Mutex<NameBook.Answer>(.failure(LookupFault(reason: "away")))
+        try await NameBook.$current.withValue(NameBook { _, done in done(answer.withLock { $0 }) }) {
+            try await asking(discovery: .dns("localhost", port: 1)) { client in
+                let (status, text) = try await send(client.target, .GET, "/ready")
+                #expect(status == 503 && text.contains("DNS"))
+                let nodes = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes
+                let own = try PeerAddress(parsing: try #require(nodes.first?.address))
+                answer.withLock { $0 = .success([own]) }
+                while try await send(client.target, .GET, "/ready").0 != 200 {
+                    try await Task.sleep(for: .milliseconds(20))
+                }
             }
         }
     }

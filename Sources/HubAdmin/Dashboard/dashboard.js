@@ -156,7 +156,7 @@ async function loadNodes() {
         }
     });
     const total = nodes.reduce((sum, node) => sum + node.processes, 0);
-    $("summary").textContent = `${plural(nodes.length, "node")}, ${plural(total, "process", "processes")}`;
+    $("summary").textContent = `${plural(nodes.length, "node")}, ${plural(total, "process", "processes")} running`;
     choices($("filter").node, nodes.map((node) => node.name), "all");
     showKinds(nodes);
 }

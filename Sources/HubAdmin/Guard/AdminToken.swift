@@ -16,12 +16,13 @@ package struct AdminToken: Sendable {
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if there is none, or others could read it.
     package init(file path: String) throws(HubError) {
         var status = stat()
-        guard lstat(path, &status) == 0 else { throw Self.fault("\(path): there is no token") }
+        guard lstat(path, &status) == 0 else { throw Self.fault("\(path): there is no token; a node makes it") }
         guard status.st_mode & S_IFMT == S_IFREG, status.st_uid == geteuid() else {
             throw Self.fault("\(path): the token is no file of this user")
         }
         guard status.st_mode & 0o077 == 0 else {
-            throw Self.fault("\(path): others can read the token. Remove it, and start the node again")
+            throw Self.fault(
+                "\(path): others can read the token. Use `chmod 600`, or remove it and start the node again")
         }
         let data = FileManager.default.contents(atPath: path) ?? Data()
         let text = String(decoding: data, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)

@@ -79,6 +79,7 @@ struct AdminClient: Sendable {
         }
         let fate =
             switch fault.outcome {
+            case "executed" where fault.code == "thrown": ""
             case "executed": " It happened all the same."
             case "unknown": " It may have happened, or may yet."
             default: ""

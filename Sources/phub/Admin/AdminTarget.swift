@@ -23,7 +23,8 @@ extension AdminTarget {
     /// Reads `http://host:port`, or `https://` for a certificate of `authority`.
     init(url text: String, name: String?, authority: String?, token: String) throws(Fault) {
         guard let url = URL(string: text), let host = url.host(percentEncoded: false), !host.isEmpty,
-            let scheme = url.scheme, ["http", "https"].contains(scheme), ["", "/"].contains(url.path())
+            let scheme = url.scheme, ["http", "https"].contains(scheme), ["", "/"].contains(url.path()),
+            (1...65_535).contains(url.port ?? 80)
         else { throw Fault(description: "--url: \"\(text)\" is not http://host:port or https://host:port") }
         if scheme == "https", authority == nil {
             throw Fault(description: "--url: https needs --ca, the authority of the node's certificate")

@@ -16,10 +16,19 @@ struct NodeTarget: ParsableArguments {
         }
     }
 
-    func client() throws -> AdminClient { try admin.client(for: node) }
+    func client() async throws -> AdminClient {
+        let client = try admin.client(for: node)
+        // With TLS the certificate proves the name.
+        guard let name = node ?? admin.via, admin.url != nil, client.target.authority == nil else { return client }
+        let asked = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes.first(where: \.isSelf)
+        if let asked, asked.name != name {
+            throw AdminTarget.Fault(description: "--url leads to \(asked.name): give the address of \(name)".escaped)
+        }
+        return client
+    }
 
     func change(_ what: String, done: String) async throws {
-        let client = try client()
+        let client = try await client()
         try admin.tell(try await client.ask(.POST, ["v1", "node", what])) { (_: ChangeAnswer) in
             "\(client.target.name) \(done)"
         }
@@ -35,11 +44,15 @@ struct DrainCommand: AsyncParsableCommand {
     @OptionGroup var target: NodeTarget
     @Option(help: "How long it may take.") var seconds = 25.0
 
+    func validate() throws {
+        guard seconds > 0, seconds <= 3_600 else { throw ValidationError("--seconds: more than 0, at most 3600") }
+    }
+
     func run() async throws {
-        let client = try target.client()
+        let client = try await target.client()
         let data = try await client.ask(
             .POST, ["v1", "node", "drain"], body: .object(["seconds": .number(seconds)]),
-            within: .seconds(min(max(seconds, 0), 3_600) + 10))
+            within: .seconds(seconds + 10))
         let answer = try AdminClient.decode(DrainAnswer.self, from: data)
         if target.admin.json {
             Screen.print(data)

@@ -2,6 +2,8 @@
 
 internal import ArgumentParser
 internal import Foundation
+internal import HubAdmin
+internal import NIOHTTP1
 internal import ProcessHub
 
 /// Shows the nodes of this machine's clusters by what their status files say.
@@ -12,23 +14,27 @@ struct NodesCommand: AsyncParsableCommand {
         discussion: """
             Asks nobody: each node writes what it sees to a file, and this reads the files. Ends with 0 if the nodes of \
             each cluster that is shown see the same members, with 1 if they differ.
+
+            With --url or --via it asks that one node instead, and shows the members that it sees.
             """)
 
-    @OptionGroup var place: DirectoryOptions
     @Flag(help: "Goes on and shows what changes.") var watch = false
-    @Flag(help: "Prints JSON.") var json = false
+    @OptionGroup var admin: AdminOptions
+
+    private var json: Bool { admin.json }
+    private var place: DirectoryOptions { admin.place }
 
     func run() async throws {
         var screen = Screen()
         guard watch else {
-            let surveys = look()
-            screen.say(try lines(surveys, screen.style).joined(separator: "\n"))
-            if !surveys.allSatisfy(\.isAgreed) { throw ExitCode(1) }
+            let (lines, isAgreed) = try await look(screen.style)
+            screen.say(lines.joined(separator: "\n"))
+            if !isAgreed { throw ExitCode(1) }
             return
         }
         var shown: [String]?
         while true {
-            let lines = try lines(look(), screen.style)
+            let lines = try await look(screen.style).lines
             if lines != shown {
                 if json { screen.say(lines.joined(separator: "\n")) } else { screen.refresh(lines) }
                 shown = lines
@@ -37,7 +43,18 @@ struct NodesCommand: AsyncParsableCommand {
         }
     }
 
-    private func look() -> [Survey] { Survey.all(Survey.Voice.all(in: place.directory)) }
+    private func look(_ style: TextStyle) async throws -> (lines: [String], isAgreed: Bool) {
+        guard admin.url == nil, admin.via == nil else { return (try await ask(style), true) }
+        let surveys = Survey.all(Survey.Voice.all(in: place.directory))
+            .filter { admin.cluster == nil || $0.cluster == admin.cluster }
+        return (try lines(surveys, style), surveys.allSatisfy(\.isAgreed))
+    }
+
+    private func ask(_ style: TextStyle) async throws -> [String] {
+        let data = try await admin.client().ask(.GET, ["v1", "nodes"])
+        if json { return [String(decoding: data, as: UTF8.self)] }
+        return TopTable(nodes: try AdminClient.decode(NodesAnswer.self, from: data).nodes, style: style).lines
+    }
 
     private func lines(_ surveys: [Survey], _ style: TextStyle) throws -> [String] {
         if json {

@@ -46,7 +46,7 @@ struct TopCommand: AsyncParsableCommand {
 /// Nodes and kinds as text.
 struct TopTable {
     let nodes: [ShownNode]
-    let failing: ProcessesAnswer
+    var failing: ProcessesAnswer?
     let style: TextStyle
 
     var lines: [String] {
@@ -67,7 +67,7 @@ struct TopTable {
     }
 
     private var failures: [String] {
-        guard failing.total > 0 else { return [] }
+        guard let failing, failing.total > 0 else { return [] }
         return ["", style.red("\(failing.total) failing; `phub why ID` says more")]
             + ProcessTable(failing.processes, style).lines
     }
