@@ -13,14 +13,16 @@ export class Browser {
     /** What the page logged as errors, and exceptions that nobody caught. */
     errors = [];
 
-    static async open() {
+    /** The browser reaches this host and no other. */
+    static async open(host) {
         const browser = new Browser();
         browser.folder = mkdtempSync(join(tmpdir(), "phub-browser-"));
         const isRoot = process.getuid?.() === 0;  // Chromium's own sandbox refuses to run as root.
         browser.process = spawn(
             process.env.CHROMIUM ?? "chromium",
             ["--headless=new", "--remote-debugging-pipe", "--disable-gpu", "--hide-scrollbars", "--no-first-run",
-                "--disable-background-networking", "--disable-component-update", "--disable-sync",
+                "--disable-background-networking", "--disable-component-update", "--disable-sync", "--no-proxy-server",
+                `--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE ${host}`,
                 `--user-data-dir=${browser.folder}`, ...(isRoot ? ["--no-sandbox"] : []), "about:blank"],
             { stdio: ["ignore", "ignore", "ignore", "pipe", "pipe"] });
         browser.process.on("error", (error) => { throw error; });

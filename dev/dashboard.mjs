@@ -134,7 +134,7 @@ const steps = {
     },
 };
 
-const browser = await Browser.open();
+const browser = await Browser.open(page.hostname);
 try {
     for (const [name, step] of Object.entries(steps)) {
         await step(browser);
