@@ -17,6 +17,8 @@ info:
     Any node knows what runs on all of them, and can start, stop, call and move it. `/v1/node` and `/v1/events` are about
     the node that is asked.
 
+    A body has at most 1 MiB, and its JSON is nested at most 72 deep.
+
     Each answer to a change has an `outcome`: `executed`, `notExecuted` (it did not happen and never will) or `unknown` (it
     may have happened, or may yet). Fields may be added; those that are there keep their meaning.
 servers:

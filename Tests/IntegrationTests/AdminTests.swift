@@ -99,6 +99,8 @@ struct AdminTests {
             (.RAW(value: "QUERY"), "/v1/nodes", nil, 405, "GET"),
             (.POST, "/v1/processes", #"{"id": "l", "kind": "counter", "arguments": {"strt": 1}}"#, 400, "strt"),
             (.POST, "/v1/processes", "[]", 400, "no JSON object"),
+            (.POST, "/v1/processes", String(repeating: "[", count: 100), 400, "nested"),
+            (.POST, "/v1/processes", #"{"id": "\"\#(String(repeating: "[", count: 100))"}"#, 400, "kind"),
         ]
         try await asking { client in
             _ = try await send(client.target, .POST, "/v1/processes", #"{"id": "k", "kind": "counter"}"#)

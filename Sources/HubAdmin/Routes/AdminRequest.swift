@@ -57,12 +57,32 @@ struct AdminRequest: Sendable {
     }
 
     static func decode<Body: AdminBody>(_ type: Body.Type = Body.self, from data: Data) throws -> Body {
+        guard depth(of: data) <= AdminLimits.bodyDepth else {
+            throw AdminFault.bad("the JSON is nested deeper than \(AdminLimits.bodyDepth)")
+        }
         let decoder = JSONDecoder.admin
         let names = try decoder.decode(KeyNames.self, from: data).names
         if let stranger = names.filter({ !Body.keys.contains($0) }).min() {
             throw AdminFault.bad("\"\(stranger.prefix(64))\" means nothing here; \(Self.known(Body.keys))")
         }
         return try decoder.decode(Body.self, from: data)
+    }
+
+    private static func depth(of json: Data) -> Int {
+        var (depth, deepest, isInText, isEscaped) = (0, 0, false, false)
+        for byte in json {
+            switch Unicode.Scalar(byte) {
+            case _ where isEscaped: isEscaped = false
+            case "\\": isEscaped = true
+            case "\"": isInText.toggle()
+            case _ where isInText: break
+            case "[", "{": depth += 1
+            case "]", "}": depth -= 1
+            default: break
+            }
+            deepest = max(deepest, depth)
+        }
+        return deepest
     }
 }
 

@@ -4,6 +4,8 @@
 package enum AdminLimits {
     /// Of a request: arguments may have half of it.
     static let bodyBytes = 1 << 20
+    /// Arrays and objects inside each other: the time to decode them grows with the square of that.
+    static let bodyDepth = 72
     /// For a request's body to arrive.
     static let bodyTime: Duration = .seconds(10)
     /// Until a connection is closed on which nothing is asked, or a request does not get on.
