@@ -119,7 +119,7 @@ struct ResultTests {
         record.finish(isRolledBack: false)
         let shown = try await record.outcome().children.map { child, one in "\(child): \(one)" }
         #expect(shown[0].contains("changed(holders: 2)") && shown[2].contains("changed(holders: 1)"))
-        #expect(shown[1].contains("wished") && shown[3].contains("duplicate"))
+        #expect(shown[1].contains("unknownProcess") && shown[3].contains("duplicate"))
     }
 
     @Test("answers come in any order, the result in that of the request; what was never decided says so")
