@@ -40,7 +40,9 @@ extension HubCopies {
     }
 
     /// What was stored of children that somebody stopped is worth nothing. Called before readers forget of which kind they are.
-    func erase(_ rows: [ReadRow]) {
+    ///
+    /// - Parameter isAsked: somebody on this node may wait for a stop, which is acknowledged after this node's writes.
+    func erase(_ rows: [ReadRow], isAsked: @autoclosure () -> Bool) {
         guard let storage else { return }
         for row in rows {
             guard case .stopped(let stamp)? = row.end,
@@ -49,7 +51,9 @@ extension HubCopies {
                 calls.kinds.plan(of: kind).map({ $0.handover != nil }) ?? true
             else { continue }
             // One node is enough to tell a store that all share.
-            if !storage.isShared || stamp.incarnation == calls.incarnation { storage.erase(row.child, at: stamp) }
+            if !storage.isShared || stamp.incarnation == calls.incarnation || isAsked() {
+                storage.erase(row.child, at: stamp)
+            }
         }
     }
 }

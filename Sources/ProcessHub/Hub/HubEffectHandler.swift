@@ -137,7 +137,7 @@ final class HubEffectHandler: Sendable {
 
     private func publish(_ rows: [ReadRow]) {
         let news = hooks.news(in: rows) { calls.table.listing(ProcessID(hub: hub, child: $0))?.hosts ?? [] }
-        copies.erase(rows)
+        copies.erase(rows, isAsked: state.hasOperations)
         calls.publish(rows, of: hub)
         copies.published(rows)
         hooks.tell(news)

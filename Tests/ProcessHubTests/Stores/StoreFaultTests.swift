@@ -9,16 +9,18 @@ import Testing
 
 @testable import ProcessHub
 
-/// A store that does not answer while it is told so, and never answers what it was asked then.
+/// A store that does not answer while it is told so.
 private final class HangingStore: HubStore {
     let hangs = Atomic(false)
     let asked = Atomic(0)
-    let memory = MemoryStore()
+    let memory: MemoryStore
+
+    init(_ memory: MemoryStore = MemoryStore()) { self.memory = memory }
 
     private func hang() async throws {
         guard hangs.load(ordering: .relaxed) else { return }
         asked.wrappingAdd(1, ordering: .relaxed)
-        try await Task.sleep(for: .seconds(600))
+        while hangs.load(ordering: .relaxed) { try await Task.sleep(for: .milliseconds(10)) }
     }
 
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
@@ -36,8 +38,9 @@ private final class HangingStore: HubStore {
     }
 }
 
-/// A meter that cannot always be made.
-distributed actor FragileMeter: Handover {
+/// A meter that cannot always be made. Its answers wait for the store, though its replicas are not waited for by default.
+distributed actor FragileMeter: Replicated {
+    static var saving: CopyPace { .synchronous }
     static let fails = Atomic(false)
     private var count = 0
     init(_: NoArguments, actorSystem: HubActorSystem) throws {
@@ -123,9 +126,10 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("a child that could not be woken keeps its state")
+    @Test("a child that could not be woken keeps its state; a replicated kind is saved as it says")
     func failedWaking() async throws {
-        let hub = try await hub("a", Disk(isShared: true))
+        let disk = Disk(isShared: true)
+        let hub = try await hub("a", disk)
         try await running(hub.node) {
             let meter = try hub.process("m", as: FragileMeter.self, orStart: .init(), idle: .milliseconds(100))
             _ = try await meter.add(7)
@@ -135,6 +139,10 @@ struct StoreFaultTests {
             FragileMeter.fails.store(false, ordering: .relaxed)
             try await eventually { await failure { try await meter.add(0) } == nil }
             #expect(try await meter.add(0) == 7)
+            let awake = try await hub.start(FragileMeter.self, id: "awake")
+            disk.set(isAway: true)
+            #expect(await failure { try await awake.add(1) }?.code == .notStored)
+            disk.set(isAway: false)
         }
     }
 
@@ -188,6 +196,26 @@ struct StoreFaultTests {
         }
     }
 
+    @Test("the state of a child is erased when its stop is acknowledged, however slowly its host writes")
+    func erased() async throws {
+        let memory = MemoryStore()
+        let stores = [HangingStore(memory), HangingStore(memory)]
+        let first = try await hub("a", stores[0])
+        try await running(first.node) {
+            let hubs = [first, try await hub("b", stores[1], beside: first)]
+            try await running(hubs[1].node) {
+                try await eventually { hubs.allSatisfy { $0.members.count == 2 } }
+                _ = try await first.process("m", as: SafeMeter.self, orStart: .init(), idle: .seconds(600)).add(1)
+                try await eventually { hubs.allSatisfy { $0.lookup("m")?.host != nil } }
+                let host = first.lookup("m")?.host?.node == "a" ? 0 : 1
+                stores[host].hangs.store(true, ordering: .relaxed)
+                defer { stores[host].hangs.store(false, ordering: .relaxed) }
+                try await hubs[1 - host].stop("m")
+                #expect(memory.read([.init(hub: "h", part: .state, child: "m")]).first?.value.isEmpty == true)
+            }
+        }
+    }
+
     @Test("a write that is never answered is made again")
     func hangingWrite() async throws {
         let (store, node) = (HangingStore(), testNode("a"))
@@ -196,7 +224,7 @@ struct StoreFaultTests {
         try await running(node) {
             store.hangs.store(true, ordering: .relaxed)
             writer.write(record)
-            try await eventually { store.asked.load(ordering: .relaxed) > 0 }
+            try await eventually { store.asked.load(ordering: .relaxed) > 1 }
             store.hangs.store(false, ordering: .relaxed)
             try await eventually { store.memory.read([record.key]) == [record] }
         }
