@@ -24,6 +24,8 @@ public struct Bar: Sendable {
     public enum Limit: Sendable {
         case atMost(Double)
         case atLeast(Double)
+        /// The figure is shown, and held to nothing.
+        case reported
     }
 
     public let caseName: String
@@ -49,15 +51,19 @@ public struct Bar: Sendable {
         switch limit {
         case .atMost(let bound): value <= bound
         case .atLeast(let bound): value >= bound
+        case .reported: true
         }
     }
 
     public var text: String {
-        let (sign, bound) =
-            switch limit {
-            case .atMost(let bound): ("≤", bound)
-            case .atLeast(let bound): ("≥", bound)
-            }
+        switch limit {
+        case .atMost(let bound): text("≤", bound)
+        case .atLeast(let bound): text("≥", bound)
+        case .reported: floor.map { "beside \($0)" } ?? ""
+        }
+    }
+
+    private func text(_ sign: String, _ bound: Double) -> String {
         guard let floor else { return "\(sign) \(metric.text(bound))" }
         let more = allowance > 0 ? " + \(metric.text(allowance))" : ""
         return "\(sign) \(decimal(bound, 2)) × \(floor)\(more)"

@@ -32,7 +32,7 @@ struct Main {
             if options.only?.contains("on three nodes") == true { ours += ClusterCases.large }
             let bars =
                 LocalCases.bars + RemoteCases.bars + BulkCases.bars + ProbeCases.bars + CodecCases.bars
-                + ChildCases.bars + ClusterCases.bars
+                + ChildCases.bars + ClusterCases.bars + MoveCases.bars
             guard options.wants("remote") else { return try await conclude(floors + ours, bars, options) }
             let (plain, tls) = (
                 try RemoteCases(certificates: nil), try RemoteCases(certificates: options.certificates)

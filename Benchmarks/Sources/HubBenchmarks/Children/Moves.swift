@@ -8,18 +8,26 @@ internal import Synchronization
 
 /// Counts, and takes its count along.
 distributed actor Cart: Handover {
-    private var count = 0
+    struct State: Codable {
+        var count = 0
+        /// When it last gave its state away, and when it went on with it: all nodes share the machine's clock.
+        var sealed: UInt64 = 0
+        var resumed: UInt64 = 0
+    }
+
+    private var state = State()
 
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
     distributed func add() -> Int {
-        count += 1
-        return count
+        state.count += 1
+        return state.count
     }
-    distributed var total: Int { count }
+    distributed var report: State { state }
 
-    func prepareHandoverState() -> Int { count }
-    func alterHandoverState(_ received: Int) { count = received }
+    func prepareHandoverState() -> State { State(count: state.count, sealed: Clocks.elapsed()) }
+    func alterHandoverState(_ received: State) { state = received }
+    func run() { state.resumed = Clocks.elapsed() }
 }
 
 /// Sixteen callers that add to carts, one call after the other, and what became of it.
@@ -29,7 +37,6 @@ final class Shoppers: Sendable {
     private struct Book {
         var added: [Int: Int] = [:]
         var failed = 0
-        var times: [UInt64] = []
     }
 
     private let hub: Hub
@@ -51,11 +58,9 @@ final class Shoppers: Sendable {
         var index = caller * crowd.count / Self.callers
         while !isOver.load(ordering: .relaxed) {
             index = (index + 1) % crowd.count
-            let start = Clocks.elapsed()
             do throws(any Error) {
                 _ = try await hub.process(crowd.id(index), as: Cart.self).add()
                 book.added[index, default: 0] += 1
-                book.times.append(Clocks.elapsed() - start)
             } catch {
                 book.failed += 1
             }
@@ -65,7 +70,7 @@ final class Shoppers: Sendable {
 
     /// Ends the calls and looks into the carts.
     ///
-    /// - Returns: the time below which 99 of 100 calls stayed, the longest, the calls that failed and those that are missing.
+    /// - Returns: the pause below which 99 of 100 moves stayed, moves a second, the calls that failed and those that are missing.
     func close() async throws -> [Double] {
         isOver.store(true, ordering: .relaxed)
         var all = Book()
@@ -73,14 +78,19 @@ final class Shoppers: Sendable {
             let book = await book.value
             all.added.merge(book.added, uniquingKeysWith: +)
             all.failed += book.failed
-            all.times += book.times
         }
         var missing = 0
-        for (index, count) in all.added {
-            missing += abs(count - (try await hub.process(crowd.id(index), as: Cart.self).total))
+        var moved: [Cart.State] = []
+        for index in 0..<crowd.count {
+            let cart = try await hub.process(crowd.id(index), as: Cart.self).report
+            missing += abs(all.added[index, default: 0] - cart.count)
+            if cart.sealed > 0, cart.resumed > cart.sealed { moved.append(cart) }
         }
-        all.times.sort()
-        return [percentile(all.times, 0.99), Double(all.times.last ?? 0), Double(all.failed), Double(missing)]
+        let pauses = moved.map { $0.resumed - $0.sealed }.sorted()
+        let span = (moved.map(\.resumed).max() ?? 1) - (moved.map(\.sealed).min() ?? 0)
+        return [
+            percentile(pauses, 0.99), Double(moved.count) * 1e9 / Double(span), Double(all.failed), Double(missing),
+        ]
     }
 }
 
@@ -121,6 +131,10 @@ enum MoveCases {
         },
     ]
 
+    static let bars = cases.flatMap {
+        [Bar($0.name, .rate, .reported, of: "echo coalesced int 32"), Bar($0.name, .p99, .reported)]
+    }
+
     /// - Parameters:
     ///   - left: 0 if the node is to be empty.
     ///   - change: makes the node come or go, and gives what keeps it alive.
@@ -135,6 +149,6 @@ enum MoveCases {
         let told = group.first.ask("shopped")
         keep()
         guard Group.figure(told, 2) == 0, Group.figure(told, 3) == 0 else { throw WrongAnswer() }
-        return [.p50: end - Double(start), .p99: Group.figure(told)]
+        return [.p50: end - Double(start), .p99: Group.figure(told), .rate: Group.figure(told, 1)]
     }
 }
