@@ -18,7 +18,7 @@ extension Registry {
             peers[peers.count - 1].isMember = true
         }
         loseFormerLives(isUnheardLater: true)
-        if !hasMet { hasMet = peers.contains { $0.isMember } }
+        if firstMet == nil, peers.contains(where: \.isMember) { firstMet = now }
         // Whoever left may have told some of its wishes to a few only.
         needsChoice = settings.passesOn
         if !needsChoice { for place in peers.indices where peers[place].isMember { hurryRound(place, at: now) } }
@@ -81,7 +81,12 @@ extension Registry {
             let due = peers[place].strangerUntil.advanced(by: Limits.strangerPatience - Limits.strangerTime)
             if due > now { until = max(until ?? due, due) }
         }
-        if hasMet { return until }
+        if let firstMet {
+            // Members enter the view of a joining node one by one, and the last of them may have the only copy.
+            let due = firstMet.advanced(by: Limits.copyStranger)
+            let isJoining = due > now && peers.contains { !$0.isMember && $0.birth != nil }
+            return isJoining ? max(until ?? due, due) : until
+        }
         for peer in peers {
             let due = peer.strangerUntil.advanced(by: Limits.strangerPatience - Limits.strangerTime)
             if due > now { until = max(until ?? due, due) }

@@ -47,8 +47,8 @@ package struct Registry: Sendable {
     var isCollecting = false
 
     var peers: [RegistryPeer] = []
-    /// Whether there ever was another member.
-    var hasMet = false
+    /// When there first was another member.
+    var firstMet: Instant?
     /// How many members the strategy has this node tell; `nil` where everybody is told.
     package internal(set) var fanout: Int?
     /// Some member turned out to pass nothing on, or to pass on what it hears: call ``choose(_:among:at:)`` again.

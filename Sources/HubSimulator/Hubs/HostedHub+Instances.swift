@@ -16,6 +16,7 @@ extension HostedHub {
             begin(ending: number, reason)
         case .ended(let number, let reason): ended(number, reason)
         case .sealed(let number, let order): sealed(number, order)
+        case .copied(let number, let order, let state, let limit): copied(number, order, state, by: limit)
         case .sealingEnds(let number, let order): sealingEnds(number, order)
         case .takes(let number, let order): takes(number, order)
         case .turnEnds(let number, let turn, let caller): endTurn(number, turn, caller)
@@ -44,7 +45,7 @@ extension HostedHub {
 
     func make(_ order: StartOrder) {
         let id = order.instance
-        world.epochs.ordered(id, on: self)
+        if !order.isHidden { world.epochs.ordered(id, on: self) }
         world.wishes.ordered(id, on: self)
         if order.cause == .failover { checkAfresh(id.child) }
         if order.cause == .start { world.calls.beginsAnew(id.child, on: self) }

@@ -55,6 +55,15 @@ extension HostedHub {
         var state = HandedState(bytes: CallBook.bytes(of: instance.state), gate: gate)
         took(state, number)
         world.meddler?.change(&state)
+        copied(number, order, state, by: now.advanced(by: Limits.pauseLimit / 2))
+    }
+
+    /// The state is given away once its copies have it, or had the time.
+    func copied(_ number: UInt64, _ order: SealOrder, _ state: HandedState, by limit: Instant) {
+        guard instances[number]?.gate.version == state.gate.version else { return }  // it went on meanwhile
+        if now < limit, instances[number]?.flow?.source.isHeld(state.gate.version) == false {
+            return later(.copied(number, order, state, limit), after: .milliseconds(2))
+        }
         post(.instanceSealed(order.instance, state))
         if world.meddler?.servesAfterSealing == true { begin(instances[number]?.gate.open() ?? [], number) }
     }
@@ -92,10 +101,8 @@ extension HostedHub {
 
     func open(_ order: OpenOrder) {
         let id = InstanceID(child: order.instance.child, epoch: order.epoch)
-        if order.epoch != order.instance.epoch {
-            world.epochs.ordered(id, on: self)
-            world.wishes.ordered(id, on: self)
-        }
+        world.epochs.ordered(id, on: self)
+        if order.epoch != order.instance.epoch { world.wishes.ordered(id, on: self) }
         guard let number = places[order.instance], let instance = instances[number], instance.phase == .hidden else {
             return
         }

@@ -86,6 +86,8 @@ enum Errand {
     case ended(UInt64, ExitReason)
     /// The turns that ran when it was to be sealed, and its body, are over.
     case sealed(UInt64, SealOrder)
+    /// Its copies may hold the state that it gives away, for which they have until then.
+    case copied(UInt64, SealOrder, HandedState, Instant)
     /// They had their time.
     case sealingEnds(UInt64, SealOrder)
     /// A hidden instance takes its state in.
