@@ -15,7 +15,7 @@ package enum CopyMessage: Hashable, Sendable {
     /// These are about to begin on the sender: who has a copy?
     case wanted([ChildID])
     case found(ChildID, FoundCopy)
-    /// The sender has no copies of these.
+    /// The sender has no copies of these: it was asked, or dropped them because it takes the children for stopped.
     case lacks([ChildID])
 }
 

@@ -83,7 +83,11 @@ extension HostedHub {
                 )
             }
         case .found(let child, let copy): updateSearches(of: child) { $0.heard(copy, from: peer) }
-        case .lacks(let children): for child in children { updateSearches(of: child) { $0.heard(nil, from: peer) } }
+        case .lacks(let children):
+            for child in children {
+                updateSearches(of: child) { $0.heard(nil, from: peer) }
+                if let number = open[child] { updateFlow(number) { $0.linked(peer, isNew: true) } }
+            }
         }
     }
 
@@ -100,7 +104,10 @@ extension HostedHub {
 
     func showCopies(_ row: ReadRow) {
         guard let kept = copies?.vault[row.child] else { return }
-        if row.end != nil { copies?.vault.drop(row.child) }
+        if row.end != nil {
+            copies?.vault.drop(row.child)
+            send(.lacks([row.child]), to: kept.host)
+        }
         if let host = row.host, host.node != name, host.epoch > kept.epoch { send(.holds([row.child]), to: host.node) }
     }
 }

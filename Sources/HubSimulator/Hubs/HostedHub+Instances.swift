@@ -48,7 +48,9 @@ extension HostedHub {
         if !order.isHidden { world.epochs.ordered(id, on: self) }
         world.wishes.ordered(id, on: self)
         if order.cause == .failover { checkAfresh(id.child) }
-        if order.cause == .start { world.calls.beginsAnew(id.child, on: self) }
+        if order.cause == .start || !Behaviour(order.child.kind).handsOver {
+            world.calls.beginsAnew(id.child, on: self)
+        }
         guard !isLeaving else { return tellLeaving(id) }
         if places[id] != nil { complain(.contract, "\(id.child) is ordered twice under \(id.epoch)") }
         let behaviour = Behaviour(order.child.kind)

@@ -168,6 +168,8 @@ struct HubInspection {
         guard instance.flow != nil, max(instance.openSince, host.viewChangedAt) < world.now - .seconds(15) else {
             return
         }
+        // A real authority ends an instance whose child it granted to another one since; the simulated one does not.
+        if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
         let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
         let holders = all.count { $0 !== host && $0.copies?.vault[child]?.epoch == instance.id.epoch }
         if holders < min(able.count, world.plan.climate.hubs.copies - 1) {

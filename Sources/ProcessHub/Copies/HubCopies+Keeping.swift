@@ -15,14 +15,17 @@ extension HubCopies {
             state.withLock { $0.flows[child] }?.held(number, under: epoch, by: peer)
         case .dropped(let children):
             for child in children { dismiss(child, by: peer) }
-        case .holds(let children):
-            for flow in state.withLock({ state in children.compactMap { state.flows[$0] } }) {
-                flow.update { $0.inherit(peer) }
-            }
+        case .holds(let children): for flow in flows(of: children) { flow.update { $0.inherit(peer) } }
         case .wanted(let children): answer(children, to: peer)
         case .found(let child, let copy): heard(copy.hasState || copy.isErased ? copy : nil, of: child, from: peer)
-        case .lacks(let children): for child in children { heard(nil, of: child, from: peer) }
+        case .lacks(let children):
+            for child in children { heard(nil, of: child, from: peer) }
+            for flow in flows(of: children) { flow.update { $0.linked(peer, isNew: true) } }
         }
+    }
+
+    private func flows(of children: [ChildID]) -> [CopyFlow] {
+        state.withLock { state in children.compactMap { state.flows[$0] } }
     }
 
     private func route(to child: ChildID) -> Route? { calls.table[ProcessID(hub: hub, child: child)]?.route }
@@ -74,6 +77,8 @@ extension HubCopies {
         }
         var byHost: [NodeName: [ChildID]] = [:]
         for child in unheard {
+            // A state may come after the stop of its child.
+            if calls.table[ProcessID(hub: hub, child: child)] == nil { drop(child, .stopped) }
             guard let host = route(to: child)?.node else { continue }
             if host == own { drop(child, .superseded(nil)) } else { byHost[host, default: []].append(child) }
         }

@@ -193,11 +193,14 @@ extension HubCopies {
     /// Readers of this node learn what the hub's machine knows.
     func published(_ rows: [ReadRow]) {
         var (gone, missing, moved) = ([ChildID](), [ChildID](), [NodeName: [ChildID]]())
+        var lacked: [NodeName: [ChildID]] = [:]
         state.withLock { state in
             if state.vault.isEmpty, state.standbys.isEmpty { return }
             for row in rows {
                 let (kept, hasStandby) = (state.vault[row.child], state.standbys[row.child] != nil)
                 if row.end != nil, kept != nil || hasStandby { gone.append(row.child) }
+                // The copy may be of a later start, of which this node has yet to hear.
+                if row.end != nil, let kept, kept.host != own { lacked[kept.host, default: []].append(row.child) }
                 guard let kept, case .wished = row.content else { continue }
                 if !hasStandby { missing.append(row.child) }
                 if let host = row.host, host.node != own, host.epoch > kept.epoch {
@@ -206,6 +209,7 @@ extension HubCopies {
             }
         }
         for child in gone { drop(child, .stopped) }
+        for (host, children) in lacked { sendAll(children, to: host) { .lacks($0) } }
         for child in missing { standBy(child) }
         for (host, children) in moved { sendAll(children, to: host) { .holds($0) } }
     }
