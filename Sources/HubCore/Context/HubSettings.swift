@@ -27,6 +27,8 @@ package struct HubSettings: Sendable {
     package var migration: any MigrationStrategy = HotSwap()
     /// Whether a side of a split goes on.
     package var partition: any PartitionStrategy = Divergence()
+    /// How many times as long as usual membership waits, where nodes are far apart.
+    package var distance = 1.0
     /// Nothing is started before so many members have met.
     package var minimumMembers = 1
     /// Until when a member that has not compared its copies with this node can keep it from starting what was lost.
@@ -43,6 +45,8 @@ package struct HubSettings: Sendable {
     }
 
     package init() {}
+
+    package var takeoverMargin: Duration { partition.takeoverMargin * distance }
 
     package func startDeadline(of kind: ProcessKind) -> Duration { startDeadlines[kind] ?? startDeadline }
 }

@@ -11,13 +11,14 @@ extension HubMachine {
         let hadQuorum = hub.quorum.hasQuorum || hub.quorum.members == 0
         if hub.quorum.see(view, hub.settings.partition, at: hub.now) { leaveToSilent() }
         tellQuorum(before: hadQuorum)
+        if !hub.quorum.missesSilent { hub.takeoverFrom = min(hub.takeoverFrom, hub.now) }
         for member in view.members where member.name != hub.node && !hub.memberLives.contains(member.incarnation) {
             hub.tellCluster(to: member.name)
         }
     }
 
     private mutating func leaveToSilent() {
-        let margin = hub.settings.partition.takeoverMargin
+        let margin = hub.settings.takeoverMargin
         guard margin > .zero else { return }
         hub.takeoverFrom = hub.now.advanced(by: margin)
         hub.due.add(.confirmation, at: hub.takeoverFrom)

@@ -181,6 +181,10 @@ extension Membership {
             // node is not slow then, and in a split, where half of those asked are out of reach, it must not think so.
             if pending.missed == 0 { localHealth = min(Limits.localHealth, localHealth + 1) }
             accuse(pending.life)
+            // It may be cut off, and has to know before others take its children over: a few a round would take too long.
+            if pending.missed == 0, localHealth == 1 {
+                for place in 0..<ring.count where ring[place] != pending.life.name { probe(ring[place]) }
+            }
         }
     }
 }

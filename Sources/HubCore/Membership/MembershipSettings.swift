@@ -43,14 +43,18 @@ package struct MembershipSettings: Hashable, Sendable {
     ///
     /// - Parameter roundTrip: the longest that an answer takes on its way; the usual settings reckon with next to nothing.
     package init(roundTrip: Duration) {
-        // A direct probe waits for one round trip more then, and those that others are asked for for two beyond that.
-        let factor = 1 + roundTrip / .milliseconds(150)
+        let factor = Self.distance(roundTrip: roundTrip)
         probeInterval = probeInterval * factor
         probeTimeout = probeTimeout * factor
         suspicionMinimum = suspicionMinimum * factor
         suspicionMaximum = suspicionMaximum * factor
         settleTime = settleTime * factor
         aloneAfter = aloneAfter * factor
+    }
+
+    /// How many times as long as usual membership waits: a direct probe for one round trip more, an indirect one for three.
+    package static func distance(roundTrip: Duration) -> Double {
+        1 + min(max(roundTrip, .zero), .seconds(1)) / .milliseconds(150)
     }
 
     /// A gap between two ticks that is longer means that this node was stopped: others may have declared it dead.

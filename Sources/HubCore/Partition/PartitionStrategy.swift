@@ -20,7 +20,8 @@ public protocol PartitionStrategy: Sendable {
     /// How many members the cluster has at least, before they have met; 1 by default.
     var initialSize: Int { get }
     /// How long the children of a member that fell silent are left to it: until then it must have noticed that it lacks quorum;
-    /// 3 seconds by default. Those of a node whose process is known to have ended are taken over at once.
+    /// 5 seconds by default, and longer in proportion where nodes are far apart.
+    /// Those of a node whose process is known to have ended are taken over at once.
     var takeoverMargin: Duration { get }
 
     /// Whether this side may run children. It is asked when members are missing or come back; one that only left in good order

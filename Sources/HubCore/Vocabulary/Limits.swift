@@ -245,7 +245,7 @@ package enum Limits {
     package static let copiesPerMessage = 512
 
     /// How long what a silent member ran is left to it, where sides need quorum.
-    package static let takeoverMargin: Duration = .seconds(3)
+    package static let takeoverMargin: Duration = .seconds(5)
     /// Members that are remembered as missing, and how large a cluster may be said to be.
     package static let lostMembers = 64
     package static let clusterSize = 65_536

@@ -95,7 +95,7 @@ final class HostedHub: MachineHolder {
         if world.plan.climate.hubs.copies > 1 {
             let placement = CopyPlacement(
                 node: node.name, kinds: kinds, .replicated(world.plan.climate.hubs.copies), settings.distribution,
-                margin: settings.partition.takeoverMargin)
+                margin: settings.takeoverMargin)
             copies = SimulatedCopies(placement: placement)
         }
         side = SideBook(settings.partition)

@@ -37,7 +37,8 @@ public final class Hub: Sendable {
         self.node = node
         resolver = Resolver(hub: id, actorSystem: node.actorSystem)
         runtime = HubRuntime(
-            id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id))
+            id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id),
+            network: node.network)
         try runtime.hooks.add(
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)

@@ -36,8 +36,8 @@ final class HubEffectHandler: Sendable {
     private var calls: CallDriver { instances.calls }
 
     init(
-        _ hub: HubID, kinds: Set<ProcessKind>, _ configuration: HubConfiguration, instances: Instances,
-        hooks dispatcher: HookDispatcher, logger: Logger
+        _ hub: HubID, kinds: Set<ProcessKind>, _ configuration: HubConfiguration, margin: Duration,
+        instances: Instances, hooks dispatcher: HookDispatcher, logger: Logger
     ) {
         let state = Outbox()
         let hooks = HubHooks(dispatcher, on: instances.calls.name)
@@ -50,7 +50,7 @@ final class HubEffectHandler: Sendable {
         let storage = configuration.store.map { HubStorage($0, of: hub, instances.calls, logger) }
         let placement = CopyPlacement(
             node: instances.calls.name, kinds: kinds, configuration.redundancy, configuration.distribution,
-            margin: configuration.partition.takeoverMargin)
+            margin: margin)
         let copies = HubCopies(
             hub, kinds: kinds, configuration.redundancy, placement, storage, instances, logger
         ) { sender.send($0, to: $1) }

@@ -45,7 +45,7 @@ final class HubRuntime: NodeComponent {
     /// - Parameter clock: of an earlier hub of this id on the node.
     init(
         _ id: HubID, _ configuration: HubConfiguration, kinds: Set<ProcessKind>, instances: Instances,
-        clock: StampClock? = nil
+        clock: StampClock? = nil, network: Node.Network = .sameRegion
     ) {
         var logger = instances.logger
         logger[metadataKey: "hub"] = "\(id)"
@@ -54,6 +54,7 @@ final class HubRuntime: NodeComponent {
         settings.distribution = configuration.distribution
         settings.migration = configuration.migration
         settings.partition = configuration.partition
+        settings.distance = MembershipSettings.distance(roundTrip: network.roundTrip)
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
         settings.registry.isRecorded = configuration.store != nil
@@ -74,7 +75,8 @@ final class HubRuntime: NodeComponent {
             calls.deadlines, codec: calls.codec, faults: HookFaults(logger: logger, meters: calls.meters),
             check: { child throws(HubError) in try ChildRules.check(child) })
         let handler = HubEffectHandler(
-            id, kinds: kinds, configuration, instances: instances, hooks: hooks, logger: logger)
+            id, kinds: kinds, configuration, margin: settings.takeoverMargin, instances: instances, hooks: hooks,
+            logger: logger)
         let distribution = HubDistribution(configuration.distribution, handler, calls)
         self.id = id
         self.kinds = kinds

@@ -50,7 +50,7 @@ struct HubPartitionTests {
         #expect(running(cluster, on: "c").isEmpty)
         #expect(cluster["c"].notes.contains(.quorumChanged(false, members: 1, of: 3)))
         let refused = cluster.start([Child(id: "new", kind: "ok")], on: "c")
-        cluster.run(.milliseconds(2_500))
+        cluster.run(Limits.takeoverMargin - .milliseconds(500))
         #expect(cluster.answers[refused]?["new"] == .failed(.partitioned))
         #expect(cutOff.allSatisfy { cluster.hosts(of: $0).isEmpty }, "nobody runs them before the margin is over")
         cluster.run(.seconds(2))
