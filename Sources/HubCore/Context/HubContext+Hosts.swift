@@ -86,6 +86,20 @@ extension HubContext {
         return highest
     }
 
+    /// The highest epoch under which another member runs the child.
+    mutating func rival(of slot: Slot) -> Epoch? {
+        var highest: Epoch?
+        var walk = registry.walk(slot)
+        while let known = registry.next(&walk) {
+            guard known.node != node, isMember(known) else { continue }
+            switch known.copy.status {
+            case .active, .moving: highest = max(highest ?? known.copy.epoch, known.copy.epoch)
+            case .moved, .prepared, .passive, .starting, .idle: break
+            }
+        }
+        return highest
+    }
+
     mutating func isMember(_ known: KnownCopy) -> Bool { memberLives.contains(known.incarnation) }
 
     /// The members that run the child or may yet: those whose slices show it, and those a move of it names.

@@ -51,6 +51,7 @@ package struct HostedChild: Hashable, Sendable {
         var staysUntil = Instant(nanoseconds: .min)
         var turns: UInt64 = 0
         var countedUntil: Instant?
+        var rival = Epoch.none
         var state: KeptState?
         var waitsForHub = false
         var retention = Limits.retention
@@ -161,6 +162,12 @@ extension HostedChild {
     package var countedUntil: Instant? {
         get { rare.isEmpty ? nil : rare[0].countedUntil }
         set { note { $0.countedUntil = newValue } }
+    }
+
+    /// The epoch of that instance.
+    package var rival: Epoch {
+        get { known.rival }
+        set { note { $0.rival = newValue } }
     }
 
     /// What its next instance begins with, instead of its arguments alone.

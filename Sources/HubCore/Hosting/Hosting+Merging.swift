@@ -34,15 +34,28 @@ extension Hosting {
             children[place]?.countedUntil == nil
         else { return }
         let until = hub.now.advanced(by: Limits.countPatience)
-        children.change(place) { $0.countedUntil = until }
+        let rival = hub.rival(of: slot) ?? Epoch.none
+        children.change(place) { ($0.countedUntil, $0.rival) = (until, rival) }
         wake(place, at: until, &hub)
         hub.step.count(instance)
     }
 
     /// So many turns an instance has finished.
     mutating func counted(_ instance: InstanceID, _ turns: UInt64, _ hub: inout HubContext) {
-        guard let (place, _) = find(instance, &hub), phase(place) == .active else { return }
+        guard let (place, _) = find(instance, &hub), phase(place) == .active, children[place]?.countedUntil != nil
+        else { return }
         children.change(place) { $0.turns = turns &+ 1 }
+        show(place, &hub)
+    }
+
+    /// The instance that this one met is gone. If it gave way before its count was seen here, its epoch has yet to be fenced;
+    /// and the next meeting is decided by a new count.
+    mutating func endMeeting(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), children[place]?.countedUntil != nil, let child = children[place],
+            child.phase == .active, hub.rival(of: slot) == nil, hub.mayGoOn()
+        else { return }
+        if child.rival > child.epoch { return renew(slot, met: child.rival, &hub) }
+        children.change(place) { ($0.countedUntil, $0.turns) = (nil, 0) }
         show(place, &hub)
     }
 

@@ -70,7 +70,7 @@ extension Hosting {
         return true
     }
 
-    /// A node whose clock was ahead ran them: the next epochs are above its own.
+    /// A node whose clock was ahead ran them, as an authority or a copy shows: the next epochs are above its own.
     mutating func outdated(_ instances: [InstanceID], by epoch: Epoch, _ hub: inout HubContext) {
         guard hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions) else {
             for instance in instances { _ = putOff(instance, .zero, &hub) }
@@ -79,7 +79,7 @@ extension Hosting {
         for instance in instances {
             guard let (place, slot) = findClaim(instance, &hub), let child = children[place] else { continue }
             switch child.phase {
-            case .claiming: restart(place, because: child.cause, &hub)
+            case .claiming, .starting: restart(place, because: child.cause, &hub)
             case .opening: claimOpening(place, slot, under: hub.registry.mintEpoch(at: hub.now), &hub)
             default: break
             }

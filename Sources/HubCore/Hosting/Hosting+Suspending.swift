@@ -17,7 +17,7 @@ extension Hosting {
         guard child.isSuspended else { return false }
         // Somebody may have taken it over, or this node was declared dead: then it goes on under a new epoch, or not at all.
         guard hub.mayGoOn() else { return true }
-        if child.epoch.stamp < hub.lifeBegan || hasActiveRival(slot, &hub) { return false }
+        if child.epoch.stamp < hub.lifeBegan || hub.rival(of: slot) != nil { return false }
         resume(sealed: place, &hub)
         return false
     }
@@ -34,18 +34,5 @@ extension Hosting {
         guard children[place]?.isSuspended ?? false, let instance = instance(place, &hub) else { return }
         children.change(place) { $0.isSuspended = false }
         hub.step.resume(instance)
-    }
-
-    private mutating func hasActiveRival(_ slot: Slot, _ hub: inout HubContext) -> Bool {
-        var hasRival = false
-        var walk = hub.registry.walk(slot)
-        while let known = hub.registry.next(&walk) {
-            guard known.node != hub.node, hub.isMember(known) else { continue }
-            switch known.copy.status {
-            case .active, .moving: hasRival = true
-            case .moved, .prepared, .passive, .starting, .idle: break
-            }
-        }
-        return hasRival
     }
 }

@@ -37,6 +37,7 @@ extension HubMachine {
             if !isPlacedSoon, hosting.stopLeft(slot, owner: named, &hub) { return }
         }
         if hosting.staysSealed(slot, &hub) { return }
+        hosting.endMeeting(slot, &hub)
         if hosting.isAtRest(slot, &owner, &hub) { return }
         let order = Reconciler.order(for: hosting.facts(of: slot, owner: owner ?? hub.owner(of: slot), &hub))
         switch order {

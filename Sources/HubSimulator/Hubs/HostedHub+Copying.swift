@@ -217,6 +217,10 @@ extension HostedHub {
         change(&search)
         copies?.searches[number] = search.isOver ? nil : search
         guard search.isOver else { return }
+        if let id = instances[number]?.id, let epoch = search.best?.state.gate.epoch, epoch > id.epoch {
+            post(.authorityAnswered(.outdated([id], by: epoch)))
+            return later(.failed(number, .initializerThrew("its copy is of a later epoch")), after: 0)
+        }
         if let best = search.best { instances[number]?.take(best.state) }
         instances[number]?.line = search.isComplete ? .unbroken : .newLine
         initialize(number)

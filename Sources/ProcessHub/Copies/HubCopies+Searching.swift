@@ -23,6 +23,12 @@ extension HubCopies {
             let (found, fault) = await search(child, since: order.child.idle == nil ? order.since : .zero)
             left.copy = found.best
             left.isUnbroken = found.isComplete && fault == nil && plan.isSynchronous
+            if let epoch = found.best?.state.gate.epoch, epoch > order.epoch {
+                (left.laterEpoch, left.fault) = (
+                    epoch, "its state was kept under a later epoch, by a clock that was ahead"
+                )
+                return left
+            }
             if found.best == nil, let fault {
                 left.fault = fault
                 return left

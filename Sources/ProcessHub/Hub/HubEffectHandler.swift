@@ -79,6 +79,8 @@ final class HubEffectHandler: Sendable {
             case .notSealed(let activation, let why): state.post(.instanceNotSealed(activation, why))
             case .failed(let activation, let fault): state.post(.instanceFailed(activation, fault))
             case .ended(let activation, let reason): state.post(.instanceEnded(activation, reason))
+            case .outdated(let activation, let epoch):
+                state.post(.authorityAnswered(.outdated([activation], by: epoch)))
             case .slept(let activation): state.post(.instanceSlept(activation))
             }
         }

@@ -168,6 +168,7 @@ extension Instances {
             return fail(start, .undecodableArguments("\(error)".capped(bytes: Limits.shownBytes)))
         }
         let left = await beginning(of: start, plan)
+        if let epoch = left?.laterEpoch { start.owner.report(.outdated(start.activation, by: epoch)) }
         if let fault = left?.fault { return fail(start, .initializerThrew(fault)) }
         var facts = InstanceInfo.Facts(start.order, child)
         if let copy = left?.copy { facts.activation = .restored(version: copy.state.gate.version, age: copy.age) }

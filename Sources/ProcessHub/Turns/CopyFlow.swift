@@ -24,6 +24,8 @@ struct Beginning {
     var standby: Instance?
     /// Why nobody can say what is left of it: it is not to begin without that.
     var fault: String?
+    /// Holders and stores would refuse this activation: it is to begin anew, above this epoch.
+    var laterEpoch: Epoch?
 }
 
 /// Copies the state of one instance to other nodes and to a store, and holds answers back until they have it. What is to be done

@@ -35,6 +35,8 @@ final class InstanceOwner: Sendable {
         case ended(InstanceID, ExitReason)
         /// Nobody called it, and its state is kept.
         case slept(InstanceID)
+        /// What it was to begin with has a later epoch than its own. It fails after this.
+        case outdated(InstanceID, by: Epoch)
     }
 
     let hub: HubID

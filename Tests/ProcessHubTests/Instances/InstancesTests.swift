@@ -230,6 +230,7 @@ struct InstancesTests {
                     case .started(let all): all.map { "started \($0.child)" }
                     case .failed(let one, _): ["failed \(one.child)"]
                     case .ended(let one, let reason): ["ended \(one.child), \(reason)"]
+                    case .outdated(let one, _): ["outdated \(one.child)"]
                     case .slept(let one): ["slept \(one.child)"]
                     case .waits, .letGo, .made, .took, .sealed, .notSealed: ["unexpected"]
                     }
