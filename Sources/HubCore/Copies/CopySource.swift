@@ -42,6 +42,7 @@ package struct CopySource: Hashable, Sendable {
     package private(set) var version: UInt64
     /// The turns whose effects all copies had at some time: no synchronous answer tells of a later one.
     package private(set) var confirmed: UInt64
+    private var unanswered: UInt64 = 0
     private var taken: Taken?
     private var lastNumber: UInt64 = 0
     private var isTaking = false
@@ -108,14 +109,17 @@ extension CopySource {
         takeFrom = now.advanced(by: max(interval, Limits.copyRetry))
     }
 
-    /// A node has the state of this number.
+    /// A node has the state of this number. That may be a later one than was to be sent: the newest always goes.
     package mutating func held(_ number: UInt64, by node: NodeName) {
         guard let place = holders.firstIndex(where: { $0.node == node }), let sent = holders[place].sent,
-            sent.number == number
+            sent.number <= number
         else { return }
         holders[place].held = sent
         holders[place].sent = nil
     }
+
+    /// The answers that waited were failed: their turns count as confirmed only once a later one is.
+    package mutating func answersFailed() { unanswered = version }
 
     /// What is on its way to a node may not arrive.
     ///
@@ -137,14 +141,15 @@ extension CopySource {
     /// - Parameter isRestless: the process also changes while nobody calls it.
     package mutating func next(isRestless: Bool = false, at now: Instant) -> Step {
         var step = Step()
-        confirmed = max(confirmed, holders.lazy.filter(\.isWanted).map { $0.held?.version ?? 0 }.min() ?? version)
+        let held = holders.lazy.filter(\.isWanted).map { $0.held?.version ?? 0 }.min() ?? version
+        if held > max(confirmed, unanswered) { confirmed = held }
         guard !holders.isEmpty else { return step }
         if !isTaking { take(&step, isRestless, at: now) }
-        if let taken { send(taken, &step, at: now) }
         if holders.allSatisfy({ !$0.isWanted || $0.held != nil }), holders.contains(where: { !$0.isWanted }) {
             step.dismissed = holders.filter { !$0.isWanted }.map(\.node)
             holders.removeAll { !$0.isWanted }
         }
+        if let taken { send(taken, &step, at: now) }
         return step
     }
 

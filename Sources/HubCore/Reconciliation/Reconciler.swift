@@ -126,7 +126,9 @@ package enum Reconciler {
             if case .renew = order, !child.mayGoOn { return .nothing }
             return order
         }
-        return child.mayGoOn ? .renew(met: nil) : .nothing
+        // Its successor is being made, or is between two nodes: they meet once it runs.
+        let hasSuccessor = child.rivals.contains { $0.copy.epoch > epoch && $0.copy.status != .idle }
+        return child.mayGoOn && !hasSuccessor ? .renew(met: nil) : .nothing
     }
 
     /// Its state is on the way: once the target shows that it has it, the child is the target's.

@@ -106,7 +106,7 @@ extension HostedHub {
         guard let kept = copies?.vault[row.child] else { return }
         if row.end != nil {
             copies?.vault.drop(row.child)
-            send(.lacks([row.child]), to: kept.host)
+            if kept.host != name { send(.lacks([row.child]), to: kept.host) }
         }
         if let host = row.host, host.node != name, host.epoch > kept.epoch { send(.holds([row.child]), to: host.node) }
     }
@@ -180,6 +180,7 @@ extension HostedHub {
     func releaseAnswers(_ number: UInt64, isSafe: Bool) {
         guard let answers = instances[number]?.flow?.answers else { return }
         instances[number]?.flow?.answers = []
+        instances[number]?.flow?.source.answersFailed()
         let failure = HubFailure(HubError(.processStopped, "not copied", outcome: .unknown))
         for (_, waiter, epoch) in answers {
             if isSafe { replyNow(waiter, epoch, of: number) } else { answer(waiter, .hub(failure), epoch) }

@@ -28,7 +28,9 @@ extension HostedHub {
         case .choosesHolders: chooseHolders()
         case .searchEnds(let number): updateSearch(number) { $0.giveUp() }
         case .wakes(let key): wake(key)
-        case .drains: post(.drainAsked(deadline: world.plan.climate.hubs.drainDeadline))
+        case .drains:
+            isDraining = true
+            post(.drainAsked(deadline: world.plan.climate.hubs.drainDeadline))
         case .empties: post(.emptyAsked(deadline: world.plan.climate.hubs.drainDeadline))
         case .authorityAnswers: authorityAnswers()
         case .overdue(let number): checkOverdue(number)
@@ -223,6 +225,9 @@ extension HostedHub {
         // Its turns end first.
         if instance.gate.runningCount > 0 { return later(.ended(number, reason), after: .milliseconds(20)) }
         releaseAnswers(number, isSafe: instance.isSafe)
+        if instance.isSafe, rows[instance.id.child] != nil, let latest = instance.flow?.latest {
+            _ = copies?.vault.keep(latest, of: instance.id.child, from: name, at: now)
+        }
         remove(number)
         guard instance.isReported else { return }
         world.marks.reach(.exit(reason.kind))

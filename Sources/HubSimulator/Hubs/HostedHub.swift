@@ -47,6 +47,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var lastInstance: UInt64 = 0
     @exclusivity(unchecked) var errands = EventQueue<Errand>()
     @exclusivity(unchecked) var isLeaving = false
+    /// For good: a node that was emptied once takes children again.
+    @exclusivity(unchecked) var isDraining = false
     @exclusivity(unchecked) var hasDrained = false
 
     @exclusivity(unchecked) var rows: [ChildID: ReadRow.Content] = [:]
@@ -239,7 +241,7 @@ extension HostedHub {
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)
         case .ask(let action): asked(action)
         case .place(let question): later(.places(question), after: chance.within(1_000...(.milliseconds(20))))
-        case .drained: hasDrained = true
+        case .drained: hasDrained = isDraining
         case .continueWork: post(.workContinued)
         case .record(let records): world.disks.keep(records, of: self)
         case .tell(let note):

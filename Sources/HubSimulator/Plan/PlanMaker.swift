@@ -76,6 +76,8 @@ package struct PlanMaker {
 
     /// Each trouble is over, and its node back, before the next one comes.
     private mutating func drawOneAtATime() {
+        // The simulated authority has no leases: it does not stop a node that was away from going on.
+        if plan.climate.hubs.isAuthoritySlow { weights.removeAll { $0.trouble == .pause || $0.trouble == .isolation } }
         var time = within(10...14)
         while time < plan.duration {
             draw(chance.pick(weights).trouble, at: time)

@@ -59,7 +59,7 @@ extension HubCopies {
     }
 
     /// Asks now and then whether the copies are needed of which nothing was heard.
-    private func watch() {
+    func watch() {
         let isFirst = state.withLock { state in
             defer { state.isWatched = true }
             return !state.isWatched && !state.isOver
@@ -102,8 +102,11 @@ extension HubCopies {
     func endStandby(of child: ChildID, _ cause: StopOrder.Cause) {
         let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
         guard let standby, standby.epoch > .none else { return }
-        let instance = InstanceID(child: child, epoch: standby.epoch)
-        let shutdown = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child))?.shutdown
+        stop(standby: InstanceID(child: child, epoch: standby.epoch), cause)
+    }
+
+    func stop(standby instance: InstanceID, _ cause: StopOrder.Cause) {
+        let shutdown = calls.table.instance(ProcessID(hub: hub.ofCopies, child: instance.child))?.shutdown
         let order = StopOrder(instance: instance, shutdown: shutdown ?? Limits.childShutdown, cause: cause)
         instances.stop([order], for: standbys)
     }

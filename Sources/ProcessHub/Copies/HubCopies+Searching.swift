@@ -44,10 +44,7 @@ extension HubCopies {
             await instances.retire(instance)
             left.standby = instance
         } else if let standby, standby.epoch > .none {
-            let stop = StopOrder(
-                instance: InstanceID(child: child, epoch: standby.epoch), shutdown: Limits.childShutdown,
-                cause: .superseded(nil))
-            instances.stop([stop], for: standbys)
+            stop(standby: InstanceID(child: child, epoch: standby.epoch), .superseded(nil))
         }
         return left
     }

@@ -60,12 +60,13 @@ extension HubCopies {
         switch report {
         case .started(let activations):
             for activation in activations {
-                state.withLock { state in
-                    if state.standbys[activation.child]?.epoch == activation.epoch {
-                        state.standbys[activation.child]?.isMade = true
-                    }
+                let isWanted = state.withLock { state in
+                    guard state.standbys[activation.child]?.epoch == activation.epoch else { return false }
+                    state.standbys[activation.child]?.isMade = true
+                    return true
                 }
-                standBy(activation.child)
+                // It may have been dismissed just before it was ordered.
+                if isWanted { standBy(activation.child) } else { stop(standby: activation, .superseded(nil)) }
             }
         case .failed(let activation, let fault):
             warn("an instance that was to wait for another one's loss could not be made", activation.child, "\(fault)")

@@ -280,12 +280,15 @@ extension HubCopies: CopyKeeper {
         // The store may be busy with an earlier state, and was not given this one.
         if let latest, flow.hasState, !isHeld, !isSafe { storage?.save(latest, of: instance.child) }
         let now = Clock.elapsed()
+        // What failed is begun again, mostly here. What moved has no copy until its new host has sent one.
+        var isKept = isSafe && tellsMembers && flow.hasState && calls.table[instance.id] != nil
+        if case .failed = exit { isKept = true }
+        if isKept { watch() }
         state.withLock { state in
             guard state.flows[instance.child] === flow else { return }
             state.flows[instance.child] = nil
             state.sleepers[instance.child] = nil
-            // What failed is begun again, mostly here.
-            guard let latest, case .failed = exit else { return }
+            guard let latest, isKept else { return }
             _ = state.vault.keep(latest, of: instance.child, from: own, at: now)
         }
         // Its successor may have sent a state while it ended.

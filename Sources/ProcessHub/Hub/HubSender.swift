@@ -124,7 +124,9 @@ final class HubSender: Sendable {
         if state.count <= Limits.smallStateBytes, let bytes = Self.bytes(of: .copy(message)),
             bytes.count <= Limits.smallStateBytes
         {
-            let isWritten = connection.send(move == nil ? .control : .calls) { writer, _ in write(bytes, to: &writer) }
+            // A dismissal must not overtake the last state.
+            let isInOrder = if case .dropped = message { true } else { move != nil }
+            let isWritten = connection.send(isInOrder ? .calls : .control) { writer, _ in write(bytes, to: &writer) }
             if isWritten != .queued { calls.meters.count(.droppedMessage) }
             return
         }

@@ -133,6 +133,7 @@ final class CopyFlow: Sendable {
     func notHeld(_ why: String) {
         let left = state.withLock { state in
             defer { state.waiters = [] }
+            state.source?.answersFailed()
             return state.waiters
         }
         for waiter in left { waiter.go(why) }
