@@ -38,6 +38,10 @@ public struct HubConfiguration: Sendable {
     /// Before so many members have met, nothing is started: nodes that start together and find each other late would run
     /// everything several times. Once they have, the hub goes on with fewer.
     public var minimumMembers = 1
+    /// How long each member remembers that a child was stopped: a day by default, and from a minute to a year.
+    ///
+    /// It must be longer than any partition in which both sides start children. See <doc:NetworkPartitions>.
+    public var stopRetention: Duration = Limits.tombstoneLife
     /// What is run when something happens in the hub on this node. Those of the strategies come before them.
     public var hooks: [Hook] = []
 
@@ -58,6 +62,11 @@ public struct HubConfiguration: Sendable {
         guard formerMembersTime >= .zero else {
             throw HubError(
                 .invalidConfiguration, "formerMembersTime is \(formerMembersTime)", outcome: .notExecuted)
+        }
+        guard (.seconds(60) ... .seconds(365 * 86_400)).contains(stopRetention) else {
+            throw HubError(
+                .invalidConfiguration, "stopRetention is \(stopRetention), and not from a minute to a year",
+                outcome: .notExecuted)
         }
         guard synchronization.interval > .zero else {
             throw HubError(

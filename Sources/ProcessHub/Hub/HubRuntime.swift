@@ -58,6 +58,7 @@ final class HubRuntime: NodeComponent {
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
         settings.registry.isRecorded = configuration.store != nil
+        settings.registry.tombstoneLife = configuration.stopRetention
         settings.reunion = configuration.formerMembersTime
         settings.kinds = kinds
         settings.authority = configuration.authority == nil ? .local : .asked
