@@ -50,7 +50,7 @@ public struct Table {
 
     private func verdict(of bar: Bar) -> [String] {
         guard let value = value(of: bar) else { return ["", bar.text, "not measured"] }
-        let ratio = bar.floor == nil ? "" : decimal(value, 2) + " ×"
+        let ratio = bar.floor == nil ? "" : decimal(value, value < 0.1 ? 3 : 2) + " ×"
         return [ratio, bar.text, bar.isMet(by: value) ? "pass" : "FAIL"]
     }
 
