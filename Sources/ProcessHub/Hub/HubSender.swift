@@ -87,9 +87,15 @@ final class HubSender: Sendable {
     }
 
     /// A small state waits with the calls, a large one travels beside them.
-    private func send(_ state: HandedState, of child: ChildID, _ epoch: Epoch, to peer: NodeName) {
-        guard let connection = calls.switchboard?.connection(to: peer) else {
-            return calls.meters.count(.droppedMessage)
+    private func send(_ state: HandedState, of child: ChildID, _ epoch: Epoch, to peer: NodeName, tries: Int = 1) {
+        guard let connection = calls.switchboard?.connection(to: peer), connection.isOpen || !state.isRival else {
+            // After a split nodes hear of each other before they are connected, and nobody else has the state of a rival.
+            guard state.isRival, Limits.operationRetry * tries < Limits.rivalWaits, !calls.isOver else {
+                return calls.meters.count(.droppedMessage)
+            }
+            return LoopTimer.after(Limits.operationRetry) {
+                self.send(state, of: child, epoch, to: peer, tries: tries + 1)
+            }
         }
         // Its source goes on with it, as if the target had refused.
         let isLost: @Sendable () -> Void = { [post, calls] in
@@ -102,7 +108,8 @@ final class HubSender: Sendable {
             if connection.send(.calls, { writer, _ in write(bytes, to: &writer) }) != .queued { isLost() }
             return
         }
-        let rest = HandedState(bytes: [], stateVersion: state.stateVersion, gate: state.gate)
+        var rest = state
+        rest.bytes = []
         var writer = ByteWriter()
         do throws(WireFault) {
             try MachineEnvelope(.hub(hub)).encode(into: &writer)

@@ -2,6 +2,7 @@
 
 import Distributed
 import HubCore
+import HubTransport
 import Synchronization
 import TestSupport
 import Testing
@@ -35,6 +36,17 @@ distributed actor Ticking: HubProcess {
         calls += 1
         return [begun, calls]
     }
+}
+
+/// Joins the texts of two instances that met.
+distributed actor Chronicle: Handover {
+    private var text = ""
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func length() -> Int { text.count }
+
+    static func resolveConflict(mine: Held<String>, theirs: Held<String>) -> String { mine.state + theirs.state }
+    func prepareHandoverState() -> String { text }
+    func alterHandoverState(_ received: String) { text = received }
 }
 
 @Suite("Partitions", .live)
@@ -74,6 +86,28 @@ struct PartitionTests {
             let after = try await calls(of: Array(all.dropLast()))
             #expect(zip(before, after).allSatisfy { $0 < $1 }, "they have their states")
             #expect(!hub.isPartitioned)
+        }
+    }
+
+    @Test("the state of a rival is merged, whatever its size, once the nodes are connected", arguments: [10, 100_000])
+    func rival(length: Int) async throws {
+        try await Cluster.run(2) {
+            $0.processes = [Chronicle.self]
+        } body: { cluster in
+            let (hub, node) = (cluster.hubs[0], cluster.nodes[0])
+            let chronicle = try await hub.start(Chronicle.self, id: "c")
+            try await hub.move("c", to: "b")
+            let epoch = node.calls.mintEpoch()
+            var state = HandedState(
+                bytes: try node.calls.codec.encode(String(repeating: "x", count: length)),
+                gate: GateCopy(epoch: epoch, version: 1, since: epoch))
+            state.isRival = true
+            let unconnected = testNode("a")
+            let sender = HubSender(hub.id, unconnected.calls, node.instances.carrier) { _ in }
+            sender.send(HubMessage.move(.state("c", epoch, state)), to: "b")
+            let switchboard = try #require(node.calls.switchboard)
+            unconnected.calls.connect(switchboard)
+            try await eventually { try await chronicle.length() == length }
         }
     }
 
