@@ -86,8 +86,12 @@ function judge(hub) {
     if (forbidden > 0) faults.push("started without quorum");
     if (fault === "late" && starts.length !== counters.length) faults.push(`${starts.length} starts`);
 
-    const twice = new Set(since.filter((line) => line.fact === "works" && line.value === "yes"
-        && where(stateAt(lines, line.time), line.child, "works", "yes").length > 1).map((line) => line.child)).size;
+    const overlaps = since.filter((line) => line.fact === "works" && line.value === "yes"
+        && where(stateAt(lines, line.time), line.child, "works", "yes").length > 1);
+    const twice = new Set(overlaps.map((line) => line.child)).size;
+    // When the sides meet, the instance that goes on may begin a moment before the other one has ended.
+    const isEarly = overlaps.some((line) => line.time < healed);
+    if (fault === "split" && !goesOn(hub, smaller) && isEarly) faults.push("taken over before it was sealed");
     const merged = new Set(since.filter((line) => line.fact === "merged").map((line) => line.child)).size;
     if (fault === "split" && goesOn(hub, smaller) && merged < counters.length) faults.push("two lived and were not merged");
 
@@ -96,14 +100,15 @@ function judge(hub) {
     if (took > 5_000) faults.push("LATE: more than 5 s");
     const agreed = Number.isNaN(took) ? "never whole" : `whole after ${took} ms`;
     console.log(`    ${hub.padEnd(20)} ${agreed.padEnd(21)} started without quorum ${forbidden}, worked twice ${twice}, merged ${merged}`);
-    for (const text of faults) console.log(`        ${text}`);
+    for (const text of faults.slice(0, 3)) console.log(`        ${text}`);
+    if (faults.length > 3) console.log(`        and ${faults.length - 3} more`);
     return faults.length === 0;
 }
 
 const open = () => hubs.flatMap((hub) => whileRunning(hub, stateAt(read(hub), Infinity), nodes).map((text) => `${hub}: ${text}`));
 for (let calm = 0; calm < 3 && Date.now() < healed + 30_000; calm = open().length === 0 ? calm + 1 : 0) await sleep(1_000);
 if (fault) process.exit(hubs.map(judge).every(Boolean) ? 0 : 1);
-for (const text of open()) {
+for (const text of open().slice(0, 3)) {
     console.log(`    before any fault: ${text}`);
     process.exitCode = 1;
 }
