@@ -204,7 +204,7 @@ let package = Package(
         .testTarget(
             name: "ProcessHubTests",
             dependencies: [
-                "ProcessHub", "HubCore", "HubWire", "HubTransport", "HubStores", "TestSupport",
+                "ProcessHub", "HubCore", "HubWire", "HubTransport", "HubStores", "HubEtcd", "TestEtcd", "TestSupport",
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],

@@ -8,6 +8,9 @@
 #
 #   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; ends with 1 if something was wrong
 #   dev/etcd.sh costs [CHILDREN]     starts and a lost node, beside a hub without an authority
+#
+# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests gives the clusters of the ordinary tests an etcd. Two sorts of test do not hold
+# then: those that add a node without the authority, and those whose lost node only closes its connections, and so keeps its lease.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

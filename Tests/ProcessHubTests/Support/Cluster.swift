@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import HubEtcd
 import ProcessHub
+import TestEtcd
 import Testing
 
 /// Nodes in this process that are members of one cluster over loopback sockets, each with a hub of one id.
@@ -18,13 +20,19 @@ struct Cluster: Sendable {
         },
         body: @Sendable @escaping (Cluster) async throws -> Void
     ) async throws {
+        let etcd = EtcdServer.isForAllClusters ? try await EtcdServer() : nil
+        defer { etcd?.end() }
         try await withThrowingTaskGroup(of: Void.self) { group in
             var hubs: [Hub] = []
             var seeds: [String] = []
             for index in 0..<count {
                 let name = NodeName(String(UnicodeScalar(UInt8(ascii: "a") + UInt8(index))))
                 let node = testNode(name, discovery: .seeds(seeds))
-                hubs.append(try Hub("h", on: node, configure))
+                let hub = try Hub("h", on: node) {
+                    if let etcd { $0.authority = .etcd(etcd.endpoints, leaseTime: .seconds(30)) }
+                    configure(&$0)
+                }
+                hubs.append(hub)
                 group.addTask { try await node.run() }
                 let address = try await node.whenListening()
                 if seeds.isEmpty { seeds = [address] }
