@@ -10,7 +10,7 @@ root=$PWD
 package=.build/search
 mkdir -p "$package/Sources" "$package/Tests"
 ln -sfn "$root/Sources/HubCore" "$package/Sources/HubCore"
-ln -sfn "$root/Tests/HubCoreTests" "$package/Tests/HubCoreTests"
+for target in CThreadSanitizer TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
     sed -n '/^let settings/,/^]/p' Package.swift
@@ -24,7 +24,9 @@ let package = Package(
             name: "HubCore",
             dependencies: [.product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: settings),
-        .testTarget(name: "HubCoreTests", dependencies: ["HubCore"], swiftSettings: settings),
+        .target(name: "CThreadSanitizer", path: "Tests/CThreadSanitizer"),
+        .target(name: "TestSupport", dependencies: ["CThreadSanitizer"], path: "Tests/TestSupport", swiftSettings: settings),
+        .testTarget(name: "HubCoreTests", dependencies: ["HubCore", "TestSupport"], swiftSettings: settings),
     ]
 )
 SWIFT
