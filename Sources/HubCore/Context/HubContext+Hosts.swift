@@ -86,16 +86,18 @@ extension HubContext {
         return highest
     }
 
-    /// The highest epoch under which another member runs the child.
-    mutating func rival(of slot: Slot) -> Epoch? {
+    /// The highest epoch under which another member runs the child, or is about to go on with it after `own` began.
+    mutating func rival(of slot: Slot, against own: Epoch) -> Epoch? {
         var highest: Epoch?
         var walk = registry.walk(slot)
         while let known = registry.next(&walk) {
             guard known.node != node, isMember(known) else { continue }
             switch known.copy.status {
-            case .active, .moving: highest = max(highest ?? known.copy.epoch, known.copy.epoch)
-            case .moved, .prepared, .passive, .starting, .idle: break
+            case .active, .moving: break
+            case .moved, .prepared, .starting: if known.copy.epoch <= own { continue }
+            case .passive, .idle: continue
             }
+            highest = max(highest ?? known.copy.epoch, known.copy.epoch)
         }
         return highest
     }

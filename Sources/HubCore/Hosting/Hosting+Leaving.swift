@@ -33,6 +33,7 @@ extension Hosting {
 
     /// The child belongs elsewhere, and is here.
     mutating func considerMove(_ slot: Slot, to owner: NodeName, _ hub: inout HubContext) {
+        mergeWaiting(slot, &hub)
         guard let place = children.place(of: slot), let child = children[place] else { return }
         if let move = child.leaving {
             if move.stage == .offered, move.due <= hub.now { offerAgain(place, &hub) }
@@ -132,6 +133,7 @@ extension Hosting {
     /// The target takes the child.
     mutating func accepted(_ child: ChildID, _ epoch: Epoch, by peer: NodeName, isMade: Bool, _ hub: inout HubContext) {
         guard let place = leaving(child, under: epoch, to: peer, &hub) else {
+            rivalAccepted(epoch, by: peer)
             if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // nobody will ever ask for it
             return
         }

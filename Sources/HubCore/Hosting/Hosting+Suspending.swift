@@ -17,7 +17,7 @@ extension Hosting {
         guard child.isSuspended else { return false }
         // Somebody may have taken it over, or this node was declared dead: then it goes on under a new epoch, or not at all.
         guard hub.mayGoOn() else { return true }
-        if child.epoch.stamp < hub.lifeBegan || hub.rival(of: slot) != nil { return false }
+        if child.epoch.stamp < hub.lifeBegan || hub.rival(of: slot, against: child.epoch) != nil { return false }
         resume(sealed: place, &hub)
         return false
     }

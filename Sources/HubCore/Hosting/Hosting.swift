@@ -25,9 +25,9 @@ struct Hosting: Hashable, Sendable {
     /// The moves of those.
     var waitingMoves: Set<Epoch> = []
 
-    /// What other instances left that has yet to be merged, and the epochs of those whose state was.
+    /// What other instances left that has yet to be merged, and which of these states came from where.
     var rivals: [RivalState] = []
-    var mergedRivals: [Epoch] = []
+    var receivedRivals: [Route] = []
 
     init(parallelMoves: Int) {
         self.parallelMoves = parallelMoves

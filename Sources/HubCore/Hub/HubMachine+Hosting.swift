@@ -66,7 +66,8 @@ extension HubMachine {
                 WaitingOffer(child: child, epoch: epoch, makesFirst: makesFirst, source: peer, life: life))
         case .accepted(let child, let epoch, let isMade): hosting.accepted(child, epoch, by: peer, isMade: isMade, &hub)
         case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, life, &hub)
-        case .state(let child, let epoch, let state) where state.isRival: hosting.left(child, under: epoch, state, &hub)
+        case .state(let child, let epoch, let state) where state.isRival:
+            hosting.received(rival: state, of: child, epoch, from: peer, &hub)
         case .state(let child, let epoch, let state): hosting.received(state, for: child, epoch, &hub)
         }
     }

@@ -11,7 +11,7 @@ extension HubMachine {
         if !hub.registry.isWithheld(slot) { hub.publish(slot) }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
-        if !hosting.rivals.isEmpty { hosting.mergeWaiting(slot, &hub) }
+        hosting.mergeWaiting(slot, &hub)
         hub.registry.free(slot)
     }
 

@@ -87,15 +87,9 @@ final class HubSender: Sendable {
     }
 
     /// A small state waits with the calls, a large one travels beside them.
-    private func send(_ state: HandedState, of child: ChildID, _ epoch: Epoch, to peer: NodeName, tries: Int = 1) {
-        guard let connection = calls.switchboard?.connection(to: peer), connection.isOpen || !state.isRival else {
-            // After a split nodes hear of each other before they are connected, and nobody else has the state of a rival.
-            guard state.isRival, Limits.operationRetry * tries < Limits.rivalWaits, !calls.isOver else {
-                return calls.meters.count(.droppedMessage)
-            }
-            return LoopTimer.after(Limits.operationRetry) {
-                self.send(state, of: child, epoch, to: peer, tries: tries + 1)
-            }
+    private func send(_ state: HandedState, of child: ChildID, _ epoch: Epoch, to peer: NodeName) {
+        guard let connection = calls.switchboard?.connection(to: peer) else {
+            return calls.meters.count(.droppedMessage)
         }
         // Its source goes on with it, as if the target had refused.
         let isLost: @Sendable () -> Void = { [post, calls] in

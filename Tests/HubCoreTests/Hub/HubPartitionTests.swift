@@ -40,21 +40,24 @@ struct HubPartitionTests {
 
     private func running(_ cluster: HubCluster, on name: NodeName) -> Set<ChildID> { Set(cluster[name].running) }
 
-    @Test("each healed split is decided by a new count, and its survivor is above the epochs of both")
+    @Test("after each split both states are merged once, above both epochs, while messages are lost and doubled")
     func splitTwice() {
         let cluster = cluster(["a", "b"], .divergence)
         func epochs(of id: ChildID) -> [Epoch] {
             cluster.live.flatMap { $0.instances.filter { $0.key.child == id && $0.value == .running }.map(\.key.epoch) }
         }
-        for (lived, meanwhile) in [(3, 1), (13, 5)] {
+        for (merged, meanwhile) in [(4, 1), (19, 5)] {
             split(cluster, [["a"], ["b"]])
             cluster.run(.seconds(3))
             for id in ids { for _ in 0..<meanwhile { _ = cluster.increment(id) } }
             let highest = ids.map { epochs(of: $0).max() ?? Epoch.none }
+            (cluster.weather.loss, cluster.weather.duplication) = (0.1, 0.1)
             cluster.heal()
             cluster.view(of: ["a", "b"])
             cluster.run(.seconds(10))
-            #expect(ids.allSatisfy { cluster.counts(of: $0) == [lived] })
+            cluster.weather = HubCluster.Weather()
+            cluster.run(.seconds(10))
+            #expect(ids.allSatisfy { cluster.counts(of: $0) == [merged] })
             #expect(zip(ids, highest).allSatisfy { id, before in epochs(of: id).allSatisfy { $0 > before } })
             for id in ids { for _ in 0..<10 { _ = cluster.increment(id) } }
         }
