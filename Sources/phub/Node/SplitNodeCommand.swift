@@ -74,7 +74,7 @@ struct SplitNodeCommand: AsyncParsableCommand {
                 note("answer", (error as? HubError).map { "\($0.code)" } ?? "thrown")
             }
             note("host", hub.lookup(id)?.host?.node.rawValue ?? "none")
-            try await Task.sleep(for: .milliseconds(.random(in: 300...600)))
+            try await Task.sleep(for: .milliseconds(.random(in: 700...1_100)))
         }
     }
 
