@@ -52,6 +52,8 @@ final class Instances: Sendable {
     /// Nothing is being made, and nothing will be.
     private let settled = Latch()
     private let lastOperation = Atomic<UInt64>(0)
+    /// From when on starts give way to other threads, in nanoseconds.
+    private let nextYield = Atomic<Int64>(.min)
 
     init(calls: CallDriver, actorSystem: HubActorSystem, logger: Logger) {
         self.calls = calls
@@ -116,10 +118,19 @@ extension Instances {
             guard let first = slice.first else { continue }
             let started = first.batch.close()
             if !started.isEmpty { reportStart(of: started, to: first.owner) }
-            // Of a machine with few cores this work would take all: a thread that has just been woken, for a probe or a call,
-            // would wait until the time slice ends that the system gave to this one.
-            sched_yield()
+            giveWay()
         }
+    }
+
+    /// Of a machine with few cores starts would take all: a thread that has just been woken, for a probe or a call, would wait until
+    /// the time slice of this one ends. Where other programs keep the cores busy, each yield waits for all of them, so it is rare.
+    private func giveWay() {
+        let before = Clock.elapsed()
+        guard before.nanoseconds >= nextYield.load(ordering: .relaxed) else { return }
+        sched_yield()
+        let after = Clock.elapsed()
+        guard before.duration(to: after) > .milliseconds(10) else { return }
+        nextYield.store(after.advanced(by: .seconds(1)).nanoseconds, ordering: .relaxed)
     }
 
     /// Makes an instance on this thread, as far as that goes without waiting.
