@@ -23,6 +23,7 @@ final class HubStorage: Sendable {
     private let hub: HubID
     private let node: NodeName
     private let store: any HubStore
+    private let reader: StoreReader
     private let writer: StoreWriter
     private let logger: Logger
     private let calls: CallDriver
@@ -37,6 +38,7 @@ final class HubStorage: Sendable {
         self.store = store
         self.logger = logger
         self.calls = calls
+        reader = StoreReader(store, calls.deadlines)
         writer = StoreWriter(store, of: hub, calls, logger)
     }
 
@@ -54,15 +56,6 @@ final class HubStorage: Sendable {
 
     private func key(_ part: StoredRecord.Part, _ child: ChildID) -> StoredRecord.Key {
         StoredRecord.Key(hub: hub, part: part, child: child)
-    }
-
-    /// A store may never answer: over a connection that broke without a word, say.
-    private func read(
-        _ body: @escaping @Sendable (any HubStore) async throws -> [StoredRecord]
-    ) async throws -> [StoredRecord] {
-        let answer = await calls.deadlines.within(Limits.storeAnswer) { [store] in try await body(store) }
-        guard let answer else { throw Fault(description: "no answer in \(Limits.storeAnswer)") }
-        return try answer.get()
     }
 
     private func write(
@@ -119,7 +112,7 @@ extension HubStorage {
             }
         }
         let key = key(.hub, ChildID(node.rawValue))
-        guard let own = try await read({ try await $0.read([key]) }).first, !own.value.isEmpty else {
+        guard let own = try await reader.read([key]).first, !own.value.isEmpty else {
             return (records, [])
         }
         // What is written from now on is later, also if the clock was set back.
@@ -136,7 +129,7 @@ extension HubStorage {
     }
 
     private func page(after last: ChildID?) async throws -> [StoredRecord]? {
-        let page = try await read { [hub] in try await $0.children(of: hub, after: last, limit: Limits.storePage) }
+        let page = try await reader.children(of: hub, after: last)
         guard let first = page.first, let end = page.last else { return nil }
         guard first.key.child > last ?? "", end.key.child >= first.key.child else {
             throw Fault(description: "the store's pages of children are in no order")
@@ -188,7 +181,7 @@ extension HubStorage {
         for child in children { newest[child] = writer.unwritten(key(.state, child)) }
         // To a store that all share another node may have written a later state than the one that waits here.
         let keys = children.filter { isShared || newest[$0] == nil }.map { key(.state, $0) }
-        for record in keys.isEmpty ? [] : try await read({ try await $0.read(keys) }) {
+        for record in try await reader.read(keys) {
             let isLater = newest[record.key.child]?.version.lexicographicallyPrecedes(record.version) ?? true
             if isLater { newest[record.key.child] = record }
         }

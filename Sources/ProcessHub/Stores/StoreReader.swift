@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import Synchronization
+
+/// Reads from a store, in time. Who asks while it is busy shares the next request: when thousands of children begin, a request
+/// for each would leave no connection for writes.
+final class StoreReader: Sendable {
+    private struct Question {
+        let keys: [StoredRecord.Key]
+        let answer = Promise<Result<[StoredRecord], any Error>>()
+    }
+
+    private struct State {
+        var waiting: [Question] = []
+        var requests = 0
+    }
+
+    /// Requests at a time, and questions in each.
+    private static let width = (requests: 4, questions: 64)
+
+    private let store: any HubStore
+    private let deadlines: Deadlines
+    private let state = Mutex(State())
+
+    init(_ store: any HubStore, _ deadlines: Deadlines) {
+        self.store = store
+        self.deadlines = deadlines
+    }
+
+    func children(of hub: HubID, after last: ChildID?) async throws -> [StoredRecord] {
+        try await inTime { [store] in try await store.children(of: hub, after: last, limit: Limits.storePage) }.get()
+    }
+
+    func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
+        if keys.isEmpty { return [] }
+        let question = Question(keys: keys)
+        let hasRoom = state.withLock { state in
+            state.waiting.append(question)
+            guard state.requests < Self.width.requests else { return false }
+            state.requests += 1
+            return true
+        }
+        // It ends when nobody waits.
+        if hasRoom { Task.detached { while let questions = self.take() { await self.answer(questions) } } }
+        return try await question.answer.value().get()
+    }
+
+    private func take() -> [Question]? {
+        state.withLock { state in
+            let next = Array(state.waiting.prefix(Self.width.questions))
+            state.waiting.removeFirst(next.count)
+            if next.isEmpty { state.requests -= 1 }
+            return next.isEmpty ? nil : next
+        }
+    }
+
+    private func answer(_ questions: [Question]) async {
+        let keys = Array(Set(questions.flatMap(\.keys)))
+        switch await inTime({ [store] in try await store.read(keys) }) {
+        case .success(let records):
+            let found = Dictionary(records.map { ($0.key, $0) }) { first, _ in first }
+            for question in questions { question.answer.fulfill(.success(question.keys.compactMap { found[$0] })) }
+        case .failure(let error):
+            // Those behind them too: else they pile up while the store hangs.
+            let behind = state.withLock { state in
+                defer { state.waiting = [] }
+                return state.waiting
+            }
+            for question in questions + behind { question.answer.fulfill(.failure(error)) }
+        }
+    }
+
+    /// A store may never answer: over a connection that broke without a word, say.
+    private func inTime(
+        _ body: @escaping @Sendable () async throws -> [StoredRecord]
+    ) async -> Result<[StoredRecord], any Error> {
+        await deadlines.within(Limits.storeAnswer, body)
+            ?? .failure(HubStorage.Fault(description: "no answer in \(Limits.storeAnswer)"))
+    }
+}
