@@ -30,6 +30,13 @@ struct KnownHubs: Sendable {
         return first
     }
 
+    /// The same, after a child that sleeps was woken.
+    func wake(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
+        let hubs = try named(name)
+        if hubs.allSatisfy({ $0.lookup(id) == nil }) { for hub in hubs { try await hub.wake(id) } }
+        return try find(id, in: name)
+    }
+
     /// The hub that runs a kind, whose name may be written in small letters.
     func hub(running name: String, named hub: HubID?) throws -> (Hub, ProcessKind) {
         let hubs = try named(hub)

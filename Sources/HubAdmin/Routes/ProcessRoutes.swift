@@ -23,12 +23,12 @@ struct ProcessRoutes: Sendable {
             },
             .post("/v1/processes", query: ["hub"]) { try await start($0) },
             .delete(one, query: ["hub"]) {
-                let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
+                let (hub, entry) = try await hubs.wake($0.id(), in: $0.hub())
                 try await hub.stop(ChildID(entry.id))
                 return .json(ChangeAnswer())
             },
             .post("\(one)/call", query: ["hub"]) { request in
-                let (hub, entry) = try hubs.find(request.id(), in: request.hub())
+                let (hub, entry) = try await hubs.wake(request.id(), in: request.hub())
                 return .json(try await NamedCall(of: entry, in: hub, on: hubs.node).answer(to: request.data()))
             },
             .post("\(one)/move", query: ["hub"]) { try await move($0) },
@@ -48,6 +48,7 @@ struct ProcessRoutes: Sendable {
             throw HubError(.unknownKind, "this node does not know \(kind)", outcome: .notExecuted)
         }
         let child = try start.child(of: type)
+        try await hub.wake(child.id)
         try await hub.start([child]).result.get()
         return .json(hubs.changed(child.id, in: hub), status: .created)
     }

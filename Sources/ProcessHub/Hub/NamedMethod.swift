@@ -30,6 +30,11 @@ extension Hub {
         node.calls.kinds.plan(of: kind)?.methods.values.sorted { $0.name < $1.name }.map(NamedMethod.init)
     }
 
+    /// Returns once the child runs, if it slept: until then nobody knows its kind.
+    package func wake(_ id: ChildID) async throws {
+        if runtime.storage != nil { try await runtime.wake([id]) }
+    }
+
     /// Calls a method, wherever the child runs.
     ///
     /// - Parameter arguments: of the types that ``NamedMethod/parameters`` names.

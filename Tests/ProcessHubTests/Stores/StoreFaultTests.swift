@@ -113,7 +113,7 @@ struct StoreFaultTests {
         let hub = try await hub("a", disk)
         try await running(hub.node) {
             _ = try await sleeper(in: hub).add(7)
-            try await eventually { hub.lookup("m") == nil }
+            try await eventually { !hub.runtime.isKnown("m") }
             disk.set(isAway: true)
             let faults = [
                 await failure { try await hub.process("m", as: Meter.self).add(1) },
@@ -133,7 +133,7 @@ struct StoreFaultTests {
         try await running(hub.node) {
             let meter = try hub.process("m", as: FragileMeter.self, orStart: .init(), idle: .milliseconds(100))
             _ = try await meter.add(7)
-            try await eventually { hub.lookup("m") == nil }
+            try await eventually { !hub.runtime.isKnown("m") }
             FragileMeter.fails.store(true, ordering: .relaxed)
             #expect(await failure { try await meter.add(1) } != nil)
             FragileMeter.fails.store(false, ordering: .relaxed)

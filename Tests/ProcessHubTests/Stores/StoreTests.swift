@@ -190,10 +190,10 @@ struct StoreTests {
                 return try await group.reduce(into: Set<Int>()) { $0.insert($1) }
             }
             #expect(sums == Set(1...20))
-            try await eventually { one.lookup("m") == nil && other.lookup("m") == nil }
+            try await eventually { !one.runtime.isKnown("m") && !other.runtime.isKnown("m") }
             // Whoever calls it wakes it, also without knowing how to start it.
             #expect(try await other.process("m", as: Meter.self).add(1) == 21)
-            try await eventually { one.lookup("m") == nil && other.lookup("m") == nil }
+            try await eventually { !one.runtime.isKnown("m") && !other.runtime.isKnown("m") }
             try await one.stop("m")
             let gone = await failure { try await other.process("m", as: Meter.self).add(1) }
             #expect(gone?.code == .unknownProcess)
