@@ -141,6 +141,13 @@ package enum Reconciler {
     private static func arriving(
         _ child: ChildFacts, _ epoch: Epoch, isSourceThere: Bool, isPrepared: Bool
     ) -> ReconcileOrder {
+        // It may hold all that is left of one side of a split: it goes on whoever else does, and then the two meet.
+        if isPrepared, !child.isGranted {
+            if child.rivals.contains(where: { $0.copy.status == .moved(to: child.node, epoch) }) {
+                return child.takesIn ? .activate(isRestored: false) : .nothing
+            }
+            if child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) { return .nothing }
+        }
         if let given = committed(child), given.epoch == epoch {
             guard isPrepared || !given.hasState else { return .withdraw }
             return child.takesIn ? .activate(isRestored: false) : .nothing

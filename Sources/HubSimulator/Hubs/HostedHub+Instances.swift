@@ -76,7 +76,7 @@ extension HostedHub {
             let throwsNow = chance.below(10) < 3
             let span = chance.within(0...(.milliseconds(5)))
             later(throwsNow ? .failed(number, .initializerThrew("flaky")) : .made(number), after: span)
-        case .hang: break
+        case .hang: if number % 4 == 0, let id = instances[number]?.id { post(.instanceWaits(id)) }
         }
     }
 

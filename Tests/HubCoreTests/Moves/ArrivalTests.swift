@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@Suite("A move that meets the other side of a split")
+struct ArrivalTests {
+    private func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))) }
+
+    private func order(source: Copy.Status) -> ReconcileOrder {
+        let rivals = [
+            Rival(node: "a", copy: Copy(epoch: epoch(1), status: source, version: 4)),
+            Rival(node: "c", copy: Copy(epoch: epoch(3), status: .active)),
+        ]
+        return Reconciler.order(
+            for: ChildFacts(
+                node: "b", wish: .running(.permanent, isNew: false), owner: "b",
+                own: .arriving(epoch(2), isSourceThere: true, isPrepared: true), rivals: rivals, serves: true,
+                takesIn: true, mayStart: true, mayGoOn: true, movesToOwner: true))
+    }
+
+    @Test("the target keeps its state unless the source goes on with it")
+    func keeps() {
+        #expect(order(source: .moving(to: "b", epoch(2))) == .nothing)
+        #expect(order(source: .moved(to: "b", epoch(2))) == .activate(isRestored: false))
+        #expect(order(source: .active) == .withdraw)
+    }
+}
