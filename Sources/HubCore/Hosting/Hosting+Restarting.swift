@@ -21,7 +21,9 @@ extension Hosting {
         let epoch = hub.registry.mintEpoch(at: hub.now)
         children.change(place) { child in
             child.epoch = epoch
-            child.cause = cause
+            // A takeover that only waited for its authority is still one.
+            let isTakeover = child.cause == .failover && child.phase == .waiting && child.history.failures == 0
+            if !isTakeover { child.cause = cause }
             child.met = .none
             child.begun = .none
             child.turns = 0

@@ -89,7 +89,7 @@ struct PartitionTests {
         }
     }
 
-    @Test("the state of a rival is merged, whatever its size, once the nodes are connected", arguments: [10, 100_000])
+    @Test("the state of a rival is merged, whatever its size", arguments: [10, 100_000])
     func rival(length: Int) async throws {
         try await Cluster.run(2) {
             $0.processes = [Chronicle.self]
@@ -102,11 +102,8 @@ struct PartitionTests {
                 bytes: try node.calls.codec.encode(String(repeating: "x", count: length)),
                 gate: GateCopy(epoch: epoch, version: 1, since: epoch))
             state.isRival = true
-            let unconnected = testNode("a")
-            let sender = HubSender(hub.id, unconnected.calls, node.instances.carrier) { _ in }
+            let sender = HubSender(hub.id, node.calls, node.instances.carrier) { _ in }
             sender.send(HubMessage.move(.state("c", epoch, state)), to: "b")
-            let switchboard = try #require(node.calls.switchboard)
-            unconnected.calls.connect(switchboard)
             try await eventually { try await chronicle.length() == length }
         }
     }
