@@ -16,7 +16,8 @@ extension Hosting {
             if arriving.id == epoch {
                 return arriving.offered() == .accept ? .accepted(child, epoch, isMade: true) : nil
             }
-            if arriving.id < epoch { discard(place, &hub) }  // given up by its source, which asks anew
+            // Its source gave it up and asks anew. Another source has another instance, and says nothing of this one.
+            if arriving.id < epoch, arriving.source == offer.source { discard(place, &hub) }
             return .declined(child, epoch)
         }
         if isElsewhere(child, above: epoch, &hub) { return nil }  // its source is about to hear of that

@@ -146,7 +146,9 @@ package enum Reconciler {
             if child.rivals.contains(where: { $0.copy.status == .moved(to: child.node, epoch) }) {
                 return child.takesIn ? .activate(isRestored: false) : .nothing
             }
-            if child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) { return .nothing }
+            if isSourceThere || child.rivals.contains(where: { $0.copy.status == .moving(to: child.node, epoch) }) {
+                return .nothing
+            }
         }
         if let given = committed(child), given.epoch == epoch {
             guard isPrepared || !given.hasState else { return .withdraw }
@@ -166,6 +168,8 @@ package enum Reconciler {
 
     /// It was given to another node: the record stays until it runs there, or somewhere else since.
     private static func moved(_ child: ChildFacts, to target: NodeName, _ epoch: Epoch) -> ReconcileOrder {
+        // Whoever else runs it is not its successor, and the target has yet to see this record.
+        if child.rivals.contains(where: { $0.copy.status == .prepared(epoch) }) { return .nothing }
         let hasArrived = child.rivals.contains { rival in
             switch rival.copy.status {
             case .active, .moving, .idle: rival.copy.epoch >= epoch

@@ -19,10 +19,10 @@ struct ArrivalTests {
                 takesIn: true, mayStart: true, mayGoOn: true, movesToOwner: true))
     }
 
-    @Test("the target keeps its state unless the source goes on with it")
+    @Test("the target keeps its state until the source has decided, whoever else runs the child")
     func keeps() {
         #expect(order(source: .moving(to: "b", epoch(2))) == .nothing)
         #expect(order(source: .moved(to: "b", epoch(2))) == .activate(isRestored: false))
-        #expect(order(source: .active) == .withdraw)
+        #expect(order(source: .active) == .nothing)
     }
 }
