@@ -118,6 +118,7 @@ struct RepositoryTests {
         "the packages beside this one link its sources in and have no copies of them",
         arguments: [
             "Benchmarks/Sources/CSwiftRuntime", "Benchmarks/Sources/HubCore", "Benchmarks/Sources/HubTransport",
+            "Benchmarks/Sources/HubStores",
             "Benchmarks/Sources/HubWire", "Benchmarks/Sources/ProcessHub", "Fuzz/Sources/HubCore",
             "Fuzz/Sources/HubStores", "Fuzz/Sources/HubWire", "Fuzz/Sources/ValueFuzz/Shapes.swift",
         ])
