@@ -34,7 +34,8 @@ package enum Reconciler {
         guard child.serves, child.mayStart || isNew, child.rivals.isEmpty, child.owner == child.node else {
             return .nothing
         }
-        if policy == .temporary, !isNew { return child.isOnStranger ? .nothing : .stopDesiring }  // no way back from that
+        // There is no way back from a stop.
+        if policy == .temporary, !isNew { return child.isOnStranger ? .nothing : .stopDesiring }
         return .begin(isNew ? .start : .failover, epoch: nil)
     }
 

@@ -82,7 +82,8 @@ extension Acknowledgements {
         _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
         _ hosted: borrowing HostedChildren, _ hub: inout HubContext
     ) {
-        var isRunning = hub.registry.desired(of: slot) == .running  // a new start came: this one is done as far as it goes
+        // A new start came: this one is done as far as it goes.
+        var isRunning = hub.registry.desired(of: slot) == .running
         if !isRunning {
             var isShown = false
             var walk = hub.registry.walk(slot)
