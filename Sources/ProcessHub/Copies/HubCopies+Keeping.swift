@@ -75,15 +75,28 @@ extension HubCopies {
             state.isWatched = false
             return (state.vault.takeUnheard(since: Limits.copiesUnheard, at: now), state.vault.isEmpty)
         }
-        var byHost: [NodeName: [ChildID]] = [:]
         for child in unheard {
             // A state may come after the stop of its child.
             if calls.table[ProcessID(hub: hub, child: child)] == nil { drop(child, .stopped) }
-            guard let host = route(to: child)?.node else { continue }
-            if host == own { drop(child, .superseded(nil)) } else { byHost[host, default: []].append(child) }
+            if route(to: child)?.node == own { drop(child, .superseded(nil)) }
         }
-        for (host, children) in byHost { sendAll(children, to: host) { .holds($0) } }
+        tellHosts(of: unheard)
         if !isEmpty { watch() }
+    }
+
+    /// Members came a moment ago: a dismissal may have been lost while their connections were made.
+    func tellHostsOfAll() {
+        // It ends when the messages are on their way.
+        Task.detached {
+            self.tellHosts(of: self.state.withLock { $0.vault.takeUnheard(since: .zero, at: Clock.elapsed()) })
+        }
+    }
+
+    private func tellHosts(of children: [ChildID]) {
+        for case (let host?, let held) in Dictionary(grouping: children, by: { route(to: $0)?.node }) where host != own
+        {
+            sendAll(held, to: host) { .holds($0) }
+        }
     }
 
     func sendAll(_ children: [ChildID], to peer: NodeName, _ message: ([ChildID]) -> CopyMessage) {

@@ -141,6 +141,7 @@ extension HubCopies {
         for change in changes where tellsMembers {
             let later = change.advanced(by: .milliseconds(10))
             _ = calls.deadlines.add(.action { [weak self] in self?.chooseAgain() }, at: later)
+            _ = calls.deadlines.add(.action { [weak self] in self?.tellHostsOfAll() }, at: later)
         }
         chooseAgain()
     }
