@@ -7,10 +7,10 @@ import Testing
 struct ArrivalTests {
     private func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))) }
 
-    private func order(source: Copy.Status) -> ReconcileOrder {
+    private func order(source: HubCore.Copy.Status) -> ReconcileOrder {
         let rivals = [
-            Rival(node: "a", copy: Copy(epoch: epoch(1), status: source, version: 4)),
-            Rival(node: "c", copy: Copy(epoch: epoch(3), status: .active)),
+            Rival(node: "a", copy: HubCore.Copy(epoch: epoch(1), status: source, version: 4)),
+            Rival(node: "c", copy: HubCore.Copy(epoch: epoch(3), status: .active)),
         ]
         return Reconciler.order(
             for: ChildFacts(
