@@ -2,10 +2,11 @@
 
 import Distributed
 import HubStores
-import ProcessHub
 import Synchronization
 import TestSupport
 import Testing
+
+@testable import ProcessHub
 
 /// Counts, and keeps what it counted.
 distributed actor Meter: Handover {
