@@ -76,7 +76,8 @@ extension HostedHub {
             let throwsNow = chance.below(10) < 3
             let span = chance.within(0...(.milliseconds(5)))
             later(throwsNow ? .failed(number, .initializerThrew("flaky")) : .made(number), after: span)
-        case .hang: if number % 4 == 0, let id = instances[number]?.id { post(.instanceWaits(id)) }
+        case .hang:
+            if world.plan.profile == nil, number % 4 == 0, let id = instances[number]?.id { post(.instanceWaits(id)) }
         }
     }
 

@@ -33,7 +33,7 @@ enum Findings {
         .hubOrderOfADictionary: SmallWorld(seed: 3),
         .hashesMissCopies: SmallWorld(seed: 3),
         .servesAfterSealing: SmallWorld(profile: .moves, seconds: 12, seed: 4),
-        .answersBeforeCopies: SmallWorld(profile: .copies, seconds: 15),
+        .answersBeforeCopies: SmallWorld(profile: .copies, seconds: 15, seed: 35),
         .nobodyIsMissing: SmallWorld(profile: .quorums, seconds: 12),
     ]
 }

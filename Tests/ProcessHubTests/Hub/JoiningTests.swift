@@ -88,8 +88,8 @@ struct JoiningTests {
                 #expect(Set(hub.children().map(\.id)) == Set(ids(100)))
                 #expect(node.members.count == 3)
                 try await node.whenReady()
+                #expect(await early.value == nil)
             }
-            #expect(await early.value == nil)
             #expect(await failure { try await hub.whenReady() }?.code == .nodeStopped)
             #expect(await failure { try await node.whenReady() }?.code == .nodeStopped)
         }
