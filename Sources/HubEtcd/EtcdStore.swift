@@ -3,6 +3,7 @@
 internal import Foundation
 public import HubCore
 public import HubStores
+internal import Synchronization
 
 /// Keeps in etcd what is to run, and small states.
 ///
@@ -10,7 +11,8 @@ public import HubStores
 /// $0.store = .etcd(["http://10.0.0.1:2379", "http://10.0.0.2:2379", "http://10.0.0.3:2379"])
 /// ```
 ///
-/// Each record is one key. The transaction that writes it looks whether a later version stands there.
+/// Each record is one key. The transaction that writes it fails if a later version is stored, or if an ``EtcdAuthority``
+/// with the same prefix has granted the child to a later instance.
 ///
 /// All functions throw when no member of etcd answers, or etcd refuses: for a full disk, say. The hub asks again.
 public struct EtcdStore: HubStore {
@@ -21,7 +23,14 @@ public struct EtcdStore: HubStore {
     /// How long a member may take: for the largest request on a busy disk.
     private static let patience = Duration.seconds(5)
 
+    private final class Hints: Sendable {
+        /// Whether the states written last had ownership keys.
+        let hasOwners = Atomic(false)
+    }
+
+    private let hints = Hints()
     private let prefix: String
+    private let cluster: ClusterName
     private let keys: RecordKeys
     private let client: Result<EtcdClient, HubError>
     private let removal: RemovalLease
@@ -35,7 +44,8 @@ public struct EtcdStore: HubStore {
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, prefix: String = "/process-hub/"
     ) {
         self.prefix = prefix
-        keys = RecordKeys(prefix: prefix, cluster: "")
+        cluster = ""
+        keys = RecordKeys(prefix: prefix, cluster: cluster)
         client = Result { () throws(HubError) in
             try EtcdClient(endpoints, tls: tls, user: user, patience: Self.patience)
         }
@@ -44,6 +54,7 @@ public struct EtcdStore: HubStore {
 
     private init(_ store: EtcdStore, for cluster: ClusterName) {
         (prefix, client, removal) = (store.prefix, store.client, store.removal)
+        self.cluster = cluster
         keys = RecordKeys(prefix: prefix, cluster: cluster)
     }
 
@@ -92,9 +103,9 @@ extension EtcdStore {
         var batches: [ArraySlice<StoredRecord>] = []
         var (start, bytes, known) = (0, 0, Set<StoredRecord.Key>())
         for (place, record) in records.enumerated() {
-            // Its key stands in the request twice, and so does its version.
-            let size = record.value.count + 2 * keys.key(record.key).count + 200
-            let isFull = place - start == EtcdTransaction.steps || bytes + size > Self.requestBytes
+            // The request names its key and its ownership key five times in all, with two conditions.
+            let size = record.value.count + 5 * keys.key(record.key).count + 300
+            let isFull = place - start == EtcdTransaction.steps / 2 || bytes + size > Self.requestBytes
             if isFull || known.contains(record.key) {
                 if place > start { batches.append(records[start..<place]) }
                 (start, bytes, known) = (place, 0, [])
@@ -119,32 +130,40 @@ extension EtcdStore {
         }
     }
 
-    /// All or none: if a later version stands under one key, or somebody writes at the same time, each half is tried by itself.
+    /// Writes all records in one transaction. If one of them is out of date, each half is tried by itself.
     ///
-    /// Transactions within the transaction would do it at once, but etcd looks in these neither for room nor for permission.
+    /// Nested transactions would decide each record at once, but etcd checks neither its quota nor permissions in them.
     private func write(
         _ batch: ArraySlice<StoredRecord>, _ lease: String?, to client: EtcdClient
     ) async throws -> [StoredRecord.Key] {
-        if let record = batch.first, batch.count == 1 {
-            // Of a key that is not there, etcd says that no value is greater.
-            let isLater = EtcdCondition.isGreater(keys.key(record.key), VersionedValue.end(of: record.version))
-            let answer: EtcdTransaction.Answer = try await client.send(
-                "kv/txn", EtcdTransaction(compare: [isLater], success: [], failure: [put(record, lease)]))
-            return answer.hasSucceeded ? [record.key] : []
+        let versions = batch.map { (key: keys.key($0.key), end: VersionedValue.end(of: $0.version)) }
+        let owners = batch.compactMap(fence)
+        // A comparison with a missing key always fails. Guess which keys exist; a failed transaction tells the truth.
+        var existing = Set(batch.filter { $0.key.part != .child }.map { keys.key($0.key) })
+        if hints.hasOwners.load(ordering: .relaxed) { existing.formUnion(owners.map(\.key)) }
+        while true {
+            let transaction = EtcdTransaction(
+                compare: (versions + owners).map { existing.contains($0) ? .isLess($0, $1) : .isAbsent($0) },
+                success: batch.map { put($0, lease) }, failure: (versions + owners).map { .find($0.key) })
+            let answer: EtcdTransaction.Answer = try await client.send("kv/txn", transaction)
+            if answer.hasSucceeded { return [] }
+            let found = Set(answer.entries.map(\.key))
+            if found == existing { break }
+            existing = found
+            if !owners.isEmpty { hints.hasOwners.store(owners.contains { found.contains($0.key) }, ordering: .relaxed) }
         }
-        let known: EtcdTransaction.Answer = try await client.send(
-            "kv/txn", EtcdTransaction(success: batch.map { .find(keys.key($0.key)) }))
-        let isThere = Set(known.entries.map(\.key))
-        let conditions = batch.map { record in
-            let key = keys.key(record.key)
-            return isThere.contains(key)
-                ? EtcdCondition.isLess(key, VersionedValue.end(of: record.version)) : .isUnchanged(key, since: "0")
-        }
-        let answer: EtcdTransaction.Answer = try await client.send(
-            "kv/txn", EtcdTransaction(compare: conditions, success: batch.map { put($0, lease) }))
-        if answer.hasSucceeded { return [] }
+        if batch.count == 1 { return batch.map(\.key) }
         let middle = batch.startIndex + batch.count / 2
         return try await write(batch[..<middle], lease, to: client) + write(batch[middle...], lease, to: client)
+    }
+
+    /// The ownership key of a state's child, and the bound that its value must stay below. The version of a state starts
+    /// with its epoch.
+    private func fence(of record: StoredRecord) -> (key: Data, end: Data)? {
+        guard record.key.part == .state, !record.value.isEmpty, let epoch = Epoch(bytes: record.version.prefix(16))
+        else { return nil }
+        let keys = OwnershipKeys(prefix: prefix, cluster: cluster, hub: record.key.hub)
+        return (keys.child(record.key.child), Data(epoch.afterGrants.utf8))
     }
 
     private func put(_ record: StoredRecord, _ lease: String?) -> EtcdStep {

@@ -51,6 +51,36 @@ struct EtcdLeaseTests {
         #expect(try await a.claim(claims(300, 30)).allSatisfy { $0 == .granted })
     }
 
+    @Test("a transfer is granted only from the epoch that owns the child")
+    func transfer() async throws {
+        let etcd = try await EtcdServer()
+        let (a, b) = (try await lease("a", at: etcd.endpoints), try await lease("b", at: etcd.endpoints))
+        #expect(try await a.claim(claims(100, 10)).allSatisfy { $0 == .granted })
+        for other in [9, 11] as [UInt64] { #expect(try await b.claim(claims(1, 20, after: other)) != [.granted]) }
+        #expect(try await b.claim(claims(101, 20, after: 10)).allSatisfy { $0 == .granted })
+        #expect(try await a.claim(claims(1, 30, after: 10)) != [.granted])
+    }
+
+    @Test("a watch reports releases and ended leases, also after a compaction and a restart of etcd")
+    func watch() async throws {
+        let etcd = try await EtcdServer(fast: false)
+        let (a, b) = (try await lease("a", at: etcd.endpoints), try await lease("b", at: etcd.endpoints))
+        let (stream, sink) = AsyncStream.makeStream(of: OwnershipChange.self)
+        let watch = Task { await b.watch { sink.yield($0) } }
+        defer { watch.cancel() }
+        var changes = stream.makeAsyncIterator()
+        #expect(await changes.next() == .leaseEnded)
+        #expect(await isGranted(2, under: 10, by: a))
+        etcd.post("kv/compaction", #"{"revision": "4"}"#)
+        etcd.send(SIGKILL, to: 0)
+        try etcd.start(0)
+        #expect(await changes.next() == .leaseEnded)
+        try await a.release(claims(2, 10))
+        #expect(await changes.next() == .released(["c-0", "c-1"]))
+        await a.end()
+        #expect(await changes.next() == .leaseEnded)
+    }
+
     @Test("a lease that is not renewed ends, and what it had is free")
     func expiry() async throws {
         let etcd = try await EtcdServer()

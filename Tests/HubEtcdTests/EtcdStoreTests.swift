@@ -36,6 +36,21 @@ struct EtcdStoreTests {
         }
     }
 
+    @Test("a state is refused once its child is granted to a later epoch, before the new owner has written")
+    func fenced() async throws {
+        let etcd = try await EtcdServer()
+        let store = try EtcdStore(etcd.endpoints).store(for: "c")
+        let lease = try await EtcdAuthority(etcd.endpoints, leaseTime: .seconds(60)).lease(for: "h", in: "c", to: "a")
+        let ids: [ChildID] = ["moves", "stays", "unowned"]
+        _ = try await lease.claim(ids.prefix(2).map { OwnershipClaim(child: $0, epoch: epoch(10)) })
+        let (first, late) = (epoch(10).bytes + [1], epoch(10).bytes + [2])
+        #expect(try await store.write(ids.map { record($0, version: first) }).isEmpty)
+        #expect(try await lease.claim([OwnershipClaim(child: "moves", epoch: epoch(11))]) == [.granted])
+        #expect(try await store.write(ids.map { record($0, version: late) }) == [record("moves").key])
+        #expect(try await store.read([record("moves").key]).map(\.version) == [first])
+        #expect(try await store.write([record("moves", version: epoch(11).bytes + [1])]).isEmpty)
+    }
+
     @Test("a write of many records goes in several requests, also if it names one twice")
     func many() async throws {
         let etcd = try await EtcdServer()

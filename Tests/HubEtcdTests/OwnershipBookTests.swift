@@ -56,7 +56,7 @@ struct OwnershipBookTests {
         #expect(epochs.map(\.digits) == epochs.map(\.digits).sorted())
         for epoch in epochs {
             #expect(Epoch(digits: epoch.digits) == epoch)
-            let record = OwnershipBook.Record(epoch: epoch, lease: "42")
+            let record = OwnershipBook.Record(epoch: epoch, lease: "42", revision: "0")
             #expect(OwnershipBook.Record(text: record.text, revision: "0") == record)
         }
         #expect(Epoch(digits: "12") == nil)

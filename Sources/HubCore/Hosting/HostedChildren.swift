@@ -93,6 +93,9 @@ extension HostedChildren {
 }
 
 extension HostedChild {
+    /// The child waits although it has not failed, as it does after a refused claim.
+    var waitsForOwnership: Bool { phase == .waiting && history.failures == 0 }
+
     @inline(__always)
     fileprivate mutating func change(_ body: (inout HostedChild) -> Void) { body(&self) }
 }
@@ -119,7 +122,7 @@ private struct Share: OptionSet {
         if child.phase == .claiming || child.phase == .starting {
             insert(child.waitsForHub ? .waiting : .starting)
         }
-        if child.cause == .failover, child.phase.isBeforeFirst { insert(.takenOver) }
+        if child.cause == .failover, child.phase.isBeforeFirst || child.waitsForOwnership { insert(.takenOver) }
         switch child.move {
         case .leaving(let move): insert(move.stage == .arrived ? .arrived : .leaving)
         case .arriving: insert(.arriving)

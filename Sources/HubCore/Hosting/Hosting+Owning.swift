@@ -39,6 +39,13 @@ extension Hosting {
         return (place, slot)
     }
 
+    /// Cuts short the wait of a refused claim.
+    mutating func freed(_ instance: InstanceID, _ hub: inout HubContext) {
+        guard let (place, _) = findClaim(instance, &hub), let phase = phase(place) else { return }
+        if phase == .waiting { rest(place, until: hub.now, &hub) }
+        if phase == .hidden { wake(place, at: hub.now, &hub) }
+    }
+
     mutating func refused(_ instance: InstanceID, _ wait: Duration, _ hub: inout HubContext) {
         if putOff(instance, wait, &hub) { return }
         guard let (place, slot) = find(instance, &hub), let child = children[place], child.phase != .ending else {

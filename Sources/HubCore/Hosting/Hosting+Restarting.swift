@@ -22,7 +22,7 @@ extension Hosting {
         children.change(place) { child in
             child.epoch = epoch
             // A takeover that only waited for its authority is still one.
-            let isTakeover = child.cause == .failover && child.phase == .waiting && child.history.failures == 0
+            let isTakeover = child.cause == .failover && child.waitsForOwnership
             if !isTakeover { child.cause = cause }
             child.met = .none
             child.begun = .none

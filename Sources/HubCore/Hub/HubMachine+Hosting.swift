@@ -110,6 +110,7 @@ extension HubMachine {
         case .granted(let instances): for instance in instances { hosting.granted(instance, &hub) }
         case .refused(let instances, let wait): for instance in instances { hosting.refused(instance, wait, &hub) }
         case .outdated(let instances, let epoch): hosting.outdated(instances, by: epoch, &hub)
+        case .freed(let instances): for instance in instances { hosting.freed(instance, &hub) }
         case .lost: become(isAuthorityLost: true)
         case .regained: become(isAuthorityLost: false)
         }

@@ -50,6 +50,24 @@ public protocol OwnershipLease: Sendable {
 
     /// The node leaves and runs nothing more: whoever takes over need not wait.
     func end() async
+
+    /// Reports changes of ownership until the task is cancelled. Does nothing by default.
+    ///
+    /// Reports are hints and may be lost. They let a refused claim be retried before its ``OwnershipAnswer/taken(for:)``
+    /// has passed, and let a node notice a revoked lease before its next renewal.
+    func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async
+}
+
+extension OwnershipLease {
+    public func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {}
+}
+
+/// A change that may have freed children of a hub.
+public enum OwnershipChange: Hashable, Sendable {
+    /// The owners of these children released them.
+    case released([ChildID])
+    /// A lease has ended, possibly the watching one. Also reported when changes may have been missed.
+    case leaseEnded
 }
 
 /// The wish of one activation to own its child.

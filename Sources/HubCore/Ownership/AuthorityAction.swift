@@ -26,4 +26,6 @@ package enum AuthorityAnswer: Hashable, Sendable {
     /// Nothing may be activated until the authority is back, and what is active must stop admitting calls.
     case lost
     case regained
+    /// These were refused, and their children may be free now: they need not wait any longer.
+    case freed([InstanceID])
 }

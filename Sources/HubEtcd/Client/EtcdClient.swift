@@ -24,15 +24,18 @@ final class EtcdClient: Sendable {
     /// Renewals of leases have connections of their own: they never wait behind a thousand reads.
     private static let renewals = makeConnections()
     private static let requests = makeConnections()
+    /// Each watch occupies a connection.
+    private static let watches = makeConnections(atMost: 1_024)
 
     /// They last as long as the program.
-    private static func makeConnections() -> HTTPClient {
+    private static func makeConnections(atMost count: Int = 8) -> HTTPClient {
         var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
         // A request that is given up closes its connection; with HTTP/2 the next one would take the same dead one.
         configuration.httpVersion = .http1Only
         // A member that is down, or not trusted, fails at once and with its reason.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.networkFrameworkWaitForConnectivity = false
+        configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = count
         configuration.timeout.connect = .seconds(5)
         return HTTPClient(eventLoopGroupProvider: .singleton, configuration: configuration)
     }
@@ -113,7 +116,9 @@ final class EtcdClient: Sendable {
         return token
     }
 
-    private func post(_ member: String, _ path: String, _ body: ByteBuffer, _ token: String?) async throws -> Data {
+    private func request(
+        _ member: String, _ path: String, _ body: ByteBuffer, _ token: String?
+    ) throws -> HTTPClientRequest {
         var request = HTTPClientRequest(url: "\(member)/v3/\(path)")
         request.method = .POST
         request.headers.add(name: "Content-Type", value: "application/json")
@@ -122,9 +127,14 @@ final class EtcdClient: Sendable {
         if let token { request.headers.add(name: "Authorization", value: token) }
         request.tlsConfiguration = try trust()
         request.body = .bytes(body)
+        return request
+    }
+
+    private func post(_ member: String, _ path: String, _ body: ByteBuffer, _ token: String?) async throws -> Data {
+        let request = try request(member, path, body, token)
         let connections = path == Self.renewal ? Self.renewals : Self.requests
         // The deadline of a request ends with the head of its answer, and a member may stand still after that.
-        return try await withThrowingTaskGroup(of: Data?.self) { [request, patience] group in
+        return try await withThrowingTaskGroup(of: Data?.self) { [patience] group in
             group.addTask { try await Self.answer(to: request, over: connections) }
             group.addTask {
                 try await Task.sleep(for: patience)
@@ -173,52 +183,48 @@ final class EtcdClient: Sendable {
     }
 }
 
-extension ArraySlice {
-    /// Does something with all, and with each half if that is too much for etcd: its limits are its operator's to set.
-    func inParts<Result>(_ body: (Self) async throws -> [Result]) async throws -> [Result] {
-        do {
-            return try await body(self)
-        } catch let fault as EtcdFault where fault.isOfLength && count > 1 {
-            return try await prefix(count / 2).inParts(body) + dropFirst(count / 2).inParts(body)
+// MARK: - Watches
+
+extension EtcdClient {
+    /// A dead connection looks like a quiet watch, so none lasts longer than this.
+    private static let watchTime = Duration.seconds(60)
+
+    /// Watches on the current member, until etcd ends the watch or other requests find that member faulty.
+    func watch(_ watch: EtcdWatch, _ report: @escaping @Sendable (EtcdWatch.News) -> Void) async throws {
+        let member = state.withLock { $0.member }
+        let body = ByteBuffer(bytes: try JSONEncoder().encode(watch))
+        let token = try await token(from: members[member])
+        let request = try request(members[member], "watch", body, token)
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            group.addTask {
+                try await Self.follow(request, report)
+                // etcd also ends a watch whose token has expired.
+                self.state.withLock { if $0.token == token { $0.token = nil } }
+            }
+            group.addTask {
+                let end = ContinuousClock.now + Self.watchTime
+                while self.state.withLock({ $0.member }) == member, .now < end {
+                    try await Task.sleep(for: self.patience)
+                }
+            }
+            defer { group.cancelAll() }
+            try await group.next()
         }
     }
-}
 
-/// What etcd refused a request with.
-struct EtcdFault: Error, CustomStringConvertible {
-    let message: String
-    /// Another member may do it.
-    private(set) var isOfMember = false
-    /// It needs to know once more who asks.
-    private(set) var isOfToken = false
-    /// The request or its answer is more than is taken at a time: ask for less.
-    private(set) var isOfLength = false
-    /// A lease is not there any more.
-    var isOfLease: Bool { message.contains("lease not found") }
-
-    static var longAnswer: EtcdFault {
-        var fault = EtcdFault(message: "the answer is too long")
-        fault.isOfLength = true
-        return fault
-    }
-
-    init(message: String) { self.message = message }
-
-    init(_ status: HTTPResponseStatus, _ body: Data) {
-        struct Text: Decodable {
-            var error: String?
-            var message: String?
+    private static func follow(_ request: HTTPClientRequest, _ report: (EtcdWatch.News) -> Void) async throws {
+        var text = Data()
+        for try await part in try await watches.execute(request, deadline: .distantFuture).body {
+            let pieces = part.readableBytesView.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
+            for (place, piece) in pieces.enumerated() {
+                if place > 0, !text.isEmpty {
+                    guard let news = try JSONDecoder().decode(EtcdWatch.Line.self, from: text).news else { return }
+                    report(news)
+                    text = Data()
+                }
+                text.append(contentsOf: piece)
+            }
+            if text.count > answerBytes { throw EtcdFault.longAnswer }
         }
-        let text = try? JSONDecoder().decode(Text.self, from: body)
-        let plain = "status \(status.code): \(String(decoding: body.prefix(300), as: UTF8.self))"
-        let message = text?.error ?? text?.message ?? plain
-        self.message = message
-        isOfLength =
-            status == .payloadTooLarge
-            || ["too many operations", "request is too large", "larger than max"].contains { message.contains($0) }
-        isOfMember = !isOfLength && (status.code >= 500 || [408, 429].contains(status.code))
-        isOfToken = status == .unauthorized || message.contains("auth")
     }
-
-    var description: String { "etcd: \(Escaped(message))" }
 }

@@ -22,7 +22,8 @@ struct EtcdCondition: Encodable, Sendable {
     /// The key is there.
     static func exists(_ key: Data) -> Self { Self(key: key, target: "VERSION", result: "GREATER", version: "0") }
 
-    /// Nobody changed the key since; revision 0: it is not there.
+    static func isAbsent(_ key: Data) -> Self { isUnchanged(key, since: "0") }
+
     static func isUnchanged(_ key: Data, since revision: String) -> Self {
         Self(key: key, target: "MOD", result: "EQUAL", revision: revision)
     }

@@ -6,9 +6,9 @@ internal import HubCore
 /// A lease of etcd. Everything is written under the condition that nothing changed since it was read, so that a request may be
 /// repeated, or carried out late: what was released meanwhile is below the floor.
 struct EtcdLease: OwnershipLease {
-    private let keys: OwnershipKeys
+    let keys: OwnershipKeys
     private let id: String
-    private let client: EtcdClient
+    let client: EtcdClient
 
     init(_ keys: OwnershipKeys, node: NodeName, seconds: Int64, _ client: EtcdClient) async throws {
         self.keys = keys
@@ -47,15 +47,21 @@ extension EtcdLease {
     func claim(_ claims: [OwnershipClaim]) async throws -> [OwnershipAnswer] {
         var answers: [OwnershipAnswer] = []
         answers.reserveCapacity(claims.count)
-        for start in stride(from: 0, to: claims.count, by: Self.batch) {
-            answers += try await claims[start...].prefix(Self.batch).inParts(answer)
+        // A transfer has two conditions.
+        let batch = claims.contains { $0.predecessor != nil } ? Self.batch / 2 : Self.batch
+        for start in stride(from: 0, to: claims.count, by: batch) {
+            answers += try await claims[start...].prefix(batch).inParts(answer)
         }
         return answers
     }
 
     private func answer(_ claims: ArraySlice<OwnershipClaim>) async throws -> [OwnershipAnswer] {
-        // Most children are new: that is tried before anything is read.
+        // Assume that each child is new or still its predecessor's, so that a start or a move is one transaction.
         var book = OwnershipBook()
+        for claim in claims {
+            guard let last = claim.predecessor, last < claim.epoch else { continue }
+            book.records[claim.child] = OwnershipBook.Record(epoch: last, lease: "")
+        }
         for _ in 0..<Self.rounds {
             let verdicts = claims.map { book.verdict(on: $0, of: id) }
             guard let news = try await write(claims, verdicts, in: book) else {
@@ -79,7 +85,7 @@ extension EtcdLease {
             guard case .write(let isNew) = verdict else { continue }
             let key = keys.child(claim.child)
             if isNew { lowest = min(lowest ?? claim.epoch, claim.epoch) }
-            transaction.compare.append(.isUnchanged(key, since: book.records[claim.child]?.revision ?? "0"))
+            transaction.compare += conditions(that: key, holds: book.records[claim.child])
             transaction.success.append(.put(key, OwnershipBook.Record(epoch: claim.epoch, lease: id).text))
         }
         if transaction.success.isEmpty { return nil }
@@ -87,6 +93,12 @@ extension EtcdLease {
         transaction.failure = reading(claims)
         let answer: EtcdTransaction.Answer = try await client.send("kv/txn", transaction)
         return answer.hasSucceeded ? nil : read(answer, claims)
+    }
+
+    private func conditions(that key: Data, holds record: OwnershipBook.Record?) -> [EtcdCondition] {
+        guard let record else { return [.isAbsent(key)] }
+        if let revision = record.revision { return [.isUnchanged(key, since: revision)] }
+        return [.isGreater(key, Data(record.epoch.digits.utf8)), .isLess(key, record.epoch.afterGrants)]
     }
 
     private func answers(to verdicts: [OwnershipBook.Verdict]) async throws -> [OwnershipAnswer] {
@@ -151,7 +163,7 @@ extension EtcdLease {
             transaction = EtcdTransaction(success: [], failure: reading(claims))
             for claim in claims where book.isToDelete(claim, of: id) {
                 let key = keys.child(claim.child)
-                transaction.compare.append(.isUnchanged(key, since: book.records[claim.child]?.revision ?? "0"))
+                transaction.compare += conditions(that: key, holds: book.records[claim.child])
                 transaction.success.append(.delete(key))
             }
             if book.floor < highest {

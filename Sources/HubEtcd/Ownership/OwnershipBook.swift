@@ -8,12 +8,12 @@ struct OwnershipBook: Hashable, Sendable {
     struct Record: Hashable, Sendable {
         var epoch: Epoch
         var lease: String
-        /// Of the last change of its key.
-        var revision: String
+        /// The revision of the key's last change; `nil` for a record that was not read from etcd.
+        var revision: String?
 
         var text: String { "\(epoch.digits) \(lease)" }
 
-        init(epoch: Epoch, lease: String, revision: String = "0") {
+        init(epoch: Epoch, lease: String, revision: String? = nil) {
             self.epoch = epoch
             self.lease = lease
             self.revision = revision

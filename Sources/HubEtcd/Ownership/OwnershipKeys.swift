@@ -24,6 +24,11 @@ struct OwnershipKeys: Hashable, Sendable {
     /// From the first key of a lease to the first one behind them all.
     var leases: (first: Data, end: Data) { (Data("\(base)lease/".utf8), Data("\(base)lease0".utf8)) }
 
+    func child(in key: Data) -> ChildID? {
+        let start = child("")
+        return key.starts(with: start) ? ChildID(String(decoding: key.dropFirst(start.count), as: UTF8.self)) : nil
+    }
+
     func lease(in key: Data) -> String { String(decoding: key.dropFirst(leases.first.count), as: UTF8.self) }
 }
 
@@ -36,6 +41,9 @@ extension Epoch {
         }
         return word(stamp.time) + word(stamp.incarnation.rawValue)
     }
+
+    /// Sorts after every grant of this epoch, and before those of higher ones.
+    var afterGrants: String { digits + "!" }
 
     init?(digits: some StringProtocol) {
         guard digits.utf8.count == 32, let time = UInt64(digits.prefix(16), radix: 16),

@@ -304,6 +304,7 @@ extension HostedHub {
         }
         claims = []
         if !refused.isEmpty { post(.authorityAnswered(.refused(refused, wait: .zero))) }
+        if refused.count > 1 { post(.authorityAnswered(.freed([refused[0]]))) }
         if !granted.isEmpty { post(.authorityAnswered(.granted(granted))) }
         guard !world.isClosing, !isAuthorityLost, chance.below(60) == 0 else { return }
         isAuthorityLost = true

@@ -226,7 +226,7 @@ extension AuthorityAction {
 }
 
 extension AuthorityAnswer {
-    package enum Kind: UInt8, CaseIterable, Sendable { case granted, refused, outdated, lost, regained }
+    package enum Kind: UInt8, CaseIterable, Sendable { case granted, refused, outdated, lost, regained, freed }
 
     package var kind: Kind {
         switch self {
@@ -235,6 +235,7 @@ extension AuthorityAnswer {
         case .outdated: .outdated
         case .lost: .lost
         case .regained: .regained
+        case .freed: .freed
         }
     }
 }

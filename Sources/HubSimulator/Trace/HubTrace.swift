@@ -212,7 +212,7 @@ extension TraceBytes {
     private func traced(_ answer: AuthorityAnswer) {
         u8(answer.kind.rawValue)
         switch answer {
-        case .granted(let instances), .refused(let instances, _), .outdated(let instances, _):
+        case .granted(let instances), .refused(let instances, _), .outdated(let instances, _), .freed(let instances):
             for instance in instances { traced(instance) }
         case .lost, .regained: break
         }

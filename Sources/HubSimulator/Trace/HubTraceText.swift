@@ -217,6 +217,7 @@ extension AuthorityAnswer {
         case .outdated(let instances, let epoch): "outdated \(instances.words), \(epoch) was before"
         case .lost: "lost"
         case .regained: "regained"
+        case .freed(let instances): "freed \(instances.words)"
         }
     }
 }

@@ -22,6 +22,8 @@ final class Claimant: Sendable {
         var period = 0
         /// Requests under way in this one.
         var requests = 0
+        /// Opened to renew the lease ahead of time.
+        var renewal = Latch()
     }
 
     let tenure = Tenure()
@@ -56,7 +58,9 @@ final class Claimant: Sendable {
         Task.detached { [self] in
             while !isOver.isOpen {
                 guard let lease = await obtain() else { continue }
+                let watch = Task.detached { await lease.watch { self.changed($0) } }
                 await keep(lease)
+                watch.cancel()
                 close()
                 if givesBack.load(ordering: .relaxed) { _ = await within(Limits.leaseEnd) { await lease.end() } }
             }
@@ -70,6 +74,7 @@ final class Claimant: Sendable {
     func end(isQuiet: Bool) {
         if isQuiet { givesBack.store(true, ordering: .relaxed) }
         isOver.open()
+        state.withLock { $0.renewal }.open()
         if !hasBegun.load(ordering: .relaxed) { hasEnded.open() }
     }
 
@@ -110,7 +115,7 @@ extension Claimant {
         var unconfirmed = state.withLock { $0.children.granted }
         var end = Clock.elapsed()
         var (patience, pause) = (Limits.authorityAnswer, Duration.zero)
-        while await !isOver.wait(atMost: pause) {
+        while await waitToRenew(atMost: pause) {
             let sent = Clock.elapsed()
             let left = sent.duration(to: end)
             switch await within(left > .zero ? min(left, patience) : patience, { try await lease.renew() }) {
@@ -125,6 +130,24 @@ extension Claimant {
                 if Clock.elapsed() >= end { close() }
                 pause = patience / 10
             }
+        }
+    }
+
+    /// - Returns: whether the hub still runs.
+    private func waitToRenew(atMost time: Duration) async -> Bool {
+        _ = await state.withLock { $0.renewal }.wait(atMost: time)
+        state.withLock { $0.renewal = Latch() }
+        return !isOver.isOpen
+    }
+
+    private func changed(_ change: OwnershipChange) {
+        if change == .leaseEnded { state.withLock { $0.renewal }.open() }
+        retry(state.withLock { $0.children.freed(by: change) })
+    }
+
+    private func retry(_ instances: [InstanceID]) {
+        for first in stride(from: 0, to: instances.count, by: Limits.claimsAtOnce) {
+            post(.authorityAnswered(.freed(Array(instances[first...].prefix(Limits.claimsAtOnce)))))
         }
     }
 
@@ -226,7 +249,10 @@ extension Claimant {
             }
         }
         if !granted.isEmpty { post(.authorityAnswered(.granted(granted))) }
-        for (time, instances) in refused { post(.authorityAnswered(.refused(instances, wait: time))) }
+        for (time, instances) in refused {
+            post(.authorityAnswered(.refused(instances, wait: time)))
+            if time > .zero { retry(state.withLock { $0.children.wait(instances) }) }
+        }
         for (epoch, instances) in outdated { post(.authorityAnswered(.outdated(instances, by: epoch))) }
     }
 }

@@ -10,8 +10,17 @@ struct OwnedChildren: Sendable {
         var isGranted = false
     }
 
+    private enum Pending {
+        case sent
+        /// The child was freed after the claim was sent, so a refusal may be out of date.
+        case overtaken
+        case refused
+    }
+
     /// By child, the last claim that was not released.
     private var claimed: [ChildID: Claimed] = [:]
+    /// The claims that were sent and are not granted.
+    private var pending: [ChildID: Pending] = [:]
     private var claims = PiecedQueue<OwnershipClaim>()
     private var releases = PiecedQueue<OwnershipClaim>()
 
@@ -20,6 +29,7 @@ struct OwnedChildren: Sendable {
         case .claim(let new):
             for claim in new {
                 claimed[claim.child] = Claimed(epoch: claim.epoch)
+                pending[claim.child] = nil
                 claims.append(claim)
             }
         case .release(let old):
@@ -27,6 +37,7 @@ struct OwnedChildren: Sendable {
                 // What was never claimed, or is claimed anew, has nothing to be released.
                 guard let known = claimed[claim.child], known.epoch <= claim.epoch else { continue }
                 claimed[claim.child] = nil
+                pending[claim.child] = nil
                 releases.append(claim)
             }
         }
@@ -36,7 +47,9 @@ struct OwnedChildren: Sendable {
     mutating func nextClaims(atMost count: Int) -> [OwnershipClaim] {
         var next: [OwnershipClaim] = []
         while next.count < count, let claim = claims.popFirst() {
-            if claimed[claim.child]?.epoch == claim.epoch { next.append(claim) }
+            guard claimed[claim.child]?.epoch == claim.epoch else { continue }
+            pending[claim.child] = .sent
+            next.append(claim)
         }
         return next
     }
@@ -50,7 +63,28 @@ struct OwnedChildren: Sendable {
     mutating func releaseAgain(_ claims: [OwnershipClaim]) { for claim in claims { releases.append(claim) } }
 
     mutating func wasGranted(_ claim: OwnershipClaim) {
-        if claimed[claim.child]?.epoch == claim.epoch { claimed[claim.child]?.isGranted = true }
+        guard claimed[claim.child]?.epoch == claim.epoch else { return }
+        claimed[claim.child]?.isGranted = true
+        pending[claim.child] = nil
+    }
+
+    /// Records that claims wait for other owners.
+    ///
+    /// - Returns: those that can be retried at once.
+    mutating func wait(_ instances: [InstanceID]) -> [InstanceID] {
+        instances.filter {
+            claimed[$0.child]?.epoch == $0.epoch && pending.updateValue(.refused, forKey: $0.child) == .overtaken
+        }
+    }
+
+    /// - Returns: the refused claims that are worth retrying after this change.
+    mutating func freed(by change: OwnershipChange) -> [InstanceID] {
+        let children = if case .released(let children) = change { children } else { Array(pending.keys) }
+        return children.compactMap { child in
+            guard let before = pending[child], let epoch = claimed[child]?.epoch else { return nil }
+            pending[child] = .overtaken
+            return before == .refused ? InstanceID(child: child, epoch: epoch) : nil
+        }
     }
 
     /// Somebody else owns the child.

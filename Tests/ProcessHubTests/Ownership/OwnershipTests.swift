@@ -102,6 +102,25 @@ struct OwnershipTests {
         }
     }
 
+    @Test(
+        "a refused start goes on as soon as the owner lets go",
+        arguments: [OwnershipChange.released(["c"]), .leaseEnded])
+    func freed(by change: OwnershipChange) async throws {
+        let register = Register()
+        register.change { state in
+            state.leases[99] = .now + .seconds(3_600)
+            state.entries["c"] = Register.Entry(epoch: .none, lease: 99)
+        }
+        try await run(1, register) { cluster in
+            let start = cluster.hubs[0].start(
+                [Child(Bench.self, id: "c", .init())], options: .init(deadline: .seconds(60)))
+            try await eventually { register.state.withLock { $0.refusals > 0 && !$0.watchers.isEmpty } }
+            register.change { $0.entries = [:] }
+            for report in register.state.withLock({ $0.watchers }) { report(change) }
+            #expect(try await start.result.ids == ["c"])
+        }
+    }
+
     @Test("a release that failed is made again, though nothing else happens")
     func release() async throws {
         let register = Register()

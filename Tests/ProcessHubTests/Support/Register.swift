@@ -24,6 +24,8 @@ final class Register: Authority {
         /// Answers this many claims of a request and no more.
         var answers = Int.max
         var failingReleases = 0
+        var refusals = 0
+        var watchers: [@Sendable (OwnershipChange) -> Void] = []
     }
 
     struct Away: Error {}
@@ -78,6 +80,10 @@ final class Register: Authority {
             }
         }
 
+        func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {
+            register.change { $0.watchers.append(report) }
+        }
+
         func end() async { register.change { $0.leases[number] = .now } }
     }
 }
@@ -91,6 +97,7 @@ extension Register.State {
         } else if let last = entries[claim.child], last.lease != lease, last.epoch != claim.predecessor,
             let end = leases[last.lease], end > .now
         {
+            refusals += 1
             return .taken(for: ContinuousClock.now.duration(to: end))
         }
         entries[claim.child] = Register.Entry(epoch: claim.epoch, lease: lease)

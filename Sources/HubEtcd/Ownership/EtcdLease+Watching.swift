@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HubCore
+
+extension EtcdLease {
+    /// Watches for deleted keys. A broken or compacted watch starts again at the current revision, and the hub then checks
+    /// everything that it waits for.
+    func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {
+        let request = EtcdWatch(deletionsFrom: keys.child(""), to: keys.leases.end)
+        while !Task.isCancelled {
+            try? await client.watch(request) { [keys] news in
+                let released = news.keys.compactMap(keys.child(in:))
+                if news.isFirst || released.count < news.keys.count { return report(.leaseEnded) }
+                if !released.isEmpty { report(.released(released)) }
+            }
+            try? await Task.sleep(for: Limits.leaseRetry)
+        }
+    }
+}
