@@ -75,17 +75,32 @@
         }
 
         public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+            try await list(.child, of: hub, after: last, limit: limit)
+        }
+
+        public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+            try await list(.state, of: hub, after: last, limit: limit)
+        }
+
+        private func list(
+            _ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int
+        ) async throws -> [StoredRecord] {
             try await database.read { database in
-                let rows = try Row.fetchAll(
+                let rows = try Row.fetchCursor(
                     database,
                     sql: """
                         select child, version, value from hub_records
-                        where hub = ? and part = 'child' and child > ? order by child limit ?
+                        where hub = ? and part = ? and child > ? order by child limit ?
                         """,
-                    arguments: [hub.rawValue, last?.rawValue ?? "", limit])
-                return rows.map { row in
-                    StoredRecord(key: .init(hub: hub, part: .child, child: ChildID(row["child"] as String)), row: row)
+                    arguments: [hub.rawValue, part.rawValue, last?.rawValue ?? "", limit])
+                var (page, bytes) = ([StoredRecord](), 0)
+                while bytes < Limits.storeBatchBytes, let row = try rows.next() {
+                    let key = StoredRecord.Key(hub: hub, part: part, child: ChildID(row["child"] as String))
+                    let record = StoredRecord(key: key, row: row)
+                    page.append(record)
+                    bytes += record.value.count
                 }
+                return page
             }
         }
     }

@@ -45,11 +45,20 @@ public protocol HubStore: Sendable {
     ///   - last: where the page before this one ended; `nil` for the first.
     ///   - limit: how many may come at most. An empty page is the end.
     func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
+
+    /// Like ``children(of:after:limit:)``, for the part ``StoredRecord/Part/state``. End a page early at a few megabytes.
+    ///
+    /// Only a store that is not shared needs this: its node copies the states to other members. By default it throws.
+    func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
 }
 
 extension HubStore {
     public var isShared: Bool { true }
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore { self }
+
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        throw HubError(.invalidConfiguration, "the store lacks states(of:after:limit:)", outcome: .notExecuted)
+    }
 }
 
 /// What a store keeps under one key.

@@ -28,8 +28,12 @@ public final class MemoryStore: HubStore {
     }
 
     public func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        list(.child, of: hub, after: last, limit: limit)
+    }
+
+    package func list(_ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         let found = records.withLock { records in
-            records.values.filter { $0.key.hub == hub && $0.key.part == .child && $0.key.child > last ?? "" }
+            records.values.filter { $0.key.hub == hub && $0.key.part == part && $0.key.child > last ?? "" }
         }
         return Array(found.sorted { $0.key.child < $1.key.child }.prefix(limit))
     }

@@ -38,7 +38,7 @@ struct DamageTests {
         let problems = ProblemList()
         let files = try RecordFiles(path: folder.path, problems: problems)
         let found = try files.read(records.map(\.key))
-        #expect(try files.children(of: "h", after: nil, limit: 100) == found)
+        #expect(try files.list(.child, of: "h", after: nil, limit: 100) == found)
         return (files, found, problems.all)
     }
 

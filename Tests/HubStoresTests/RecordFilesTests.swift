@@ -67,7 +67,7 @@ struct RecordFilesTests {
     private func children(of hub: HubID, in files: RecordFiles) throws -> [StoredRecord] {
         var all: [StoredRecord] = []
         while true {
-            let page = try files.children(of: hub, after: all.last?.key.child, limit: 7)
+            let page = try files.list(.child, of: hub, after: all.last?.key.child, limit: 7)
             if page.isEmpty { return all }
             all += page
         }
@@ -122,7 +122,7 @@ struct RecordFilesTests {
         let problems = ProblemList()
         let files = try RecordFiles(path: folder.path, problems: problems)
         #expect(try files.read(firstFormat.map(\.key)) == firstFormat)
-        #expect(try files.children(of: "shop", after: nil, limit: 1_000).count == 50)
+        #expect(try files.list(.child, of: "shop", after: nil, limit: 1_000).count == 50)
         #expect(problems.all.isEmpty)
     }
 

@@ -46,7 +46,7 @@ struct StoreFolderOfOne {
         let files = try RecordFiles(path: Self.path)
         var all: [StoredRecord] = []
         while true {
-            let page = try files.children(of: "shop", after: all.last?.key.child, limit: 7)
+            let page = try files.list(.child, of: "shop", after: all.last?.key.child, limit: 7)
             if page.isEmpty { break }
             for record in page {
                 precondition(all.last.map { $0.key.child < record.key.child } ?? true)

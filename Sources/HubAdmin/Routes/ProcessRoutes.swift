@@ -48,7 +48,6 @@ struct ProcessRoutes: Sendable {
             throw HubError(.unknownKind, "this node does not know \(kind)", outcome: .notExecuted)
         }
         let child = try start.child(of: type)
-        try await hub.wake(child.id)
         try await hub.start([child]).result.get()
         return .json(hubs.changed(child.id, in: hub), status: .created)
     }

@@ -17,6 +17,7 @@ package enum CopyMessage: Hashable, Sendable {
     case found(ChildID, FoundCopy)
     /// The sender has no copies of these: it was asked, or dropped them because it takes the children for stopped.
     case lacks([ChildID])
+    case store(StoreMessage)
 }
 
 /// The state of a child that a node kept for another one.

@@ -10,6 +10,7 @@ package struct CopySearch: Hashable, Sendable {
     package private(set) var isComplete = true
     /// Copies of before count for nothing: the child was stopped since, and started anew.
     private let since: Stamp
+    private var givenUp = 0
 
     package init(asking nodes: Set<NodeName>, since: Stamp) {
         unheard = nodes
@@ -18,6 +19,8 @@ package struct CopySearch: Hashable, Sendable {
 
     /// The newest that holds a state; `nil` also if the child was stopped after it.
     package var best: FoundCopy? { latest.flatMap { $0.hasState ? $0 : nil } }
+    /// How many members have not answered, including those that were given up on.
+    package var silent: Int { unheard.count + givenUp }
     package var isOver: Bool { unheard.isEmpty }
     package func awaits(_ node: NodeName) -> Bool { unheard.contains(node) }
 
@@ -36,9 +39,15 @@ package struct CopySearch: Hashable, Sendable {
         unheard.formIntersection(members)
     }
 
+    /// Whether the newest state may be on silent members alone, so that starting the child could overwrite it.
+    ///
+    /// - Parameter isReplicated: every stored state is believed to be on two current members.
+    package func isInconclusive(isReplicated: Bool) -> Bool { silent > (isReplicated || latest != nil ? 1 : 0) }
+
     /// Nobody waits any longer.
     package mutating func giveUp() {
         if !unheard.isEmpty { isComplete = false }
+        givenUp += unheard.count
         unheard = []
     }
 }

@@ -282,7 +282,8 @@ extension HubMachine {
         }
         let origin = hub.registry.origin(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
-        if desired == .stopped {
+        // A child that has just fallen asleep still has a state to erase.
+        if desired == .stopped, origin != DesiredChild.sleep || request.work.isUndo {
             guard origin == request.operation || (request.work.isUndo && origin == undone) else {
                 let outcome: ChildOutcome =
                     request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)
@@ -297,7 +298,9 @@ extension HubMachine {
             return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-        let name = request.work.isUndo ? undone : request.operation
+        var name = request.work.isUndo ? undone : request.operation
+        // The start may have woken the child, and a stop would erase its state.
+        if request.work.isUndo, hub.registry.child(of: slot)?.idle != nil { name = DesiredChild.sleep }
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
         let wished = hub.registry.wish(
             .stopped, since: since, for: item.child, origin: name, at: hub.now, into: &hub.step.actions)

@@ -210,6 +210,10 @@ package enum Limits {
     package static let storeBatchBytes = 4 * 1_024 * 1_024
     /// Children that are read from a store at a time.
     package static let storePage = 1_000
+    /// How long the record of a stop is copied from store to store. A store may delete it after that time.
+    package static let stopCopied: Duration = .seconds(30 * 86_400)
+    /// The shortest pause before an incomplete repair of stored states is repeated.
+    package static let repairRetry: Duration = .seconds(30)
     /// After how long a store that took nothing is asked again; grows while it fails.
     package static let storeRetry: Duration = .milliseconds(250)
     /// After how long a request to a store counts as failed; for a write it doubles each time that it was too short.

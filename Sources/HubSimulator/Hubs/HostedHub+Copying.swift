@@ -83,6 +83,7 @@ extension HostedHub {
                 )
             }
         case .found(let child, let copy): updateSearches(of: child) { $0.heard(copy, from: peer) }
+        case .store: break
         case .lacks(let children):
             for child in children {
                 updateSearches(of: child) { $0.heard(nil, from: peer) }

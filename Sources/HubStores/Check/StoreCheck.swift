@@ -33,7 +33,10 @@ struct StoreCheck: Sendable {
         },
         Rule(text: "names are told apart by their UTF-8 bytes") { try await $0.keepsNames() },
         Rule(text: "children come in the order of their UTF-8 bytes, in pages, each once") {
-            try await $0.listsChildren()
+            try await $0.lists(.child, with: $0.store.children)
+        },
+        Rule(text: "a store that is not shared lists its states in the same way") {
+            $0.store.isShared ? nil : try await $0.lists(.state, with: $0.store.states)
         },
         Rule(text: "of many writers at once, the one with the highest version wins") {
             try await $0.bearsManyWriters()
@@ -160,14 +163,16 @@ struct StoreCheck: Sendable {
         ChildID(String(repeating: "z", count: 255)), "{}", "~", "\u{E9}", "\u{FF5E}", "\u{1F600}",
     ]
 
-    private func listsChildren() async throws -> String? {
-        let records = Self.names.enumerated().map { record(key($1, .child), [1], $0 == 3 ? [] : [UInt8($0)]) }
+    private func lists(
+        _ part: StoredRecord.Part, with list: (HubID, ChildID?, Int) async throws -> [StoredRecord]
+    ) async throws -> String? {
+        let records = Self.names.enumerated().map { record(key($1, part), [1], $0 == 3 ? [] : [UInt8($0)]) }
         // A neighbour's children, and other parts, are not in the list.
         let others = [key("aa", .child, in: "\(hub)!"), key("aa", .state), key("aa", .hub)].map { record($0, [1], [1]) }
         _ = try await store.write(records.reversed() + others)
         var (listed, last): ([StoredRecord], ChildID?) = ([], nil)
         while true {
-            let page = try await store.children(of: hub, after: last, limit: 5)
+            let page = try await list(hub, last, 5)
             guard page.count <= 5 else { return "a page of at most 5 has \(page.count)" }
             guard let end = page.last else { break }
             last = end.key.child

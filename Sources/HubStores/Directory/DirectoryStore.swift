@@ -63,7 +63,11 @@ public final class DirectoryStore: HubStore {
     }
 
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
-        try await worker.read { try $0.children(of: hub, after: last, limit: limit) }
+        try await worker.read { try $0.list(.child, of: hub, after: last, limit: limit) }
+    }
+
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        try await worker.read { try $0.list(.state, of: hub, after: last, limit: limit) }
     }
 
     /// What was wrong in the directory since the program began, in words: each damaged file, and the name under which

@@ -142,14 +142,16 @@ package final class RecordFiles: Sendable {
         return nil
     }
 
-    package func children(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
-        guard let prefix = RecordKey(hub: hub, part: .child, child: ""),
-            var start = RecordKey(hub: hub, part: .child, child: last ?? "")
+    package func list(
+        _ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int
+    ) throws -> [StoredRecord] {
+        guard let prefix = RecordKey(hub: hub, part: part, child: ""),
+            var start = RecordKey(hub: hub, part: part, child: last ?? "")
         else { return [] }
         while limit > 0 {
             let (found, next) = try page(after: start, prefix, limit)
             if !found.isEmpty {
-                return found.map { StoredRecord(key: .init(hub: hub, part: .child, child: $0), record: $1) }
+                return found.map { StoredRecord(key: .init(hub: hub, part: part, child: $0), record: $1) }
             }
             guard let next else { return [] }
             start = next
@@ -171,11 +173,13 @@ package final class RecordFiles: Sendable {
         var merged = try MergedRecords([recent.source, merging.source] + tables.map { $0.records(after: start) })
         var found: [(ChildID, LoadedRecord)] = []
         var last: RecordKey?
-        for _ in 0..<limit {
+        var bytes = 0
+        for _ in 0..<limit where bytes < HubCore.Limits.storeBatchBytes {
             let versions = try merged.next()
             guard let key = versions.first?.key, key.begins(with: prefix) else { return (found, nil) }
             if let child = key.child(after: prefix), let record = try versions.loadNewest() {
                 found.append((child, record))
+                bytes += record.value.count
             }
             last = key
         }

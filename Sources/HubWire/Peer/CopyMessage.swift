@@ -33,6 +33,9 @@ extension CopyMessage {
                 try copy.state.encode(into: &writer)
                 try writer.origin(of: copy)
             case .lacks(let children): try writer.children(children, 7)
+            case .store(let message):
+                writer.u8(8)
+                try message.encode(into: &writer)
             }
         }
     }
@@ -65,6 +68,9 @@ extension CopyMessage {
             copy.child = try fields.origin()
             self = .found(child, copy)
         case 7: self = .lacks(try fields.names(try fields.rowCount()))
+        case 8:
+            guard let message = try StoreMessage(from: &fields) else { return nil }
+            self = .store(message)
         default: return nil
         }
         try fields.skipExtensionFields()

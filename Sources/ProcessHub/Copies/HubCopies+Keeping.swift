@@ -16,6 +16,9 @@ extension HubCopies {
         case .dropped(let children):
             for child in children { dismiss(child, by: peer) }
         case .holds(let children): for flow in flows(of: children) { flow.update { $0.inherit(peer) } }
+        case .store(let message):
+            storage?.noteSleepers()
+            repair?.received(message, from: peer)
         case .wanted(let children): answer(children, to: peer)
         case .found(let child, let copy): heard(copy.hasState || copy.isErased ? copy : nil, of: child, from: peer)
         case .lacks(let children):

@@ -20,16 +20,16 @@ extension HubCopies {
         }
         if let plan {
             // Who sleeps begins anew with each call that wakes it.
-            let (found, fault) = await search(child, since: order.child.idle == nil ? order.since : .zero)
+            let found = await search(child, since: order.child.idle == nil ? order.since : .zero)
             left.copy = found.best
-            left.isUnbroken = found.isComplete && fault == nil && plan.isSynchronous
+            left.isUnbroken = found.isComplete && plan.isSynchronous
             if let epoch = found.best?.state.gate.epoch, epoch > order.epoch {
                 (left.laterEpoch, left.fault) = (
                     epoch, "its state was kept under a later epoch, by a clock that was ahead"
                 )
                 return left
             }
-            if found.best == nil, let fault {
+            if let fault = found.fault {
                 left.fault = fault
                 return left
             }
@@ -49,13 +49,22 @@ extension HubCopies {
         return left
     }
 
-    /// - Returns: what was found, and why the store could not be read.
-    func search(_ child: ChildID, since: Stamp) async -> (CopySearch, fault: String?) {
+    /// Looks for the newest state of a child.
+    ///
+    /// - Returns: `fault` says why the child must not start with what was found.
+    func search(_ child: ChildID, since: Stamp) async -> (best: FoundCopy?, isComplete: Bool, fault: String?) {
+        var stored: FoundCopy?
+        var fault: String?
         do {
-            return (await search(child, since: since, stored: try await storage?.load([child])[child]), nil)
+            stored = try await storage?.load([child])[child]
         } catch {
-            return (await search(child, since: since, stored: nil), "its store cannot be read: \(error)")
+            fault = "its store cannot be read: \(error)"
         }
+        let found = await search(child, since: since, stored: stored)
+        if let repair, found.isInconclusive(isReplicated: repair.isSettled) {
+            return (nil, false, "members that may have its state do not answer")
+        }
+        return (found.best, found.isComplete && fault == nil, found.best == nil ? fault : nil)
     }
 
     private func search(_ child: ChildID, since: Stamp, stored: FoundCopy?) async -> CopySearch {
@@ -74,10 +83,12 @@ extension HubCopies {
         }
         if search.search.isOver { return search.search }
         ask(for: child)
-        if !search.strangers.isEmpty, await !search.isOver.wait(atMost: Limits.copySearchOfStrangers) {
+        if await !search.isOver.wait(atMost: Limits.copySearchOfStrangers) {
             giveUpStrangers(of: child)
+            // Each state is on two disks, so one failing disk need not hold up every call that wakes a child.
+            let silent = state.withLock { $0.searches[child]?.first { $0.isOver === search.isOver }?.search.silent }
+            if silent != 1 || repair?.isSettled != true { _ = await search.isOver.wait(atMost: Limits.copySearch) }
         }
-        _ = await search.isOver.wait(atMost: Limits.copySearch)
         return state.withLock { state in
             guard let place = state.searches[child]?.firstIndex(where: { $0.isOver === search.isOver }),
                 var found = state.searches[child]?.remove(at: place).search

@@ -52,13 +52,24 @@ extension HubCopies {
         if next <= now { instances.sleep(instance) } else { look(at: child, on: next) }
     }
 
+    func mentionSleepers(to peer: NodeName) { if storage?.hasSleepers == true { send(.store(.hasSleepers), to: peer) } }
+
+    /// Saves changed metadata and tags with the state, which is all that is stored of a sleeping child.
+    func updateSleepers(_ rows: [ReadRow]) {
+        guard storage?.hasSleepers == true else { return }
+        for row in rows {
+            guard case .wished(_, let metadata, let tags, _) = row.content else { continue }
+            state.withLock { $0.flows[row.child] }?.revise(metadata: metadata, tags: tags)
+        }
+    }
+
     /// What a child is made from that sleeps somewhere; `nil` if there is none.
     ///
     /// - Throws: ``HubError`` if the store cannot say.
     func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
         guard storage != nil else { return nil }
-        let (found, fault) = await search(child, since: .zero)
-        if found.best == nil, let fault { throw HubError(.notStored, "\(child): \(fault)", outcome: .notExecuted) }
+        let found = await search(child, since: .zero)
+        if let fault = found.fault { throw HubError(.notStored, "\(child): \(fault)", outcome: .notExecuted) }
         return found.best?.child
     }
 }

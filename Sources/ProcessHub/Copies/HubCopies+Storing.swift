@@ -45,10 +45,11 @@ extension HubCopies {
     func erase(_ rows: [ReadRow], isAsked: @autoclosure () -> Bool) {
         guard let storage else { return }
         for row in rows {
-            guard case .stopped(let stamp)? = row.end,
-                let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind,
-                // A kind that this node does not run may have a state.
-                calls.kinds.plan(of: kind).map({ $0.handover != nil }) ?? true
+            guard case .stopped(let stamp)? = row.end else { continue }
+            // A child that has just fallen asleep is unknown to readers. A kind that this node does not run may have a state.
+            let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind
+            guard kind != nil || storage.hasSleepers,
+                kind.flatMap(calls.kinds.plan(of:)).map({ $0.handover != nil }) ?? true
             else { continue }
             // One node is enough to tell a store that all share.
             if !storage.isShared || stamp.incarnation == calls.incarnation || isAsked() {

@@ -51,6 +51,8 @@ final class HubCopies: Sendable {
     private let kinds: Set<ProcessKind>
     /// What outlives the nodes; `nil` if nothing does.
     let storage: HubStorage?
+    /// `nil` unless each node has a store of its own.
+    let repair: StoreRepair?
     private let strategy: any RedundancyStrategy
     /// No child has copies, as far as this node's configuration goes.
     let isSingle: Bool
@@ -65,13 +67,19 @@ final class HubCopies: Sendable {
     var own: NodeName { calls.name }
 
     init(
-        _ hub: HubID, kinds: Set<ProcessKind>, _ strategy: any RedundancyStrategy,
+        _ hub: HubID, kinds: Set<ProcessKind>, _ strategy: any RedundancyStrategy, repairDelay: Duration,
         _ placement: CopyPlacement, _ storage: HubStorage?, _ instances: Instances, _ logger: Logger,
         send: @escaping @Sendable (CopyMessage, NodeName) -> Void
     ) {
         self.hub = hub
         self.kinds = kinds
         self.strategy = strategy
+        repair = storage.flatMap { storage in
+            if storage.isShared { return nil }
+            return StoreRepair(storage, delay: repairDelay, instances.calls, logger) {
+                send(.store($0), $1)
+            }
+        }
         self.storage = storage
         self.instances = instances
         sendMessage = send
@@ -137,6 +145,7 @@ extension HubCopies {
         // A process of that name may have been here before: the new one has nothing of what it held.
         for node in strangers { linked(node, isNew: true) }
         for search in over { search.open() }
+        repair?.see(view.members)
         if view[own]?.service == .inService { storage?.remember(members: view.members.map(\.name)) }
         for change in changes where tellsMembers {
             let later = change.advanced(by: .milliseconds(10))
@@ -156,12 +165,15 @@ extension HubCopies {
     ///
     /// - Parameter isNew: it is another process than before.
     func linked(_ peer: NodeName, isNew: Bool = false) {
-        if !tellsMembers { return }
+        if !tellsMembers { return mentionSleepers(to: peer) }
         greet(peer, asks: true)
         for flow in state.withLock({ Array($0.flows.values) }) { flow.update { $0.linked(peer, isNew: isNew) } }
     }
 
-    func greet(_ peer: NodeName, asks: Bool) { send(.keeps(kinds.sorted(), asks: asks), to: peer) }
+    func greet(_ peer: NodeName, asks: Bool) {
+        mentionSleepers(to: peer)
+        send(.keeps(kinds.sorted(), asks: asks), to: peer)
+    }
 
     /// Members came or went, or said that they keep copies.
     func chooseAgain() {
@@ -193,6 +205,7 @@ extension HubCopies {
 
     /// Readers of this node learn what the hub's machine knows.
     func published(_ rows: [ReadRow]) {
+        updateSleepers(rows)
         var (gone, missing, moved) = ([ChildID](), [ChildID](), [NodeName: [ChildID]]())
         var lacked: [NodeName: [ChildID]] = [:]
         state.withLock { state in
@@ -236,6 +249,7 @@ extension HubCopies {
 
     /// The hub ends on this node.
     func end() {
+        repair?.end()
         let children = state.withLock { state in
             state.isOver = true
             state.child = nil

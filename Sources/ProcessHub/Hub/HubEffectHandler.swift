@@ -52,7 +52,8 @@ final class HubEffectHandler: Sendable {
             node: instances.calls.name, kinds: kinds, configuration.redundancy, configuration.distribution,
             margin: margin)
         let copies = HubCopies(
-            hub, kinds: kinds, configuration.redundancy, placement, storage, instances, logger
+            hub, kinds: kinds, configuration.redundancy, repairDelay: configuration.formerMembersTime, placement,
+            storage, instances, logger
         ) { sender.send($0, to: $1) }
         let claimant = configuration.authority.map { authority in
             Claimant(authority, for: hub, instances.calls, logger) { state.post($0) }

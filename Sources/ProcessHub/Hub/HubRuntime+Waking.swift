@@ -45,13 +45,35 @@ extension HubRuntime {
     ///
     /// - Throws: ``HubError`` if the store cannot say whether one of them sleeps.
     func wake(_ children: [ChildID]) async throws {
-        try await withThrowingTaskGroup(of: Void.self) { group in
-            for (place, child) in children.filter({ !isKnown($0) }).enumerated() {
-                if place >= Limits.copiesPerMessage { try await group.next() }
-                try Task.checkCancellation()
-                group.addTask { if let made = try await self.sleeping(child) { _ = await self.start(made) } }
+        let asleep = try await sleeping(children.filter { !isKnown($0) })
+        if !asleep.isEmpty { _ = await start(asleep) }
+    }
+
+    /// The children with an idle time among these, awake or asleep.
+    func sleepers(among ids: [ChildID]) async throws -> [ChildID: Child] {
+        guard storage?.hasSleepers == true else { return [:] }
+        var (sleepers, unknown) = ([ChildID: Child](), [ChildID]())
+        for id in ids where (try? id.validate()) != nil {
+            guard isKnown(id), let child = child(id) else {
+                unknown.append(id)
+                continue
             }
-            try await group.waitForAll()
+            if child.idle != nil { sleepers[id] = child }
+        }
+        for child in try await sleeping(unknown) { sleepers[child.id] = child }
+        return sleepers
+    }
+
+    private func sleeping(_ ids: [ChildID]) async throws -> [Child] {
+        try await withThrowingTaskGroup(of: Child?.self) { group in
+            var found: [Child] = []
+            for (place, id) in ids.enumerated() {
+                if place >= Limits.copiesPerMessage, case let child?? = try await group.next() { found.append(child) }
+                try Task.checkCancellation()
+                group.addTask { try await self.sleeping(id) }
+            }
+            for try await case let child? in group { found.append(child) }
+            return found
         }
     }
 
@@ -68,7 +90,7 @@ extension HubRuntime {
         do throws(HubError) {
             // What sleeps knows best what it is made from.
             if let made = try await sleeping(child) ?? origin {
-                fault = await start(made)
+                fault = await start([made])
                 isStarted = fault == nil
             }
         } catch {
@@ -87,10 +109,11 @@ extension HubRuntime {
     }
 
     /// - Returns: why it does not run.
-    private func start(_ child: Child) async -> HubError? {
+    private func start(_ children: [Child]) async -> HubError? {
         do throws(HubError) {
             // Many may call it at a time, on all nodes: it is started once.
-            try await start([child], StartOptions(existing: .keep)).outcome().check()
+            let record = OperationRecord(children.map(\.id))
+            try await start(children, StartOptions(existing: .keep), as: record).outcome().check()
             return nil
         } catch {
             return error

@@ -103,6 +103,7 @@ final class HubRuntime: NodeComponent {
 extension HubRuntime {
     var storage: HubStorage? { handler.storage }
     var copies: HubCopies { handler.copies }
+    var claimant: Claimant? { handler.claimant }
 
     var mayJoin: Bool { recall?.mayJoin.isOpen ?? true }
     var isPrepared: Bool { recall?.isPrepared.isOpen ?? true }
@@ -127,7 +128,7 @@ extension HubRuntime {
         }
         let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         driver.start(with: recalled.map { [$0] } ?? [])
-        handler.claimant?.begin()
+        claimant?.begin()
         for one in early where one.record.isSent() {
             driver.post(one.event(Clock.elapsed().duration(to: one.deadline)))
         }
@@ -237,7 +238,15 @@ extension HubRuntime {
     func drain(within time: Duration) async {
         let end = Clock.elapsed().advanced(by: time + Limits.childShutdown)
         hooks.tell(.hubShutdown, id)
+        let endOfMoves = Clock.elapsed().advanced(by: time)
         await moveOff(within: time)
+        do throws(StoreRepair.Unfinished) {
+            // One copy is enough for now: the members that stay make the second.
+            try await copies.repair?.evacuate(copies: 1, by: endOfMoves)
+        } catch {
+            logger.warning(
+                "some stored states may be on this node only: keep its store", metadata: ["why": "\(error.why)"])
+        }
         await hooks.settled(atMost: min(Limits.hookTime, Clock.elapsed().duration(to: end)))
     }
 
@@ -269,10 +278,18 @@ extension HubRuntime {
 
     func empty(within time: Duration) async -> DrainReceipt {
         guard hasBegun else { return DrainReceipt() }
+        let end = Clock.elapsed().advanced(by: time)
         let emptying = handler.beginEmptying()
         driver.post(.emptyAsked(deadline: time))
         _ = await emptying.isOver.wait(atMost: time + Limits.operationGrace)
-        return handler.endEmptying(emptying)
+        var receipt = handler.endEmptying(emptying)
+        do throws(StoreRepair.Unfinished) {
+            try await copies.repair?.evacuate(copies: 2, by: end)
+        } catch {
+            let why = "the stored states from this id on may lack a copy: \(error.why)"
+            receipt.failed.append(DrainReceipt.Failed(hub: id, child: error.child, why: why))
+        }
+        return receipt
     }
 
     func end() {
@@ -284,7 +301,7 @@ extension HubRuntime {
         recall?.end()
         distribution.end()
         handler.copies.end()
-        handler.claimant?.end(isQuiet: instances.hasEnded(id))
+        claimant?.end(isQuiet: instances.hasEnded(id))
         driver.stop()
         handler.unbind()
         for one in early { one.record.fail(left()) }
@@ -294,21 +311,82 @@ extension HubRuntime {
         hooks.end()
     }
 
-    func ended() async { await handler.claimant?.ended() }
+    func ended() async { await claimant?.ended() }
 }
 
 // MARK: - What users ask
 
 extension HubRuntime {
+    /// Starts children. One that is asleep counts as started already.
     func start(_ children: [Child], _ options: StartOptions) -> OperationRecord {
-        let ids = children.map(\.id)
-        var (accepted, refused) = sift(children, options.nodes, isUnique: options.onFailure == .rollBack)
+        let record = OperationRecord(children.map(\.id))
+        guard let storage, storage.hasSleepers || !handler.ready.isOpen else {
+            return start(children, options, as: record)
+        }
+        return prepare(record, within: options.deadline) {
+            try await self.sleepers(among: record.children)
+        } then: { sleepers, time in
+            var (children, options, taken) = (children, options, [Int: ChildFailure]())
+            options.deadline = time
+            for (place, id) in record.children.enumerated() {
+                guard let sleeper = sleepers[id] else { continue }
+                if options.existing != .keep || sleeper.kind != children[place].kind {
+                    let route = self.calls.table[ProcessID(hub: self.id, child: id)]?.route
+                    taken[place] = ChildFailure(id, .alreadyStarted(route))
+                } else if children[place].idle == nil || !options.isDeclared {
+                    children[place] = sleeper
+                }
+            }
+            _ = self.start(children, options, refusing: taken, as: record)
+        }
+    }
+
+    /// Does the asynchronous first step of an operation once the hub is ready, then continues with the time that is left.
+    private func prepare<Value: Sendable>(
+        _ record: OperationRecord, within time: Duration, _ step: @escaping @Sendable () async throws -> Value,
+        then next: @escaping @Sendable (Value, Duration) -> Void
+    ) -> OperationRecord {
+        let end = Clock.elapsed().advanced(by: time)
+        // It ends by the deadline.
+        Task.detached {
+            let result = await self.calls.deadlines.within(time) {
+                try await self.whenReady()
+                return try await step()
+            }
+            switch result {
+            case .success(let value)?: next(value, Clock.elapsed().duration(to: end))
+            case .failure(let fault as HubError)?: record.fail(fault)
+            case .failure?, nil: record.fail(self.neverAsked())
+            }
+        }
+        return record
+    }
+
+    /// Asks for an operation on children that may be asleep. They are woken first, because the registry does not know them.
+    private func ask(
+        _ record: OperationRecord, waking ids: [ChildID], _ time: Duration,
+        _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
+    ) -> OperationRecord {
+        if storage == nil || ids.allSatisfy(isKnown) { return ask(record, ids.isEmpty, time, event) }
+        return prepare(record, within: time) {
+            try await self.wake(ids)
+        } then: { _, time in
+            _ = self.ask(record, false, time, event)
+        }
+    }
+
+    /// Starts children without looking for sleeping ones.
+    func start(
+        _ children: [Child], _ options: StartOptions, refusing taken: [Int: ChildFailure] = [:],
+        as record: OperationRecord
+    ) -> OperationRecord {
+        var (accepted, refused) = sift(children, options.nodes, taken, isUnique: options.onFailure == .rollBack)
         if options.onFailure == .rollBack, !refused.isEmpty {
-            refused = Self.rolledBack(ids, because: refused)
+            refused = Self.rolledBack(record.children, because: refused)
             accepted = []
         }
-        return ask(OperationRecord(ids, refused: refused), accepted.isEmpty, options.deadline) {
-            [accepted] number, time in
+        record.refuse(refused)
+        return ask(record, accepted.isEmpty, options.deadline) { [accepted] number, time in
             var options = options
             options.deadline = time
             return .startAsked(number, accepted, options)
@@ -319,9 +397,9 @@ extension HubRuntime {
     ///
     /// - Parameter isUnique: whether a child that is named again is taken out too; otherwise the machine refuses it.
     private func sift(
-        _ children: [Child], _ nodes: [ChildID: [NodeName]], isUnique: Bool
+        _ children: [Child], _ nodes: [ChildID: [NodeName]], _ taken: [Int: ChildFailure], isUnique: Bool
     ) -> (accepted: [Child], refused: [Int: ChildFailure]) {
-        var refused: [Int: ChildFailure] = [:]
+        var refused = taken
         var seen: Set<ChildID> = []
         let isUnique = isUnique && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
@@ -351,7 +429,6 @@ extension HubRuntime {
         return all
     }
 
-    /// A child that sleeps is woken to be stopped: nobody else knows it.
     func stop(_ ids: [ChildID], _ options: StopOptions) -> OperationRecord {
         var refused: [Int: ChildFailure] = [:]
         var accepted: [ChildID] = []
@@ -365,7 +442,8 @@ extension HubRuntime {
                 refused[place] = ChildFailure(id, error)
             }
         }
-        let record = OperationRecord(ids, refused: refused)
+        let record = OperationRecord(ids)
+        record.refuse(refused)
         letGo(accepted, before: record)
         var options = options
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
@@ -374,27 +452,14 @@ extension HubRuntime {
             options.deadline = time
             return .stopAsked(number, accepted, options)
         }
-        let maySleep = storage != nil && !accepted.allSatisfy(isKnown)
-        guard maySleep else { return ask(record, accepted.isEmpty, options.deadline, event) }
-        let end = Clock.elapsed().advanced(by: options.deadline)
-        // It ends by the deadline.
-        Task.detached { [accepted, options] in
-            let woken = await self.calls.deadlines.within(options.deadline) {
-                try await self.whenReady()
-                try await self.wake(accepted)
-            }
-            guard woken != nil else { return record.fail(self.neverAsked()) }
-            if case .failure(let fault as HubError)? = woken { return record.fail(fault) }
-            _ = self.ask(record, false, Clock.elapsed().duration(to: end), event)
-        }
-        return record
+        return ask(record, waking: accepted, options.deadline, event)
     }
 
     func restart(_ id: ChildID, deadline: Duration) throws(HubError) -> OperationRecord {
         try id.validate()
         let record = OperationRecord([id])
         letGo([id], before: record)
-        return ask(record, false, deadline) { number, time in .restartAsked(number, id, deadline: time) }
+        return ask(record, waking: [id], deadline) { number, time in .restartAsked(number, id, deadline: time) }
     }
 
     /// Processes that cannot end before the code has that asks for it: for that code they have ended when they begin to.
@@ -413,14 +478,14 @@ extension HubRuntime {
         try id.validate()
         if let metadata { try ChildRules.check(metadata: metadata, of: id) }
         if let tags { try ChildRules.check(tags: tags, of: id) }
-        return ask(OperationRecord([id]), false, deadline) { number, time in
+        return ask(OperationRecord([id]), waking: [id], deadline) { number, time in
             .changeAsked(number, id, metadata: metadata, tags: tags, deadline: time)
         }
     }
 
     func move(_ id: ChildID, to node: NodeName, deadline: Duration) throws(HubError) -> OperationRecord {
         try id.validate()
-        return ask(OperationRecord([id]), false, deadline) { number, time in
+        return ask(OperationRecord([id]), waking: [id], deadline) { number, time in
             .moveAsked(number, id, to: node, deadline: time)
         }
     }
@@ -510,8 +575,10 @@ extension HubRuntime {
                     missing = self.unsettled(of: missing, after: outcome)
                 } catch {
                     if self.isOver { return }
-                    return self.logger.error(
-                        "the declared children could not be started", metadata: ["why": "\(error)"])
+                    guard error.code == .notStored || error.code == .deadlineExceeded else {
+                        return self.logger.error(
+                            "the declared children could not be started", metadata: ["why": "\(error)"])
+                    }
                 }
                 if !missing.isEmpty { try? await Task.sleep(for: Limits.declaredRetry, clock: .continuous) }
             }

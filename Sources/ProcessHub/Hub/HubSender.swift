@@ -123,7 +123,7 @@ final class HubSender: Sendable {
         }
         let (rest, state, move) = message.parted(hub)
         if state.count <= Limits.smallStateBytes, let bytes = Self.bytes(of: .copy(message)),
-            bytes.count <= Limits.smallStateBytes
+            bytes.count <= Limits.smallStateBytes || move == nil
         {
             // A dismissal must not overtake the last state.
             let isInOrder = if case .dropped = message { true } else { move != nil }
@@ -170,6 +170,8 @@ extension CopyMessage {
             let (bytes, epoch) = (copy.state.bytes, copy.state.gate.epoch)
             copy.state.bytes = []
             return (.found(child, copy), bytes, StateCarrier.Move(hub, child, epoch))
+        case .store(.states(let request, let bytes)):
+            return (.store(.states(request: request, [])), bytes, StateCarrier.Move(hub, "", .none))
         default: return (self, [], nil)
         }
     }
@@ -188,6 +190,7 @@ extension HubMessage {
         case .copy(.found(let child, var copy)):
             copy.state.bytes = state
             return .copy(.found(child, copy))
+        case .copy(.store(.states(let request, _))): return .copy(.store(.states(request: request, state)))
         default: return nil
         }
     }

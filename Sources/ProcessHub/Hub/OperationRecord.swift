@@ -8,6 +8,8 @@ final class OperationRecord: Sendable {
     private struct State {
         /// By child; those that the machine has not decided are missing.
         var answers: [ChildAnswer] = []
+        /// The children that were refused before the machine was asked, by index.
+        var refused: [Int: ChildFailure] = [:]
         /// Those that are being stopped and cannot end before this operation has.
         var insiders: [ChildID: ChildOutcome] = [:]
         /// How many children the machine was asked to stop, if some may be insiders.
@@ -27,15 +29,12 @@ final class OperationRecord: Sendable {
 
     /// In the order they were asked for; a child that is named twice stands here twice.
     let children: [ChildID]
-    /// Those that were refused before the machine heard of them, by their place.
-    private let refused: [Int: ChildFailure]
     private let state = Mutex(State())
     private let ended = Latch()
 
-    init(_ children: [ChildID], refused: [Int: ChildFailure] = [:]) {
-        self.children = children
-        self.refused = refused
-    }
+    init(_ children: [ChildID]) { self.children = children }
+
+    func refuse(_ refused: [Int: ChildFailure]) { if !refused.isEmpty { state.withLock { $0.refused = refused } } }
 
     /// It names no child at all.
     var isOfNothing: Bool { children.isEmpty }
@@ -67,7 +66,7 @@ final class OperationRecord: Sendable {
     func answer(_ answers: [ChildAnswer]) {
         let isDecided = state.withLock { state in
             // All at once: whoever brings the answers of many is not to copy them again and again.
-            if state.answers.isEmpty { state.answers.reserveCapacity(children.count - refused.count) }
+            if state.answers.isEmpty { state.answers.reserveCapacity(children.count - state.refused.count) }
             state.answers.append(contentsOf: answers)
             if !state.insiders.isEmpty { for answer in answers { state.insiders[answer.child] = nil } }
             return state.isDecided
@@ -123,11 +122,11 @@ final class OperationRecord: Sendable {
         await ended.wait()
         let state = state.withLock { $0 }
         if let fault = state.fault { throw fault }
-        let decided = byPlace(state.answers) ?? byChild(state.answers)
+        let decided = byPlace(state.answers, state.refused) ?? byChild(state.answers)
         var outcome = OperationOutcome(isRolledBack: state.isRolledBack)
         outcome.children.reserveCapacity(children.count)
         for (place, child) in children.enumerated() {
-            if let failure = refused[place] {
+            if let failure = state.refused[place] {
                 outcome.children.append((child, .failed(failure)))
             } else if let decision = decided(place, child) {
                 outcome.children.append((child, .done(decision)))
@@ -140,7 +139,9 @@ final class OperationRecord: Sendable {
     }
 
     /// The answers by their places, if there is one for each child; a child that is named twice may have been asked for once.
-    private func byPlace(_ answers: [ChildAnswer]) -> ((Int, ChildID) -> ChildOutcome?)? {
+    private func byPlace(
+        _ answers: [ChildAnswer], _ refused: [Int: ChildFailure]
+    ) -> ((Int, ChildID) -> ChildOutcome?)? {
         guard answers.count == children.count - refused.count else { return nil }
         let asked = refused.isEmpty ? nil : children.indices.filter { refused[$0] == nil }
         var answerOf = [Int32](repeating: -1, count: children.count)

@@ -31,6 +31,7 @@ final class HubStorage: Sendable {
     private let memory = Mutex(Memory())
     /// How many problems of a directory were logged.
     private let problems = Mutex(0)
+    private let sleepers = Atomic(false)
 
     init(_ store: any HubStore, of hub: HubID, _ calls: CallDriver, _ logger: Logger) {
         self.hub = hub
@@ -75,6 +76,7 @@ final class HubStorage: Sendable {
 extension HubStorage {
     /// - Parameter isMine: whether this node writes a wish; where all write to one store, one of them is enough.
     func record(_ records: DesiredRecords, isMine: (DesiredChild) -> Bool) {
+        if !hasSleepers, records.wishes.contains(where: \.isOfSleeper) { noteSleepers() }
         for wish in records.wishes where !wish.isOfSleeper && (!isShared || isMine(wish)) {
             write(.child, wish.id, wish.version.bytes) { () throws(WireFault) in try StoredForm.bytes(of: wish) }
         }
@@ -110,6 +112,9 @@ extension HubStorage {
                     unreadable(record.key, error)
                 }
             }
+        }
+        if try await !reader.read([self.key(.hub, Self.sleepersMark)]).isEmpty {
+            sleepers.store(true, ordering: .relaxed)
         }
         let key = key(.hub, ChildID(node.rawValue))
         guard let own = try await reader.read([key]).first, !own.value.isEmpty else {
@@ -179,8 +184,8 @@ extension HubStorage {
         defer { logProblems() }
         var newest: [ChildID: StoredRecord] = [:]
         for child in children { newest[child] = writer.unwritten(key(.state, child)) }
-        // To a store that all share another node may have written a later state than the one that waits here.
-        let keys = children.filter { isShared || newest[$0] == nil }.map { key(.state, $0) }
+        // Another node may have put a later state into the store than the one that waits here.
+        let keys = children.filter { isShared || hasSleepers || newest[$0] == nil }.map { key(.state, $0) }
         for record in try await reader.read(keys) {
             let isLater = newest[record.key.child]?.version.lexicographicallyPrecedes(record.version) ?? true
             if isLater { newest[record.key.child] = record }
@@ -202,6 +207,47 @@ extension HubStorage {
             unreadable(record.key, error)
             return nil
         }
+    }
+}
+
+// MARK: - Sleeping children
+
+extension HubStorage {
+    /// The other records of its part are named after nodes, and node names have no control characters.
+    private static let sleepersMark = ChildID("\tsleepers")
+
+    /// Whether any child of the hub has ever had an idle time. Without one, starts need not look into the store.
+    var hasSleepers: Bool { sleepers.load(ordering: .relaxed) }
+
+    func noteSleepers() {
+        if !sleepers.exchange(true, ordering: .relaxed) { write(.hub, Self.sleepersMark, [1]) { [1] } }
+    }
+
+    /// The next page of all states. The first page waits for pending writes.
+    func states(after last: ChildID?) async throws -> [StoredState] {
+        if last == nil {
+            let isWritten = Latch()
+            writer.afterWrites { _ in isWritten.open() }
+            _ = await isWritten.waitUnlessCancelled()
+        }
+        let page = try await store.states(of: hub, after: last, limit: Limits.storePage)
+        guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
+            throw Fault(description: "the store's pages of states are not in order")
+        }
+        return page.map { StoredState(child: $0.key.child, version: $0.version, value: $0.value) }
+    }
+
+    /// The children whose states are stored only in an earlier version, or not at all.
+    func missing(among states: [StoredState]) async throws -> [ChildID] {
+        let stored = try await reader.read(states.map { key(.state, $0.child) })
+        let versions = Dictionary(stored.map { ($0.key.child, $0.version) }) { first, _ in first }
+        return states.filter { versions[$0.child]?.lexicographicallyPrecedes($0.version) ?? true }.map(\.child)
+    }
+
+    /// Writes states from another node's store. They bypass the writer, because their sender retries.
+    func adopt(_ states: [StoredState]) async throws {
+        _ = try await store.write(
+            states.map { StoredRecord(key: key(.state, $0.child), version: $0.version, value: $0.value) })
     }
 }
 

@@ -40,6 +40,8 @@ final class CopyFlow: Sendable {
         /// `nil` until the instance is in service.
         var source: CopySource?
         var latest: FoundCopy?
+        /// The child as it is to be woken; `nil` if it never sleeps.
+        var sleeper: Child?
         var waiters: [Waiter] = []
         var wake: Instant?
         var isOver = false
@@ -75,6 +77,7 @@ final class CopyFlow: Sendable {
         hasState = plan != nil
         reads = plan?.reads ?? []
         self.perform = perform
+        if child.idle != nil { state.withLock { $0.sleeper = child } }
     }
 
     var latest: FoundCopy? { state.withLock { $0.latest } }
@@ -118,7 +121,7 @@ final class CopyFlow: Sendable {
             let last = state.latest?.state
             let isNews = handed.bytes != last?.bytes || handed.gate.epoch != last?.gate.epoch
             guard let number = state.source?.took(handed.gate.version, isNews: isNews, at: now) else { return }
-            state.latest = FoundCopy(state: handed, number: number, child: child.idle == nil ? nil : child)
+            state.latest = FoundCopy(state: handed, number: number, child: state.sleeper)
         }
         update { _ in }
     }
@@ -137,6 +140,18 @@ final class CopyFlow: Sendable {
             return state.waiters
         }
         for waiter in left { waiter.go(why) }
+    }
+
+    func revise(metadata: [String: MetadataValue], tags: Set<String>) {
+        let isNews = state.withLock { state in
+            guard let sleeper = state.sleeper, sleeper.metadata != metadata || sleeper.tags != tags else {
+                return false
+            }
+            state.sleeper?.metadata = metadata
+            state.sleeper?.tags = tags
+            return true
+        }
+        if isNews { update { $0.renewed() } }
     }
 
     func woken(for instant: Instant) {

@@ -87,6 +87,8 @@ struct OperationMessageTests {
         .copy(.keeps(["k"], asks: true)),
         .copy(.held("a", Epoch(Stamp(time: 7, incarnation: Incarnation(rawValue: 8))), number: 3)),
         .copy(.dropped(["a"])), .copy(.holds(["a", "b"])), .copy(.wanted(["a"])), .copy(.lacks(["a"])),
+        .copy(.store(.hasSleepers)), .copy(.store(.offer(request: 1, [StoredState(child: "a", version: [1, 2])]))),
+        .copy(.store(.states(request: 2, [7]))), .copy(.store(.missing(request: 3, ["a", "b"]))),
         .cluster(
             ClusterNews(
                 reset: stamp, size: 5, leaves: 2, hasBegun: true, lost: [.init(name: "b", age: .seconds(9))])),

@@ -77,8 +77,7 @@ struct HookClusterTests {
             _ = try await cluster.hubs[0].start(Self.children).result.get()
             try await cluster.agree(on: Set(Self.ids))
             try cluster.hubs[0].addHooks(EveryKey.hooks(journal))
-            // To the others it is as if its process had ended.
-            await cluster.nodes[2].calls.switchboard?.shutdown()
+            await cluster.hubs[2].crash()
             try await Cluster(hubs: Array(cluster.hubs.prefix(2))).agree(on: Set(Self.ids))
             try await eventually { journal.entries.contains("postClusterLeave c") }
             let lines = Self.outline(journal, since: "preClusterLeave c")

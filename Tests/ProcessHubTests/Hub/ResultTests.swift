@@ -113,7 +113,8 @@ struct ResultTests {
     @Test("answers are found by their places, also where some children were refused or are named twice")
     func places() async throws {
         let refused = [1: ChildFailure("bad", HubError(.unknown, of: "bad"))]
-        let record = OperationRecord(["a", "bad", "b", "a"], refused: refused)
+        let record = OperationRecord(["a", "bad", "b", "a"])
+        record.refuse(refused)
         record.answer([ChildAnswer("a", .failed(.duplicate), at: 2), ChildAnswer("b", .changed(holders: 1), at: 1)])
         record.answer([ChildAnswer("a", .changed(holders: 2), at: 0)])
         record.finish(isRolledBack: false)

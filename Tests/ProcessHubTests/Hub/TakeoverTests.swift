@@ -56,8 +56,7 @@ struct TakeoverTests {
             for number in 1...20 {
                 for id in ids { #expect(try await hub.process(id, as: Ponderer.self).add() == number) }
             }
-            // To the other one it is as if its process had ended.
-            await cluster.nodes[1].calls.switchboard?.shutdown()
+            await cluster.hubs[1].crash()
             for id in ids { #expect(try await hub.process(id, as: Ponderer.self).add() == 21, "\(id)") }
         }
     }
@@ -74,7 +73,7 @@ struct TakeoverTests {
                 #expect(try await hub.start(SlowToEnd.self, id: id).add() == 1)
                 try await hub.move(id, to: "b")
             }
-            await cluster.nodes[1].calls.switchboard?.shutdown()
+            await cluster.hubs[1].crash()
             let children = ids.map { Child(SlowToEnd.self, id: $0) }
             _ = try await hub.start(children, options: .init(deadline: .seconds(30), existing: .keep)).result.get()
             for id in ids { #expect(try await hub.process(id, as: SlowToEnd.self).add() == 2, "\(id)") }

@@ -92,6 +92,11 @@ final class Disk: HubStore {
         try check()
         return memory.children(of: hub, after: last, limit: min(limit, 3))
     }
+
+    func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+        try check()
+        return memory.list(.state, of: hub, after: last, limit: min(limit, 20))
+    }
 }
 
 @Suite("A hub with a store", .live)

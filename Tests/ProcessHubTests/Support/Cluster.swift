@@ -2,9 +2,11 @@
 
 import HubCore
 import HubEtcd
-import ProcessHub
+import HubTransport
 import TestEtcd
 import Testing
+
+@testable import ProcessHub
 
 /// Nodes in this process that are members of one cluster over loopback sockets, each with a hub of one id.
 struct Cluster: Sendable {
@@ -29,7 +31,7 @@ struct Cluster: Sendable {
                 let name = NodeName(String(UnicodeScalar(UInt8(ascii: "a") + UInt8(index))))
                 let node = testNode(name, discovery: .seeds(seeds))
                 let hub = try Hub("h", on: node) {
-                    if let etcd { $0.authority = .etcd(etcd.endpoints, leaseTime: .seconds(30)) }
+                    if let etcd { $0.authority = .etcd(etcd.endpoints, leaseTime: .seconds(12)) }
                     configure(&$0)
                 }
                 hubs.append(hub)
@@ -72,5 +74,13 @@ struct Cluster: Sendable {
             if try await hub.process(id, as: Bench.self).withLocal({ _ in true }) == true { count += 1 }
         }
         return count
+    }
+}
+
+extension Hub {
+    /// To the other members and to an authority, it is as if the node had been killed.
+    func crash() async {
+        await node.calls.switchboard?.shutdown()
+        runtime.claimant?.end(isQuiet: false)
     }
 }

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Decides which members' stores should hold a state, when each node has a store of its own.
+package struct StoreHomes: Sendable {
+    private var view: PlacementView
+
+    /// - Parameter excluded: members that take no states, in addition to those that drain.
+    package init(_ members: [Member], on node: NodeName, without excluded: Set<NodeName>) {
+        let staying = members.filter { $0.service != .draining && !excluded.contains($0.name) }.map {
+            PlacementView.Candidate(
+                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
+        }
+        view = PlacementView(version: 0, node: node, members: staying)
+    }
+
+    package var hasPeers: Bool { view.members.contains { $0.name != view.node } }
+
+    /// For each other member, the indices of the children that it should hold.
+    ///
+    /// Hashing names the nodes that a running child is saved on by default, so most states are in place already.
+    package func shares(of children: [ChildID], copies: Int) -> [NodeName: [Int]] {
+        guard hasPeers else { return [:] }
+        var shares: [NodeName: [Int]] = [:]
+        let homes = RendezvousHashing().owners(of: children, copies: min(copies, view.members.count), in: view)
+        for (index, nodes) in homes.enumerated() {
+            for node in nodes where node != view.node { shares[node, default: []].append(index) }
+        }
+        return shares
+    }
+}

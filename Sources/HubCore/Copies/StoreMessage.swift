@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A message between the stores of two members.
+package enum StoreMessage: Hashable, Sendable {
+    /// Some child of this hub has had an idle time, so an unknown id may be asleep in a store.
+    case hasSleepers
+    /// Asks which of these states the receiver's store lacks. Their values are left out.
+    case offer(request: UInt64, [StoredState])
+    /// Asks the receiver to store these encoded states.
+    case states(request: UInt64, [UInt8])
+    /// The reply to both requests: the children whose states the sender's store still lacks.
+    case missing(request: UInt64, [ChildID])
+}
+
+/// The record of a child's state, as it goes from one store to another.
+package struct StoredState: Hashable, Sendable {
+    package let child: ChildID
+    package let version: [UInt8]
+    package let value: [UInt8]
+
+    package init(child: ChildID, version: [UInt8], value: [UInt8] = []) {
+        self.child = child
+        self.version = version
+        self.value = value
+    }
+}
