@@ -7,7 +7,7 @@
 package struct Handshake: Hashable, Sendable {
     /// Which end of the connection this is.
     package enum Side: Hashable, Sendable {
-        /// It dialed; `expecting` is the name it means to reach, if it means one.
+        /// This end dialed. `expecting` is the name of the intended peer, if known.
         case dialer(LinkLane, expecting: NodeName?)
         case listener
     }
@@ -15,15 +15,15 @@ package struct Handshake: Hashable, Sendable {
     private enum State: Hashable {
         /// The connection, or its TLS, is not established. → `silent`, `listening`, `over`
         case opening
-        /// Dialer: allowed to say hello once the links know the generation. → `greeted`, `over`
+        /// Dialer: waits for ``LinkMachine`` to supply the generation for its hello. → `greeted`, `over`
         case silent
-        /// Dialer: its own hello is out. → `offered`, `over`
+        /// Dialer: has sent its hello. → `offered`, `over`
         case greeted
         /// Listener: waits for the dialer's hello. → `offered`, `over`
         case listening
-        /// The peer's hello is valid, the links decide. → `answered` (listener), `admitted` (dialer), `over`
+        /// The peer's hello is valid; ``LinkMachine`` decides. → `answered` (listener), `admitted` (dialer), `over`
         case offered(Greeting)
-        /// Listener: its own hello is out; the dialer's first frame says that it took it. → `admitted`, `over`
+        /// Listener: has sent its hello and waits for the dialer's first frame as confirmation. → `admitted`, `over`
         case answered(Greeting)
         /// Both ends admitted the connection.
         case admitted(Greeting)
@@ -33,7 +33,7 @@ package struct Handshake: Hashable, Sendable {
 
     /// What to do about the peer's hello.
     package enum Verdict: Hashable, Sendable {
-        /// Valid: the links decide.
+        /// The hello is valid. ``LinkMachine`` decides on admission.
         case offer(Greeting)
         /// Send the refusal, then close.
         case refuse(HandshakeRefusal.Reason)
@@ -51,14 +51,14 @@ package struct Handshake: Hashable, Sendable {
     }
 
     package var ownName: NodeName { identity.node }
-    /// The life that the peer was told of.
+    /// The incarnation advertised to the peer.
     package var ownIncarnation: Incarnation { identity.incarnation }
-    /// Where the peer was told to dial this node, 0 for nowhere.
+    /// The port advertised to the peer, or 0 if this node does not listen.
     package var ownPort: UInt16 { identity.port }
 
-    /// The connection stands, and its TLS if there is one: `certificateNames` are those the peer's certificate is for.
+    /// Call when the connection, including any TLS, is established. `certificateNames` are the peer's.
     ///
-    /// - Returns: why the connection is not to be used; nothing is told to a listener that is not the one meant.
+    /// - Returns: a reason to reject the connection, if any. The dialer sends nothing to the wrong listener.
     package mutating func established(certificateNames: [String]?) -> HandshakeRefusal.Reason? {
         guard state == .opening else { return nil }
         self.certificateNames = certificateNames
@@ -90,14 +90,14 @@ package struct Handshake: Hashable, Sendable {
         return .offer(greeting)
     }
 
-    /// The listener's hello, once its links decided for the connection; `nil` if it is not the listener's turn.
+    /// The listener's hello, after ``LinkMachine`` accepted the connection; `nil` if it is not the listener's turn.
     package mutating func answer(generation: UInt64) -> Hello? {
         guard case .offered(let greeting) = state, side == .listener else { return nil }
         state = .answered(greeting)
         return Hello(identity: identity, lane: greeting.lane, generation: generation)
     }
 
-    /// Both ends hold the connection now: what was agreed, or `nil` if the exchange is not that far.
+    /// Admits the connection and returns the negotiated parameters, or `nil` if the handshake is not ready for that.
     package mutating func admit() -> Greeting? {
         switch (state, side) {
         case (.offered(let greeting), .dialer), (.answered(let greeting), .listener):
@@ -111,7 +111,7 @@ package struct Handshake: Hashable, Sendable {
     /// The exchange ended without admission.
     package mutating func stop() { state = .over }
 
-    /// Whether a frame other than a hello may come now: the dialer's first one, which tells the listener that it is taken.
+    /// Whether the listener is waiting for the dialer's first regular frame, which confirms admission.
     package var awaitsConfirmation: Bool {
         if case .answered = state { true } else { false }
     }
@@ -121,7 +121,7 @@ package struct Handshake: Hashable, Sendable {
         return .refuse(reason)
     }
 
-    /// A dialer knows what it dialed for; the listener learns it.
+    /// The dialer chooses the lane. The listener reads it from the hello.
     private func lane(of hello: Hello) -> LinkLane {
         if case .dialer(let lane, _) = side { lane } else { hello.lane }
     }

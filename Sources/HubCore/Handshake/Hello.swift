@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node says first on every connection: the dialer opens with it, the listener answers with its own.
+/// The first message on every connection. The dialer sends its hello, and the listener replies with its own.
 ///
-/// Only the peer's hello means that the connection is admitted.
+/// A connection is never admitted before the peer's hello arrives.
 package struct Hello: Hashable, Sendable {
     /// The lowest version of the protocol that the node speaks.
     package var lowestProtocol: UInt16
@@ -15,7 +15,7 @@ package struct Hello: Hashable, Sendable {
     package var lane: LinkLane
     /// Orders the connections of one pair of nodes: the dialer knows every connection of a lower generation to be dead.
     package var generation: UInt64
-    /// Whom the dialer means; `nil` if it knows an address only, and in a listener's hello.
+    /// The intended peer. `nil` if the dialer knows only an address, and in a listener's hello.
     package var destination: NodeName?
     /// The port on which the node itself can be dialed, 0 if it does not listen.
     package var port: UInt16
@@ -36,7 +36,7 @@ package struct Hello: Hashable, Sendable {
     }
 }
 
-/// Who a node says it is, on every connection alike.
+/// The identity that a node advertises on all its connections.
 package struct NodeIdentity: Hashable, Sendable {
     package var lowestProtocol: UInt16 = 1
     package var highestProtocol: UInt16 = 1
@@ -54,7 +54,7 @@ package struct NodeIdentity: Hashable, Sendable {
     }
 }
 
-/// Abilities that a node may have; two nodes use those that both have.
+/// Optional protocol features. Two nodes use those that both support.
 package struct Features: OptionSet, Hashable, Sendable {
     package let rawValue: UInt64
     package init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -68,10 +68,10 @@ package enum LinkLane: UInt8, Hashable, Sendable, CaseIterable {
     case bulk = 1
 }
 
-/// Why a node does not admit a connection, and who it is that refuses.
+/// Why a connection was refused, and by which node.
 package struct HandshakeRefusal: Error, Hashable, Sendable {
     package var reason: Reason
-    /// The refusing node, where it may be told.
+    /// The refusing node, if its name may be disclosed.
     package var node: NodeName?
 
     package init(_ reason: Reason, by node: NodeName? = nil) {
@@ -79,7 +79,7 @@ package struct HandshakeRefusal: Error, Hashable, Sendable {
         self.node = node
     }
 
-    /// Why; a number that only a newer version knows is read as `unspecified`.
+    /// The reason for a refusal. Unknown values from newer versions decode as `unspecified`.
     package enum Reason: UInt8, Hashable, Sendable, CaseIterable {
         case unspecified = 0
         /// The two speak no common version of the protocol.
@@ -87,11 +87,11 @@ package struct HandshakeRefusal: Error, Hashable, Sendable {
         case otherCluster = 2
         /// The node name is empty, too long or holds control characters.
         case invalidName = 3
-        /// The dialer meant another node than the one it reached.
+        /// The dialer reached a different node than it intended.
         case wrongDestination = 4
-        /// The certificate is for another name than the hello says.
+        /// The certificate does not match the node name.
         case wrongCertificateName = 5
-        /// The peer claims the name of this very node.
+        /// The peer claims this node's name.
         case ownName = 6
         /// The node dialed itself.
         case ownAddress = 7
@@ -105,7 +105,7 @@ package struct HandshakeRefusal: Error, Hashable, Sendable {
         case busy = 11
         /// The node is shutting down.
         case leaving = 12
-        /// The first frame was no hello, or could not be decoded.
+        /// The first frame was not a hello, or could not be decoded.
         case garbage = 13
         /// The hello did not come in time.
         case late = 14

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Tells a half-open connection from an idle one: pings an idle peer, and gives up one that was silent for too long.
+/// Detects half-open connections by pinging an idle peer and giving up after too long a silence.
 ///
-/// The dialer loses its patience first, so that on an idle connection one end pings and the other hears of it: with many
-/// connections the pings are all that an idle node does.
+/// The dialer pings earlier than the listener, so only one end of an idle connection pings. This matters because pings
+/// are all the work of an idle node with many connections.
 package struct Heartbeat: Hashable, Sendable {
     package enum Beat: Hashable, Sendable {
         case nothing
@@ -23,13 +23,13 @@ package struct Heartbeat: Hashable, Sendable {
         self.isDialer = isDialer
     }
 
-    /// Something arrived: anything shows that the peer lives.
+    /// Records inbound traffic. Any traffic shows that the peer is alive.
     package mutating func hear() { heard = true }
 
     /// Called every ping interval.
     ///
-    /// A gap between two beats means that this node itself stood still, so the peer gets the time anew: what it sent
-    /// meanwhile is read before anything is concluded.
+    /// A long gap between beats means that this node was paused. The timeout then restarts, so that pending input is
+    /// read before the peer is judged silent.
     package mutating func beat(
         at now: Instant, interval: Duration = Limits.pingInterval, silence: Duration = Limits.silence
     ) -> Beat {

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Why a connection is no more, or never came to be.
+/// Why a connection ended or could not be established.
 package enum LinkLoss: Hashable, Sendable {
     /// The peer closed it, or its process ended.
     case closedByPeer
-    /// The peer said that it leaves.
+    /// The peer announced that it is leaving.
     case goodbye
     /// The connection could not be made, or broke.
     case failed(String)
     /// Nothing listens at the address that was dialed.
     case noListener
-    /// Nothing comes back from the address that was dialed.
+    /// The dialed address does not respond.
     case unreachable(String)
-    /// The name that was dialed has no address, as far as is known.
+    /// The host name could not be resolved.
     case unresolved(String)
-    /// Nothing was heard for too long.
+    /// Nothing was received for too long.
     case silent
     /// The peer did not read what was sent to it.
     case slowReader
-    /// The peer sent what is no frame.
+    /// The peer sent an invalid frame.
     case garbage(String)
-    /// The peer dialed anew, knowing that this one is dead.
+    /// The peer considers this connection dead and dialed a new one.
     case replaced
-    /// It did not answer in time when another node claimed its name.
+    /// The peer did not answer in time when another node claimed its name.
     case nameClash
     /// The pair has another connection.
     case duplicate
@@ -40,22 +40,22 @@ package enum LinkLoss: Hashable, Sendable {
     case untrustedByPeer(TrustFault)
     /// Without TLS both ends must be on this machine.
     case notLoopback
-    /// The peer is no member any more.
+    /// The peer is no longer a member.
     case forgotten
     /// The node shuts down.
     case shutdown
 }
 
-/// What is wrong with a certificate, or with the attempt to show one.
+/// Why certificate verification or the TLS handshake failed.
 package enum TrustFault: Hashable, Sendable {
     case expired
     case notYetValid
     /// It was not issued by the authority that this cluster trusts.
     case wrongAuthority
-    /// It is for other names than the one in the hello, or than the one that was dialed.
+    /// The certificate does not cover the name in the hello, or the name that was dialed.
     case wrongName([String])
     case missing
-    /// The other end does not speak TLS, or none that fits.
+    /// The peer does not speak a compatible version of TLS, or any.
     case protocolFailure(String)
 }
 
@@ -102,7 +102,7 @@ extension LinkLoss: CustomStringConvertible {
 }
 
 extension LinkLoss {
-    /// The code under which a caller hears of it.
+    /// The error code reported to callers.
     package var code: HubError.Code {
         switch self {
         case .refused(.nameTaken): .nameTaken
@@ -115,8 +115,8 @@ extension LinkLoss {
 }
 
 extension LinkLoss {
-    /// Whether it says no more than that nobody is there, or that somebody only looked in: as it is again and again once a node
-    /// has ended, or where something checks whether a port is open.
+    /// Whether the peer is merely absent or closed the connection. This happens repeatedly after a node has ended, and
+    /// with port checks.
     package var isAbsence: Bool {
         switch self {
         case .noListener, .unreachable, .unresolved, .closedByPeer: true
@@ -124,7 +124,7 @@ extension LinkLoss {
         }
     }
 
-    /// A short constant word to count it under.
+    /// A short, stable label for metrics.
     package var word: String {
         switch self {
         case .closedByPeer: "closed-by-peer"
@@ -153,7 +153,7 @@ extension LinkLoss {
 }
 
 extension HandshakeRefusal.Reason {
-    /// Whether a node that says so is one of the cluster, and all is well with the two.
+    /// Whether this refusal is harmless and shows that the address belongs to a node of this cluster.
     var isAnswer: Bool { self == .duplicate || self == .ownAddress || self == .leaving }
 
     /// The reason as an operator reads it.

@@ -3,7 +3,7 @@
 // From a new connection to its admission.
 
 extension LinkMachine {
-    /// A connection was accepted. The oldest unfinished one makes room for it, so that a flood never shuts peers out.
+    /// Registers an accepted connection. Evicts the oldest pending handshake if full, so a flood cannot block peers.
     package mutating func accepted(_ id: LinkID) -> [LinkAction] {
         links[id] = LinkRecord(id: id, lane: .main)
         guard !isLeaving else { return [refuse(id, .leaving)] }
@@ -12,7 +12,7 @@ extension LinkMachine {
         return [close(unfinished[0], .evicted)]
     }
 
-    /// A dialed connection stands, with TLS where there is TLS.
+    /// A dialed connection is established, including any TLS.
     package mutating func established(_ id: LinkID) -> [LinkAction] {
         guard let link = links[id], id.isDialed, link.state == .opening else { return [] }
         let others = link.node.map(mainLinks(of:)) ?? []
@@ -49,7 +49,7 @@ extension LinkMachine {
         return [admit(id, at: now)] + answered(id, at: now)
     }
 
-    /// A challenged connection answered: it keeps its name.
+    /// A challenged connection answered, so its peer keeps the name.
     package mutating func answered(_ id: LinkID, at now: Instant) -> [LinkAction] {
         guard let link = links[id], link.isUp, let peer = link.node,
             challenges.contains(where: { $0.link == id })
@@ -63,7 +63,7 @@ extension LinkMachine {
         return actions
     }
 
-    /// The living peer goes on under a new incarnation.
+    /// The connected peer switched to a new incarnation.
     package mutating func announced(_ id: LinkID, _ incarnation: Incarnation) {
         guard let link = links[id], link.isUp, let peer = link.node else { return }
         for other in peers[peer]?.links ?? [] where links[other]?.incarnation == link.incarnation {
@@ -104,7 +104,7 @@ extension LinkMachine {
         peers[greeting.node] = peer
     }
 
-    /// What to do with a connection whose hello is valid; asked again when what it waited for has happened.
+    /// Decides on a connection with a valid hello. Called again after a competing connection closes or answers.
     mutating func decide(_ id: LinkID, at now: Instant) -> [LinkAction] {
         guard let link = links[id], link.state == .waiting, let peer = link.node else { return [] }
         if link.lane == .bulk { return decideBulk(link, peer, at: now) }
@@ -122,7 +122,7 @@ extension LinkMachine {
         return [.challenge(id)]
     }
 
-    /// The dialer has the last word: whatever it admits, its peer admits.
+    /// The dialer's decision is final: the listener admits any connection that the dialer admits.
     private mutating func decideDialed(
         _ link: LinkRecord, _ peer: NodeName, _ others: [LinkRecord], at now: Instant
     ) -> [LinkAction] {

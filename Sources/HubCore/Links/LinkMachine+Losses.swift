@@ -3,7 +3,7 @@
 // How connections end.
 
 extension LinkMachine {
-    /// The peer refused the connection in words; ``closed(_:at:)`` follows.
+    /// The peer sent an explicit refusal; ``closed(_:at:)`` follows.
     package mutating func refused(_ id: LinkID, _ refusal: HandshakeRefusal) {
         links[id]?.wasRefused = true
         guard let index = targets.firstIndex(where: { $0.state == .dialing(id) }), targets[index].isSeed else { return }
@@ -12,7 +12,7 @@ extension LinkMachine {
         if refusal.reason.isAnswer { targets[index].missedAt = nil }
     }
 
-    /// The connection is no more, whoever ended it; nothing of it is handed on any more.
+    /// Either end closed the connection. No more of its data is delivered.
     package mutating func closed(_ id: LinkID, at now: Instant) -> [LinkAction] {
         guard let link = links.removeValue(forKey: id) else { return [] }
         unfinished.removeAll { $0 == id }
@@ -27,7 +27,7 @@ extension LinkMachine {
         return consequences(of: link, peer, at: now)
     }
 
-    /// The target that dialed it tries again, or rests.
+    /// Schedules a retry for the target that dialed the connection, unless the target is this node.
     private mutating func release(_ link: LinkRecord, at now: Instant) {
         guard let index = targets.firstIndex(where: { $0.state == .dialing(link.id) }) else {
             if link.lane == .bulk, link.id.isDialed { targets.removeAll { $0.lane == .bulk && $0.node == link.node } }
@@ -37,13 +37,13 @@ extension LinkMachine {
             targets[index].state = .resting
             return
         }
-        // The address may lead to another node by now, unless that one just said who it is: then the next dial is meant
-        // for it, and claims the generation without which it would be taken for a duplicate.
+        // The address may now belong to another node, so forget the name unless the peer just identified itself. In
+        // that case the next dial must name the peer and claim a generation, or it would be refused as a duplicate.
         if targets[index].isSeed, !link.wasRefused, link.incarnation == nil { targets[index].node = nil }
         postpone(index, from: now)
     }
 
-    /// What this end knows to be dead raises the generation of the next dial.
+    /// Raises the generation of the next dial above that of the dead connection.
     private mutating func learn(fromLossOf link: LinkRecord, _ peer: NodeName) {
         let isAlone = mainLinks(of: peer).isEmpty
         switch link.state {
@@ -55,9 +55,9 @@ extension LinkMachine {
         }
     }
 
-    /// Without any connection to the peer, whoever knows its address dials again: at once if the connection was a steady
-    /// one, so that a process that ended is soon known to have ended; else after a while, so that two nodes which cannot
-    /// agree do not do so in haste.
+    /// Redials a peer that has no main connection left. After a stable connection it redials immediately, to detect an
+    /// ended process quickly. Otherwise it backs off, so that two nodes that cannot agree do not reconnect in a tight
+    /// loop.
     private mutating func wakeTargets(of peer: NodeName, after link: LinkRecord, at now: Instant) {
         guard mainLinks(of: peer).isEmpty else { return }
         let wasSteady = link.admittedAt.map { $0.duration(to: now) >= limits.steadyLink } ?? false

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides about a node's connections: whom to dial and when, which connection of a pair stays, who may have a name.
+/// Decides which peers to dial and when, which connection of a pair to keep, and which node may use a name.
 ///
-/// Two nodes that dial each other at once keep one connection, and both keep the same: each connection has a key, its
-/// *generation* and then its dialer's name, the smaller name being higher. A generation is a promise: who claims it holds
-/// no living connection of a lower one with this peer and will admit none, so the listener may drop what it still holds.
-/// A listener's answer is provisional until the dialer's first frame; the dialer, who knows both, decides: this way no
-/// call is ever sent on a connection that the other end gives up.
+/// Two nodes that dial each other at the same time both keep the same connection. Connections are ranked by
+/// *generation*, then by dialer name, where the smaller name wins. A dialer that claims a generation guarantees that it
+/// has no live connection of a lower one to this peer and will admit none, so the listener may drop those. The
+/// listener's answer is provisional until the dialer's first frame. The dialer knows both connections and decides, so
+/// no call is ever sent on a connection that the other end discards.
 package struct LinkMachine: Hashable, Sendable {
     package let node: NodeName
     package private(set) var incarnation: Incarnation
@@ -33,7 +33,7 @@ package struct LinkMachine: Hashable, Sendable {
     /// When ``tick(at:)`` has something to do next.
     package var nextTick: Instant? { findTick() }
 
-    /// ``nextTick``, for who asks after every event: where the machine lies.
+    /// ``nextTick`` for the hot path. It is `mutating` to avoid copying the machine.
     package mutating func pulse() -> Instant? { findTick() }
 
     private func findTick() -> Instant? {
@@ -47,12 +47,12 @@ package struct LinkMachine: Hashable, Sendable {
     }
 }
 
-// MARK: - What the node wants
+// MARK: - Requests from the node
 
 extension LinkMachine {
     /// Adds an address that may lead to other nodes; it is dialed until it is removed.
     ///
-    /// - Parameter isExpected: it is told if nobody answers there.
+    /// - Parameter isExpected: whether to report the seed if it does not answer.
     package mutating func add(seed address: PeerAddress, isExpected: Bool = false, at now: Instant) -> [LinkAction] {
         guard !targets.contains(where: { $0.isSeed && $0.address == address }), hasRoomForTarget else { return [] }
         var target = DialTarget(address: address, node: nil, isSeed: true, lane: .main, state: .waiting(until: now))
@@ -61,12 +61,12 @@ extension LinkMachine {
         return tick(at: now)
     }
 
-    /// Dials the address no more; what is open to whoever is there stays.
+    /// Stops dialing the address. Open connections stay open.
     package mutating func remove(seed address: PeerAddress) {
         targets.removeAll { $0.isSeed && $0.address == address }
     }
 
-    /// Dials a node by name, for ever; a new address replaces the old one.
+    /// Keeps dialing a node by name, indefinitely. A new address replaces the old one.
     package mutating func want(_ peer: NodeName, at address: PeerAddress, now: Instant) -> [LinkAction] {
         guard peer != node else { return [] }
         if let index = targets.firstIndex(where: { !$0.isSeed && $0.lane == .main && $0.node == peer }) {
@@ -78,8 +78,8 @@ extension LinkMachine {
         return tick(at: now)
     }
 
-    /// The node is no member any more: it is dialed no longer, and what is open to this life of it is closed. Seeds go on
-    /// being dialed, whoever is there, and another life of the node keeps what it has.
+    /// Stops dialing a former member and closes the connections to this incarnation. Seeds and other incarnations of
+    /// the node are not affected.
     package mutating func forget(_ peer: NodeName, _ incarnation: Incarnation) -> [LinkAction] {
         let hasOtherLife = mainLinks(of: peer).contains { link in
             link.incarnation.map { $0 != incarnation } ?? false
@@ -92,7 +92,7 @@ extension LinkMachine {
         return ended.map { close($0.id, .forgotten) }
     }
 
-    /// Whom a connection in the making was dialed for, and where; `nil` for a bulk connection and one that is admitted.
+    /// The address and intended peer of a pending dial, or `nil` for a bulk or admitted connection.
     package func dialed(_ id: LinkID) -> (address: PeerAddress, node: NodeName?)? {
         guard let target = targets.first(where: { $0.state == .dialing(id) && $0.lane == .main }) else { return nil }
         return (target.address, target.isSeed ? nil : target.node)
@@ -108,17 +108,17 @@ extension LinkMachine {
         return tick(at: now)
     }
 
-    /// Where this node dialed the peer; else where the peer is said to be, and if nobody says that, where it came from.
+    /// The address that this node dialed, else the peer's advertised address, else the one it connected from.
     private func bulkAddress(of peer: NodeName) -> PeerAddress? {
         let wanted = targets.first { !$0.isSeed && $0.lane == .main && $0.node == peer }?.address
         let isDialed = mainLink(of: peer, where: { $0 == .admitted })?.id.isDialed == true
         return isDialed ? peers[peer]?.address : wanted ?? peers[peer]?.address
     }
 
-    /// The living node goes on under a new incarnation.
+    /// Switches this node to a new incarnation.
     package mutating func become(_ incarnation: Incarnation) { self.incarnation = incarnation }
 
-    /// Ends every connection and dials no more.
+    /// Closes every connection and stops dialing.
     package mutating func leave() -> [LinkAction] {
         isLeaving = true
         let open = links.keys.sorted().filter { links[$0]?.state != .closing }
@@ -131,7 +131,7 @@ extension LinkMachine {
 // MARK: - Time
 
 extension LinkMachine {
-    /// Dials what is due and ends what did not answer in time.
+    /// Starts the dials that are due and closes connections whose challenge timed out.
     package mutating func tick(at now: Instant) -> [LinkAction] {
         guard !isLeaving else { return [] }
         var actions: [LinkAction] = []
@@ -161,7 +161,7 @@ extension LinkMachine {
         actions.append(.dial(id, target.address, expecting: target.node, target.lane))
     }
 
-    /// The target goes on waiting, for a while that grows.
+    /// Schedules the target's next dial with backoff.
     mutating func postpone(_ index: Int, from now: Instant) {
         let pause = targets[index].backoff.next(
             using: &generator, minimum: limits.dialBackoffMinimum, maximum: limits.dialBackoffMaximum)
@@ -169,7 +169,7 @@ extension LinkMachine {
     }
 }
 
-// MARK: - What links it has
+// MARK: - Link records
 
 extension LinkMachine {
     func mainLinks(of peer: NodeName) -> [LinkRecord] { links(of: peer, .main) }

@@ -3,13 +3,13 @@
 /// One connection as the machine knows it.
 struct LinkRecord: Hashable {
     enum State: Hashable {
-        /// Being dialed, or accepted and silent. → `greeted`, `waiting`, `answered`, `admitted`, `closing`
+        /// Being dialed, or accepted with no hello yet. → `greeted`, `waiting`, `answered`, `admitted`, `closing`
         case opening
         /// Dialed: our hello is out. → `waiting`, `admitted`, `closing`
         case greeted
-        /// Its hello is valid; an older connection has to go, or to answer, first. → `answered`, `admitted`, `closing`
+        /// The hello is valid, but an older connection must close or answer first. → `answered`, `admitted`, `closing`
         case waiting
-        /// Accepted: our hello is out, the dialer's word that it took it is not here. → `admitted`, `closing`
+        /// Accepted: our hello is sent, but the dialer has not confirmed. → `admitted`, `closing`
         case answered
         /// Both ends use it. → `closing`
         case admitted
@@ -20,28 +20,28 @@ struct LinkRecord: Hashable {
     let id: LinkID
     let lane: LinkLane
     var state = State.opening
-    /// The peer: meant when it was dialed, told once there was a hello.
+    /// The intended peer of a dial, or the name from the hello once it arrives.
     var node: NodeName?
     /// Known once there was a hello.
     var incarnation: Incarnation?
-    /// What the dialer said: all connections of a lower generation are dead.
+    /// The generation that the dialer claimed. All connections of a lower generation are dead.
     var claimed: UInt64 = 0
-    /// The generation that both ends know it under, once a listener answered.
+    /// The agreed generation, once the listener has answered.
     var generation: UInt64 = 0
-    /// The peer may have taken it for admitted.
+    /// Whether the peer may have considered the connection admitted.
     var wasUp = false
-    /// The peer refused it in words, so it never was up there.
+    /// Whether the peer sent a refusal, and so never admitted the connection.
     var wasRefused = false
     var admittedAt: Instant?
 
     var isUp: Bool { state == .answered || state == .admitted }
 }
 
-/// What is remembered of a peer beyond its connections.
+/// Per-peer state that outlives individual connections.
 struct PeerRecord: Hashable {
     /// No connection of a lower generation is ever admitted again: the next dial claims this one.
     var floor: UInt64 = 1
-    /// Its connections and the dials that mean it, in the order they came.
+    /// The peer's connections and pending dials, oldest first.
     var links: [LinkID] = []
     /// Where it can be dialed.
     var address: PeerAddress?
@@ -63,19 +63,19 @@ struct DialTarget: Hashable {
     }
 
     var address: PeerAddress
-    /// Whom it leads to: meant, or learned.
+    /// The node at this address, as intended or as learned from a handshake.
     var node: NodeName?
     let isSeed: Bool
     let lane: LinkLane
     var state: State
     var backoff = Backoff()
-    /// It leads to this very node.
+    /// Whether the address is this node's own.
     var isOwn = false
-    /// When it is said that nobody has answered there; `nil` once somebody did, it was said, or nobody wants to know.
+    /// When to report the seed as unreachable. `nil` if it has answered, was reported, or needs no report.
     var missedAt: Instant?
 }
 
-/// A connection whose peer has to show that it lives, because another node claims its name.
+/// A liveness check on a connection whose peer's name is claimed by another node.
 struct NameChallenge: Hashable {
     let link: LinkID
     let ends: Instant

@@ -1,40 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides which of two nodes with one name goes: the newcomer; of two newcomers one, whichever it is.
+/// Decides which of two nodes with the same name leaves: the newcomer, or either one if both are new.
 ///
-/// A node cannot ask the other how long it has run. One that is refused goes when it is refused again after a while; one
-/// that refuses goes if the other is still there when a newcomer would have gone. Two newcomers that dial each other know
-/// both incarnations: the one with the lower stays as long as a node that refuses.
+/// A node cannot ask for the other's uptime. A refused node leaves if it is refused again after a delay. A refusing
+/// node leaves if the other is still there after a newcomer would have left. Two newcomers that dial each other know
+/// both incarnations, and the lower one waits as long as a refusing node.
 package struct NameContest: Hashable, Sendable {
     package enum Meeting: Hashable, Sendable {
-        /// A node said that this one's name is taken.
+        /// A peer reported that this node's name is taken.
         case refusedByPeer
-        /// A node of this one's name and of another incarnation came, and was refused.
+        /// This node refused a peer with the same name and a lower or higher incarnation.
         case refusedLower, refusedHigher
     }
 
     /// How long a node is a newcomer.
     package static let youth: Duration = .seconds(30)
-    /// Meetings belong to one contest for so long; longer than the back-off between two dials.
+    /// How long meetings count toward the same contest. Longer than the dial backoff.
     package static let memory: Duration = .seconds(20)
-    /// Longer than the patience of the node that was refused, with its back-off until it dials again.
+    /// Longer than the refused node's delay plus its dial backoff.
     package static let patienceOfRefuser: Duration = .seconds(5)
 
     private let begun: Instant
     private let patience: Duration
     private var first: [Meeting: Instant] = [:]
 
-    /// - Parameter generator: spreads the times at which two nodes go that others hold for each other.
+    /// - Parameter generator: adds jitter, so that two nodes with the same name do not leave at the same time.
     package init(begun: Instant, using generator: inout some RandomNumberGenerator) {
         self.begun = begun
         patience = .milliseconds(Int.random(in: 500...1_500, using: &generator))
     }
 
-    /// A node took this one under its name: who refused it before may be gone, as its namesake may. If both live, whoever
-    /// refused it will again, and the members compare the two.
+    /// Clears earlier refusals once a peer admits this node, because the refusing peer or the duplicate may be gone. If
+    /// both are alive, that peer refuses again, and the members compare the two nodes.
     package mutating func admitted() { first[.refusedByPeer] = nil }
 
-    /// - Returns: whether this node has to go.
+    /// - Returns: whether this node must leave.
     package mutating func meets(_ meeting: Meeting, at now: Instant) -> Bool {
         guard begun.duration(to: now) < Self.youth else { return false }
         guard let since = first[meeting], since.duration(to: now) < Self.memory else {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the machines of one hub on two nodes tell each other.
+/// A message between the state machines of one hub on two nodes.
 package enum HubMessage: Hashable, Sendable {
     case registry(RegistryMessage)
     case operation(OperationMessage)
@@ -9,11 +9,11 @@ package enum HubMessage: Hashable, Sendable {
     case lacking([ProcessKind])
     /// How large the cluster is, as far as the sender knows.
     case cluster(ClusterNews)
-    /// How busy the sender is, 0 to 1: for strategies, and for nothing that is compared.
+    /// The sender's load, 0 to 1. Used only by strategies and not part of any exchange.
     case load(Double)
-    /// The children that the sender's configuration names.
+    /// The children declared in the sender's configuration.
     case declares([ChildID])
-    /// About the copies of children whose hosts may be lost.
+    /// A message about the state copies that protect children against the loss of their host.
     case copy(CopyMessage)
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)

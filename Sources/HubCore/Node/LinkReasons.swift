@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What connections say about nodes: the transport's reasons in the words of membership.
+// Maps the transport's reasons for a lost connection to those that membership uses.
 
 extension LinkEnd {
     /// What the end of an admitted connection says about its peer.
@@ -21,7 +21,7 @@ extension LinkEnd {
 }
 
 extension DialFault {
-    /// Why an address led to nobody; `nil` if that says nothing: the pair has a connection, or this end gave up.
+    /// Why a dial failed, or `nil` if the loss is no evidence: the pair is already connected, or this end gave up.
     package init?(_ loss: LinkLoss) {
         switch loss {
         case .duplicate, .replaced, .evicted, .forgotten, .shutdown: return nil
@@ -38,13 +38,13 @@ extension DialFault {
         }
     }
 
-    /// What the node at an address said.
+    /// Maps a refusal from the dialed node.
     private init?(_ reason: HandshakeRefusal.Reason) {
         switch reason {
         case .duplicate: return nil
         case .ownAddress: self = .ownAddress
         case .nameTaken: self = .nameTaken
-        // It may do in a moment.
+        // Transient: a retry may succeed.
         case .leaving, .busy, .late: self = .unreachable
         case .unspecified, .protocolVersion, .otherCluster, .invalidName, .wrongDestination, .wrongCertificateName,
             .ownName, .noMainConnection, .garbage:
@@ -54,9 +54,9 @@ extension DialFault {
 }
 
 extension NameContest.Meeting {
-    /// What the end of a connection says about this node's own name; `nil` if that is nothing.
+    /// The name conflict that a lost connection reveals, or `nil` if there is none.
     ///
-    /// - Parameter other: whoever was at the other end; `nil` if it did not say.
+    /// - Parameter other: the peer's incarnation, if known.
     package init?(_ loss: LinkLoss, of other: Incarnation?, own: Incarnation) {
         switch loss {
         case .refused(.ownName): self = (other ?? own) < own ? .refusedLower : .refusedHigher

@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Everything a node's machine can do: the second half of the map. To be done in the order produced.
+/// The outputs of ``NodeMachine``, to be performed in order.
 package enum NodeEffect: Hashable, Sendable {
     // MARK: To other nodes
 
-    /// Send it on the open connection, ahead of calls; without a connection it is lost, which is expected.
+    /// Send the message ahead of calls. Without an open connection it is dropped, which is expected.
     case send(NodeMessage, to: NodeName)
-    /// Keep a connection to this node: dial it for ever, at this address from now on.
+    /// Keep a connection to this node, redialing indefinitely at this address.
     case connect(NodeName, PeerAddress)
-    /// Dial this address for ever, whoever is there.
+    /// Keep dialing this address, regardless of which node answers.
     case dialSeed(PeerAddress)
-    /// Discovery has not found this address for long, and it leads to no member: dial it no more.
+    /// Stop dialing this address: discovery has not returned it for a long time, and it belongs to no member.
     case forgetSeed(PeerAddress)
-    /// The node is no member any more: stop dialing it, and close what is open to this life of it.
+    /// Stop dialing this former member, and close the connections to this incarnation.
     case disconnect(NodeName, Incarnation)
-    /// Go on under this incarnation: every open connection is told, none is closed (the old one was declared dead).
+    /// Switch to this incarnation, as the old one was declared dead. Announce it on all connections, which stay open.
     case renew(Incarnation)
 
     // MARK: To its own process
 
-    /// The settled view changed; hubs decide by it.
+    /// The settled view, on which hubs base their decisions, changed.
     case viewChanged(MemberView)
-    /// What the node believes at this moment, unsettled: for status and operators.
+    /// The current, unsettled membership changed. Used for status output.
     case rosterChanged(Roster)
-    /// Another living node has this node's name, and was there before, or is whom the members know: leave at once and say
-    /// so. Which life it is may be unknown.
+    /// Leave immediately and report a name conflict. Another running node has this name, and it is older or is the one
+    /// that the members know. Its incarnation may be unknown.
     case nameTaken(by: Incarnation?)
-    /// Everybody reachable was told; connections may close.
+    /// All reachable members were notified of the leave. Connections may close.
     case left
-    /// Something an operator wants in the log and in a metric.
+    /// An event to log and count in a metric.
     case note(MembershipNote)
 }

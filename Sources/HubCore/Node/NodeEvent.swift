@@ -1,40 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Everything that can happen to a node: the first half of the map. What it does about it is in ``NodeEffect``.
+/// The inputs of ``NodeMachine``. See ``NodeEffect`` for its outputs.
 package enum NodeEvent: Hashable, Sendable {
     // MARK: From its own process
 
-    /// The node runs. `address` is where it can be dialed, `nil` if it does not listen. `seeds` are addresses that may
-    /// lead to other nodes, its own perhaps among them, and `found` those that discovery found so far; none at all means
-    /// that it need not look for anybody.
+    /// The node started. `address` is where it can be dialed, or `nil` if it does not listen. `seeds` are the
+    /// configured addresses, possibly including its own, and `found` are those discovered so far. If both are empty,
+    /// the node does not look for peers.
     case started(address: PeerAddress?, seeds: [PeerAddress], found: [PeerAddress] = [])
-    /// Discovery looked again: all that it found. It only ever adds members.
+    /// The full result of a discovery round. Discovery never removes members.
     case candidatesFound([PeerAddress])
-    /// The node runs this hub from now on, or no longer. If that is not over yet, the hub's children move off first.
+    /// A hub started or stopped on this node. If `isOver` is `false`, the hub drains its children first.
     case hubStarted(HubID)
     case hubStopped(HubID, isOver: Bool = true)
-    /// Own nothing new and be nobody's target: children move off from now on.
+    /// Stop accepting children and move the existing ones away.
     case drainAsked
-    /// What a node takes that stays.
+    /// Change the cordon of this node, which stays in the cluster.
     case cordonAsked(Cordon)
-    /// Leave the cluster: members are told, and ``NodeEffect/left`` follows.
+    /// Leave the cluster and notify the members. ``NodeEffect/left`` follows.
     case leaveAsked
-    /// Time has passed; comes after everything that arrived until then.
+    /// A timer is due. Delivered after all events that arrived before it.
     case timePassed
 
     // MARK: From its connections
 
     /// A connection shows where this node can be dialed; comes before its ``linkUp(_:_:_:isDialed:)``.
     case addressShown(PeerAddress)
-    /// There is an admitted connection: both ends have heard each other. The address is where the peer can be dialed: where
-    /// this node did, or where it comes from.
+    /// A connection was admitted by both ends. The address is where the peer can be dialed: the one that this node
+    /// dialed, or the one that the peer connected from.
     case linkUp(NodeName, Incarnation, PeerAddress?, isDialed: Bool = false)
-    /// The connection to this life of the node is gone.
+    /// The connection to this incarnation of the node is gone.
     case linkDown(NodeName, Incarnation, LinkEnd)
-    /// An address was dialed in vain. `node` is whom it was expected to be, `nil` for a seed.
+    /// A dial failed. `node` is the intended peer, or `nil` for a seed.
     case dialFailed(PeerAddress, node: NodeName?, DialFault)
-    /// The living peer goes on under a new incarnation, on the same connection.
+    /// The peer switched to a new incarnation on the same connection.
     case peerRenewed(NodeName, from: Incarnation, to: Incarnation)
-    /// A message of a peer's node machine. Such messages may be lost, doubled, late and out of order.
+    /// A message from a peer's node machine. Messages may be lost, duplicated, delayed or reordered.
     case received(NodeMessage, from: NodeName, Incarnation)
 }

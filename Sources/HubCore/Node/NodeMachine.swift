@@ -7,7 +7,7 @@ package struct NodeMachine: Machine, Hashable {
 
     /// - Parameters:
     ///   - incarnation: new at every boot.
-    ///   - seed: of all that the machine leaves to chance.
+    ///   - seed: the seed for all random choices.
     package init(
         name: NodeName, incarnation: Incarnation, traits: NodeTraits = NodeTraits(),
         settings: MembershipSettings = MembershipSettings(), seed: UInt64
@@ -17,7 +17,6 @@ package struct NodeMachine: Machine, Hashable {
             name: name, incarnation: incarnation, traits: traits, settings: settings, seed: seed)
     }
 
-    /// The life it leads now.
     package var incarnation: Incarnation { membership.incarnation }
     package var standing: Standing { membership.standing }
 
@@ -25,8 +24,7 @@ package struct NodeMachine: Machine, Hashable {
 
     package var nextTick: Instant? { membership.nextTick }
 
-    /// ``nextTick``, for who asks after every event: where the machine lies, for it is copied to answer anything that does not
-    /// say that it changes it.
+    /// ``nextTick`` for the hot path. It is `mutating` because a non-mutating access would copy the machine.
     package mutating func pulse() -> Instant? { membership.nextTick }
 
     package mutating func handle(_ event: NodeEvent, at now: Instant, into effects: inout [NodeEffect]) {

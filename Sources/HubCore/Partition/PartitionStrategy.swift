@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides whether the nodes that see each other may run the hub's children, when others are missing.
+/// Decides whether one side of a network split may run the hub's children.
 ///
-/// A value, pure and quick. It is asked on every node, whenever the members change, and before anything is started or taken
-/// over. All members must have the same one. The built-in ones are ``divergence``, ``staticQuorum(_:confirmAtStart:)``,
+/// A strategy must be pure, fast and the same on all members. Every node calls it when the members change, and before
+/// starting or taking over children. The built-in strategies are ``divergence``, ``staticQuorum(_:confirmAtStart:)``,
 /// ``dynamicQuorum(percent:threshold:)`` and ``majority``.
 ///
 /// ```swift
@@ -12,20 +12,20 @@
 /// }
 /// ```
 ///
-/// A side without quorum starts nothing and seals its processes: calls of them fail with ``HubError/Code/partitioned`` and were
-/// not executed, their bodies are cancelled, and they keep their states. Once the side has quorum they go on.
+/// A side without quorum starts nothing and seals its processes until quorum returns. They keep their state, but their
+/// bodies are cancelled, and calls fail with ``HubError/Code/partitioned`` without being executed.
 public protocol PartitionStrategy: Sendable {
-    /// Registered with the hub for as long as it uses the strategy; none by default.
+    /// Hooks that are registered while the hub uses this strategy; none by default.
     var hooks: [Hook] { get }
-    /// How many members the cluster has at least, before they have met; 1 by default.
+    /// The cluster size to assume before the members have connected; 1 by default.
     var initialSize: Int { get }
-    /// How long the children of a member that fell silent are left to it: until then it must have noticed that it lacks quorum;
-    /// 5 seconds by default, and longer in proportion where nodes are far apart.
-    /// Those of a node whose process is known to have ended are taken over at once.
+    /// The delay before taking over a silent member's children, during which it must notice that it lacks quorum. The
+    /// default is 5 seconds, scaled up on high-latency networks. If a node's OS process is known to have ended, its
+    /// children are taken over immediately.
     var takeoverMargin: Duration { get }
 
-    /// Whether this side may run children. It is asked when members are missing or come back; one that only left in good order
-    /// takes no quorum away.
+    /// Returns whether this side may run children. Called when members are lost or return. A member that leaves
+    /// gracefully never causes a loss of quorum.
     func hasQuorum(in view: ClusterView) -> Bool
 }
 
@@ -35,15 +35,15 @@ extension PartitionStrategy {
     public var takeoverMargin: Duration { Limits.takeoverMargin }
 }
 
-/// What a ``PartitionStrategy`` decides by: who is there, and who is missing.
+/// The input of a ``PartitionStrategy``: the present and the missing members.
 public struct ClusterView: Hashable, Sendable {
-    /// The node that asks.
+    /// The node that calls the strategy.
     public var node: NodeName
     /// The members that this node sees, itself among them; sorted by name.
     public var members: [Member]
-    /// How many there were at most at a time, less those that left in good order since.
+    /// The peak number of members, minus those that have left gracefully since.
     public var size: Int
-    /// Members that went without a word and have not come back, the latest last.
+    /// Members that disappeared without leaving gracefully and have not returned, oldest first.
     public var lost: [Loss]
 
     public init(node: NodeName, members: [Member], size: Int, lost: [Loss] = []) {
@@ -56,7 +56,7 @@ public struct ClusterView: Hashable, Sendable {
     /// A member that is missing.
     public struct Loss: Hashable, Sendable {
         public var name: NodeName
-        /// How long it has been missing. That does not grow while this side has no quorum, so that waiting gives it none.
+        /// How long the member has been missing. Frozen while this side lacks quorum, so waiting cannot restore it.
         public var age: Duration
 
         public init(name: NodeName, age: Duration) {

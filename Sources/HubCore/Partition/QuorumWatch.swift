@@ -2,7 +2,7 @@
 
 /// Follows the settled views of a node, and says whether its side of the cluster may run children.
 ///
-/// Only a loss takes quorum away: not a member that leaves in good order, nor one that joins.
+/// Only a lost member can cause a loss of quorum. Joins and graceful leaves cannot.
 package struct QuorumWatch: Hashable, Sendable {
     private struct Present: Hashable {
         var name: NodeName
@@ -12,7 +12,7 @@ package struct QuorumWatch: Hashable, Sendable {
     private struct Missing: Hashable {
         var name: NodeName
         var since: Instant
-        /// It may live on.
+        /// Whether the member may still be running.
         var isSilent = true
     }
 
@@ -21,13 +21,13 @@ package struct QuorumWatch: Hashable, Sendable {
     private var present: [Present] = []
     private var missing: [Missing] = []
     private var size: Int
-    /// How many have left since then: whoever counted more of them knows the size better.
+    /// Graceful leaves since the last reset. The node with the higher count has the more recent size.
     private var leaves = 0
-    /// Under which the size was last set by hand; zero if it never was.
+    /// The stamp of the last manual size reset, or zero.
     private var reset = Stamp.zero
-    /// Since when this side lacks quorum: nobody is missing for longer meanwhile.
+    /// When this side lost quorum. The ages of missing members are frozen at this instant.
     private var since: Instant?
-    /// This side had quorum once, and its members the number that they were to have; or members say so that were there before.
+    /// Whether the cluster has ever had both quorum and `minimumMembers`, as seen here or reported by a member.
     package private(set) var hasBegun = false
     package private(set) var hasQuorum: Bool
 
@@ -38,13 +38,13 @@ package struct QuorumWatch: Hashable, Sendable {
         hasQuorum = !isNeeded
     }
 
-    /// Children run whoever is there: nothing needs to be told.
+    /// Whether no quorum is required, so no cluster news needs to be sent.
     package var isIdle: Bool { !isNeeded }
     package var members: Int { present.count }
-    /// How many there were at most, less those that left.
+    /// The peak number of members, minus those that left gracefully.
     package var knownSize: Int { size }
 
-    /// Whether members are missing that may run children still.
+    /// Whether any missing member may still be running children.
     package var missesSilent: Bool { missing.contains(where: \.isSilent) }
 
     /// The settled view changed.
@@ -69,7 +69,7 @@ package struct QuorumWatch: Hashable, Sendable {
         if left > 0 {
             size -= left
             leaves += left
-            // Who is left had quorum, and has it when somebody comes back.
+            // Cap the size so that the remaining members keep quorum when it is next evaluated.
             if hasQuorum { size = min(size, 2 * (present.count + lost) - 1) }
         }
         size = max(size, present.count, 1)
@@ -89,14 +89,14 @@ package struct QuorumWatch: Hashable, Sendable {
     }
 }
 
-// MARK: - What members tell each other
+// MARK: - Cluster news
 
-/// What a side knows of its cluster: who joins it knows nothing by itself.
+/// The quorum state that members share, because a joining node has no history of its own.
 package struct ClusterNews: Hashable, Sendable {
-    /// Under which the size was set by hand.
+    /// The stamp of the last manual size reset.
     package var reset: Stamp
     package var size: Int
-    /// Members that left in good order since then.
+    /// Graceful leaves since that reset.
     package var leaves: Int
     package var hasBegun: Bool
     package var lost: [ClusterView.Loss]
@@ -116,13 +116,13 @@ extension QuorumWatch {
         return ClusterNews(reset: reset, size: size, leaves: leaves, hasBegun: hasBegun, lost: lost)
     }
 
-    /// A member tells what it knows of the cluster.
+    /// Merges the quorum state that a member sent.
     package mutating func hear(
         _ news: ClusterNews, in view: MemberView?, _ strategy: any PartitionStrategy, at now: Instant
     ) {
         guard isNeeded, news.reset >= reset, news.hasBegun || !hasBegun else { return }
         let old = (reset, size, missing.count, hasBegun)
-        // Who was there before knows better.
+        // Prefer the size from the node with the more complete history.
         if news.reset > reset || (news.hasBegun && !hasBegun) || news.leaves > leaves {
             (size, leaves) = (news.size, news.leaves)
         } else if news.leaves == leaves {
@@ -142,7 +142,7 @@ extension QuorumWatch {
         judge(view.node, view.members, strategy, at: now)
     }
 
-    /// The cluster is as large as it is now, says its operator: nobody is missing.
+    /// Sets the size to the current member count and clears the missing members, on an operator's request.
     package mutating func resetSize(
         under stamp: Stamp, in view: MemberView, _ strategy: any PartitionStrategy, at now: Instant
     ) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Both sides of a split go on, whatever their size.
+/// A strategy that keeps every side of a split running, regardless of its size.
 public struct Divergence: PartitionStrategy, Hashable {
     public init() {}
 
@@ -8,10 +8,10 @@ public struct Divergence: PartitionStrategy, Hashable {
     public func hasQuorum(in view: ClusterView) -> Bool { true }
 }
 
-/// A side goes on that has so many members, or all that there are if that is fewer.
+/// A strategy that requires a fixed number of members, or all members if the cluster is smaller.
 public struct StaticQuorum: PartitionStrategy, Hashable {
     public var members: Int
-    /// Whether so many must have met before anything is started for the first time.
+    /// Whether the quorum must be reached before the first child starts.
     public var confirmAtStart: Bool
 
     public init(_ members: Int, confirmAtStart: Bool = false) {
@@ -23,11 +23,11 @@ public struct StaticQuorum: PartitionStrategy, Hashable {
     public func hasQuorum(in view: ClusterView) -> Bool { view.members.count >= min(members, view.size) }
 }
 
-/// A side goes on that did not lose too many members within a time.
+/// A strategy that keeps a side running unless it loses too many members within a time window.
 public struct DynamicQuorum: PartitionStrategy, Hashable {
-    /// How much of the cluster must be left, in per cent.
+    /// The percentage of members that must remain.
     public var percent: Int
-    /// Members that are missing for longer no longer count.
+    /// How long a missing member counts toward the cluster size.
     public var threshold: Duration
 
     public init(percent: Int = 50, threshold: Duration = .seconds(30)) {
@@ -41,10 +41,10 @@ public struct DynamicQuorum: PartitionStrategy, Hashable {
     }
 }
 
-/// A side goes on that has more than half of the members.
+/// A strategy that requires more than half of the members.
 public struct MajorityQuorum: PartitionStrategy, Hashable {
     public var initialSize: Int
-    /// Whether the cluster is larger once more members have met.
+    /// Whether the cluster size grows beyond `initialSize` as members join.
     public var tracksGrowth: Bool
 
     public init(initialSize: Int = 1, tracksGrowth: Bool = true) {
@@ -61,43 +61,43 @@ public struct MajorityQuorum: PartitionStrategy, Hashable {
 // MARK: - Short names
 
 extension PartitionStrategy where Self == Divergence {
-    /// The default: every side of a split goes on, and starts what the others ran. Processes are always there, and some run
-    /// twice until the split heals.
+    /// The default: every side of a split keeps running and starts the children of the other sides. Processes stay
+    /// available, but some run twice until the split heals.
     public static var divergence: Divergence { Divergence() }
 }
 
 extension PartitionStrategy where Self == StaticQuorum {
-    /// A side goes on while it has so many members. More than half of the nodes that you run, or two sides may go on.
+    /// Requires a fixed number of members. Choose more than half of your nodes, or two sides may both keep running.
     ///
     /// - Parameters:
     ///   - members: the size of the quorum.
-    ///   - confirmAtStart: whether so many must have met before anything is started for the first time.
+    ///   - confirmAtStart: whether the quorum must be reached before the first child starts.
     public static func staticQuorum(_ members: Int, confirmAtStart: Bool = false) -> StaticQuorum {
         StaticQuorum(members, confirmAtStart: confirmAtStart)
     }
 }
 
 extension PartitionStrategy where Self == DynamicQuorum {
-    /// A side goes on while so much is left of those it had within the last while. The cluster may shrink to one node, bit by bit.
+    /// Requires a percentage of the recent members. The cluster can shrink gradually to one node.
     ///
     /// - Parameters:
-    ///   - percent: how much must be left. With 50 both halves of an even split go on.
-    ///   - threshold: members that are missing for longer no longer count.
+    ///   - percent: the percentage of members that must remain. With 50, both halves of an even split keep running.
+    ///   - threshold: how long a missing member counts toward the cluster size.
     public static func dynamicQuorum(percent: Int = 50, threshold: Duration = .seconds(30)) -> DynamicQuorum {
         DynamicQuorum(percent: percent, threshold: threshold)
     }
 }
 
 extension PartitionStrategy where Self == MajorityQuorum {
-    /// A side goes on while it has more than half of the largest number of members that there was, less those that left in good
-    /// order. Of two nodes both are needed.
+    /// Requires more than half of the peak number of members, not counting those that left gracefully. A cluster of two
+    /// nodes needs both.
     public static var majority: MajorityQuorum { MajorityQuorum() }
 
-    /// The same for a cluster whose size is known.
+    /// Requires a majority of a cluster whose size is known in advance.
     ///
     /// - Parameters:
-    ///   - initialSize: how many nodes there are to be: more than half of them must have met before anything is started.
-    ///   - tracksGrowth: whether the cluster is larger once more have met.
+    ///   - initialSize: the expected number of nodes. More than half must connect before any child starts.
+    ///   - tracksGrowth: whether the cluster size grows beyond `initialSize` as members join.
     public static func majority(initialSize: Int, tracksGrowth: Bool = true) -> MajorityQuorum {
         MajorityQuorum(initialSize: initialSize, tracksGrowth: tracksGrowth)
     }

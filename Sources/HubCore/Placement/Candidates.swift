@@ -1,33 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The members among which the owners of children are sought, and the strategy that names them.
+/// The members that can own children, and the strategy that chooses among them.
 package struct Candidates: Sendable {
     private let strategy: any DistributionStrategy
     private let manner: Manner
     package let movesOnJoin: Bool
-    /// Whether `owners` answers for `place`.
+    /// Whether the result of `owners` is recorded as the result of `place`.
     package let isRecorded: Bool
     package let loadMeasurement: LoadMeasurement?
-    /// Grows whenever there may be others to choose among.
+    /// Incremented with each view, because the candidates may have changed.
     package private(set) var changes: UInt64 = 0
     private var base: Choice
     /// The kinds that some members cannot run.
     private var narrowed: [ProcessKind: Narrowed] = [:]
     private var lives: [NodeName: Incarnation] = [:]
-    /// Members that keep what they have, whether or not they take more.
+    /// Members that keep their children, whether or not they accept new ones.
     private var staying: Set<NodeName> = []
-    /// What members measured of themselves. It changes too often to be in a view.
+    /// The load that each member reported. It changes too often to be part of a view.
     private var loads: [NodeName: Double] = [:]
-    /// The kind asked about last, if all members can run it: many children of one kind are asked about in a row.
+    /// Caches the last queried kind that all members can run, because queries come in runs of one kind.
     private var plainKind: ProcessKind?
 
-    /// How the strategy comes to its answers.
+    /// How owners are determined.
     private enum Manner: Hashable, Sendable {
-        /// The hash of a child alone names its owner, unless it was placed by hand.
+        /// The child's hash determines its owner, unless the child was placed manually.
         case hashed
         /// Each child runs on the nodes that were named for it, and waits for them.
         case guided
-        /// Nobody but the strategy knows.
+        /// A custom strategy must be called.
         case asked
 
         init(_ strategy: any DistributionStrategy) {
@@ -37,7 +37,6 @@ package struct Candidates: Sendable {
 
     private struct Choice: Hashable, Sendable {
         var view: PlacementView
-        /// Ready for many questions.
         var table: RendezvousTable
 
         init(_ view: PlacementView) {
@@ -49,7 +48,7 @@ package struct Candidates: Sendable {
 
         func owner(ofHash hash: UInt64) -> NodeName? { table.owner(ofHash: hash).map { view.members[$0].name } }
 
-        /// All by hashing, the best first.
+        /// The top `copies` members by hash score, best first.
         func ranking(ofHash hash: UInt64, copies: Int) -> [NodeName] {
             var ranked: [Int] = []
             table.rank(ofHash: hash, copies: copies, into: &ranked)
@@ -58,9 +57,9 @@ package struct Candidates: Sendable {
     }
 
     private struct Narrowed: Sendable {
-        /// These lives cannot run it.
+        /// The incarnations that cannot run the kind.
         var lacking: Set<Incarnation>
-        /// Among the others, once it was asked for.
+        /// The remaining candidates, computed lazily.
         var choice: Choice?
     }
 
@@ -75,9 +74,9 @@ package struct Candidates: Sendable {
 
     package var isEmpty: Bool { base.view.members.isEmpty }
 
-    /// Begins to choose among the members of another view.
+    /// Updates the candidates from a new view.
     ///
-    /// - Parameter isDraining: this node takes nothing any more, whatever the view says.
+    /// - Parameter isDraining: excludes this node, regardless of the view.
     package mutating func see(_ view: MemberView, isDraining: Bool) {
         let members = view.members.filter { $0.service == .inService && !(isDraining && $0.name == view.node) }
         lives = [:]
@@ -98,9 +97,9 @@ package struct Candidates: Sendable {
         base = Choice(PlacementView(version: view.version, node: view.node, members: candidates))
     }
 
-    /// Takes note that this life of a member cannot run a kind: it is no candidate for its children.
+    /// Records that a member's incarnation cannot run a kind, which excludes it for children of that kind.
     ///
-    /// - Returns: whether that is news.
+    /// - Returns: whether this is new information.
     package mutating func note(_ node: NodeName, _ incarnation: Incarnation, lacks kind: ProcessKind) -> Bool {
         guard lives[node] == incarnation else { return false }
         if narrowed.count >= Limits.kindsPerHub, narrowed[kind] == nil { return false }
@@ -114,12 +113,12 @@ package struct Candidates: Sendable {
         return narrowed[kind]?.lacking.contains(lives) ?? false
     }
 
-    /// The kinds that this life is known not to run, sorted.
+    /// The kinds that an incarnation is known to lack, sorted.
     package func lackedKinds(of incarnation: Incarnation) -> [ProcessKind] {
         narrowed.filter { $0.value.lacking.contains(incarnation) }.map(\.key).sorted()
     }
 
-    /// What to choose among for a kind; `nil` for all members.
+    /// The candidates for a kind, or `nil` if all members can run it.
     private mutating func narrowChoice(for kind: ProcessKind?) -> Choice? {
         guard !narrowed.isEmpty, let kind, kind != plainKind else { return nil }
         guard let known = narrowed[kind] else {
@@ -138,19 +137,18 @@ package struct Candidates: Sendable {
 // MARK: - Owners
 
 extension Candidates {
-    /// Whether the hash of a child alone names its owner, unless a decision was recorded: all members run all kinds.
+    /// Whether the hash alone determines each unrecorded owner: the strategy hashes and all members run all kinds.
     package var isPlain: Bool { narrowed.isEmpty && manner == .hashed }
 
-    /// There is one candidate, for all children.
     package var isAlone: Bool { base.view.members.count == 1 }
 
-    /// The owner of a child by hashing, whatever the strategy says: one node that all name alike.
+    /// The owner by hashing, regardless of the strategy. All nodes with the same view agree on it.
     package func owner(ofHash hash: UInt64) -> NodeName? { base.owner(ofHash: hash) }
 
-    /// The owner of one child; `nil` if nobody takes it, or not yet.
+    /// The owner of one child, or `nil` if it currently has none.
     ///
-    /// - Parameter nodes: what was recorded for the child, or what a strategy of a user's own named: that is never asked here,
-    ///   for it may take long.
+    /// - Parameter nodes: the child's recorded nodes, or a custom strategy's answer. The strategy is never called here,
+    ///   because it may be slow.
     package mutating func owner(of id: ChildID, hash: UInt64, kind: ProcessKind?, on nodes: [NodeName]) -> NodeName? {
         let narrow = narrowChoice(for: kind)
         if nodes.isEmpty, narrow == nil, manner == .hashed { return owner(ofHash: hash) }
@@ -160,7 +158,7 @@ extension Candidates {
         case .hashed: return choice.owner(ofHash: hash)
         case .guided: return nodes.isEmpty || nodes.contains(.anywhere) ? choice.owner(ofHash: hash) : nil
         case .asked:
-            // Where the nodes are there and lack the kind, the strategy may as well have named others.
+            // If the chosen nodes are present but lack the kind, fall back to hashing.
             let isFree = nodes.contains(.anywhere) || nodes.contains(where: base.contains)
             return isFree ? choice.owner(ofHash: hash) : nil
         }
@@ -175,46 +173,45 @@ extension Candidates {
     }
 }
 
-// MARK: - Decisions that are recorded
+// MARK: - Recorded placements
 
 extension Candidates {
     /// Whether the strategy is asked about each start.
     package var places: Bool { manner != .hashed }
 
-    /// Whether what was recorded is asked anew when a node joins: by strategies that look at load, if they want to.
+    /// Whether recorded placements are recomputed when a node joins. Only load-based strategies can opt in.
     package var rebalances: Bool { manner == .asked && movesOnJoin && loadMeasurement != nil }
 
-    /// Whether nobody knows the owners of children but a strategy of a user's own.
+    /// Whether a custom strategy must be called to find owners.
     package var isAsked: Bool { manner == .asked }
 
-    /// None of these takes children now.
+    /// Whether none of the recorded nodes currently accepts children.
     package func areAway(_ recorded: [NodeName]) -> Bool {
         !recorded.isEmpty && !recorded.contains(.anywhere) && !recorded.contains(where: base.contains)
     }
 
-    /// Whether the strategy is to be asked once more: none of these is left.
+    /// Whether the strategy must be called again because all recorded nodes are gone or draining.
     package func areLost(_ recorded: [NodeName]) -> Bool {
         manner == .asked && areAway(recorded) && !recorded.contains(where: staying.contains)
     }
 
-    /// What a strategy decides by.
+    /// The view to pass to a strategy, with current loads.
     package var view: PlacementView {
         var view = base.view
         for place in view.members.indices { view.members[place].load = loads[view.members[place].name] }
         return view
     }
 
-    /// What a member measured last.
     package func load(of node: NodeName) -> Double? { loads[node] }
 
-    /// A member measured how busy it is, 0 to 1.
+    /// Records a member's load, clamped to 0...1.
     package mutating func note(load: Double, of node: NodeName) {
         guard lives[node] != nil, load.isFinite else { return }
         loads[node] = min(max(load, 0), 1)
     }
 }
 
-/// A strategy has no identity: two are equal when they choose among the same.
+/// Equality compares only the candidates, because strategies are not equatable.
 extension Candidates: Hashable {
     package static func == (left: Self, right: Self) -> Bool {
         left.base == right.base && left.lives == right.lives

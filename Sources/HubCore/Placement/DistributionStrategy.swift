@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides which node runs which child: a value, asked with whole batches.
+/// Decides which node runs each child, for a batch of children at a time.
 ///
-/// There are two ways to answer. ``owners(of:copies:in:)`` names the same nodes on every node and each time, as hashing does.
-/// ``place(_:_:copies:in:)`` is asked once, about whole children, and its answer is recorded: it may look at load, chance
-/// or what the start says.
+/// There are two ways to place children. ``owners(of:copies:in:)`` must give the same result on every node and on every
+/// call, as hashing does. ``place(_:_:copies:in:)`` is called once with the full child definitions, and its result is
+/// recorded, so it can use load, randomness or the start options.
 ///
 /// ```swift
 /// struct ByName: DistributionStrategy {
@@ -15,50 +15,50 @@
 /// }
 /// ```
 public protocol DistributionStrategy: Sendable {
-    /// ``DecidedBy/everyNode`` by default. ``DecidedBy/leader`` is the older way to say that answers are recorded:
-    /// ``owners(of:copies:in:)`` answers for ``place(_:_:copies:in:)`` then.
+    /// Which node decides the placement; ``DecidedBy/everyNode`` by default. ``DecidedBy/leader`` is the older way to
+    /// record placements: it makes ``place(_:_:copies:in:)`` default to ``owners(of:copies:in:)``.
     var decidedBy: DecidedBy { get }
-    /// Whether children move when a node joins; they do by default. Of answers that are recorded only those of a strategy
-    /// that looks at load are asked anew then.
+    /// Whether children move when a node joins; `true` by default. Recorded placements are recomputed only if the
+    /// strategy uses load.
     var movesOnJoin: Bool { get }
-    /// Registered with the hub for as long as it uses the strategy; none by default.
+    /// Hooks that are registered while the hub uses this strategy; none by default.
     var hooks: [Hook] { get }
 
-    /// How often nodes measure their load for this strategy; `nil`, the default, if it does not look at it.
+    /// How nodes measure their load, or `nil` (the default) if the strategy does not use load.
     var loadMeasurement: LoadMeasurement? { get }
 
-    /// Looks at a start before anything is done about it; accepts all by default. Called once, on the node that was asked.
+    /// Validates a start before it takes effect. Called once, on the requesting node. The default accepts every start.
     ///
-    /// - Throws: ``HubError`` if these children cannot be placed; nothing of the start is done then.
+    /// - Throws: ``HubError`` if these children cannot be placed. None of them is started then.
     func validate(_ children: [Child], _ options: StartOptions) throws(HubError)
 
-    /// The nodes that own each child, the one that shall run it first.
+    /// Returns the owners of each child. The first owner runs the child.
     ///
     /// With ``DecidedBy/everyNode`` the same children, copies and members must give the same answer on every node and
     /// each time.
     ///
     /// - Parameters:
     ///   - children: the ids to place.
-    ///   - copies: how many nodes each child shall be on, at least 1; fewer are named where there are fewer.
-    ///   - view: who is there; the answer names no others.
-    /// - Returns: as many lists as there are children, in their order; an empty list where no node takes the child.
+    ///   - copies: the number of nodes per child, at least 1. Return fewer if there are not enough members.
+    ///   - view: the available members. The result must not contain other nodes.
+    /// - Returns: one list per child, in the same order. A list is empty if no node can run the child.
     func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]]
 
-    /// The nodes that each of these children is to run on, the first choice first; by default `nil`: ``owners(of:copies:in:)``
-    /// decides.
+    /// Returns the nodes for each child, in order of preference. The default returns `nil`, which leaves the decision
+    /// to ``owners(of:copies:in:)``.
     ///
-    /// Asked once, by the node that was asked for the start, with all its children; the answer is recorded with them. When
-    /// all nodes recorded for a child are lost, one node asks again, with ``Child/nodes`` as they were recorded: the same
-    /// answer lets the child wait for them, one that names no member leaves it to `owners`.
+    /// The requesting node calls this once per start, and the result is recorded with the children. If all recorded
+    /// nodes of a child are lost, one node calls it again with those nodes in ``Child/nodes``. Return the same nodes to
+    /// make the child wait for them. Any other list without a member leaves the decision to `owners`.
     ///
-    /// It may take its time: nothing else waits for it.
+    /// This method may be slow: it does not block other work.
     ///
     /// - Parameters:
     ///   - children: the children to place.
-    ///   - options: of the start; `nil` when the strategy is asked again.
-    ///   - copies: how many nodes each child shall be on, at least 1.
-    ///   - view: who is there. A start whose children are given other nodes than these, or none, fails as a whole.
-    /// - Returns: as many lists as there are children, in their order. ``NodeName/anywhere`` stands for all others.
+    ///   - options: the start options, or `nil` when children are placed again.
+    ///   - copies: the number of nodes per child, at least 1.
+    ///   - view: the available members. The whole start fails if a child gets any other node, or no node.
+    /// - Returns: one list per child, in the same order. ``NodeName/anywhere`` means any other node.
     func place(
         _ children: [Child], _ options: StartOptions?, copies: Int, in view: PlacementView
     ) -> [[NodeName]]?
@@ -77,15 +77,15 @@ extension DistributionStrategy {
     }
 }
 
-/// Who asks a strategy where a child belongs.
+/// Which nodes call a strategy to place a child.
 public enum DecidedBy: UInt8, Hashable, Sendable, CaseIterable {
-    /// Each node for itself, whenever it wants to know: the answer must be the same everywhere.
+    /// Each node calls the strategy as needed, so the result must be the same on all nodes.
     case everyNode = 0
-    /// One node, once; its answer is recorded with the wish, so it need not be the same each time.
+    /// One node calls the strategy once. The result is recorded with the child, so it need not be deterministic.
     case leader = 1
 }
 
 extension NodeName {
-    /// Last in a list of nodes for a child: any other, by hashing, while none of those before it is there.
+    /// A fallback for the end of a child's node list: any node, chosen by hashing, while the listed ones are absent.
     public static let anywhere: NodeName = "*"
 }

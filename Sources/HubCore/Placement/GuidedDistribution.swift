@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Runs each child on the nodes that its start names, the first of them that is there.
+/// Runs each child on the first available node of a list that you specify.
 ///
-/// The nodes are named by ``StartOptions/nodes`` or with the child, and are recorded with it. While none of them is there the
-/// child waits, or runs elsewhere if the last one is ``NodeName/anywhere``; it comes back when they do.
+/// The list comes from ``StartOptions/nodes`` or the child, and is recorded. While no listed node is available, the
+/// child waits, or runs elsewhere if the list ends with ``NodeName/anywhere``. It moves back when one returns.
 public struct GuidedDistribution: DistributionStrategy, Hashable {
     public init() {}
 
@@ -26,6 +26,6 @@ public struct GuidedDistribution: DistributionStrategy, Hashable {
 }
 
 extension DistributionStrategy where Self == GuidedDistribution {
-    /// Each child on the nodes that its start names.
+    /// Runs each child on the nodes that you specify when you start it.
     public static var guided: Self { GuidedDistribution() }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Starts children where there is most room: nodes measure the processors and the memory that they use, the calls that wait
-/// and the children that they run.
+/// Starts more children on the nodes with more spare capacity, measured by CPU use, memory use, queued calls and the
+/// number of children.
 ///
-/// Each child is placed once, and stays until its node is lost. A node that has told nothing yet counts as the others do on
-/// average.
+/// By default, each child is placed once and stays until its node is lost. A node that has not reported its load yet is
+/// assumed to have the average load.
 public struct LoadBalancer: DistributionStrategy, Hashable {
     public var measurement: LoadMeasurement
     public var movesOnJoin: Bool
@@ -20,7 +20,7 @@ public struct LoadBalancer: DistributionStrategy, Hashable {
         RendezvousHashing().owners(of: children, copies: copies, in: view)
     }
 
-    /// By hashing, where a node weighs as much as it has room: one that is half full gets half as much.
+    /// Places children by hashing, weighted by spare capacity: a half-loaded node gets half as many as an idle one.
     public func place(
         _ children: [Child], _ options: StartOptions?, copies: Int, in view: PlacementView
     ) -> [[NodeName]]? {
@@ -34,18 +34,18 @@ public struct LoadBalancer: DistributionStrategy, Hashable {
         return owners(of: children.map(\.id), copies: copies, in: view)
     }
 
-    /// A full node still gets something where all are full.
+    /// Keeps weights positive, so that children are placed even if all nodes are full.
     private static var leastRoom: Double { 0.01 }
 }
 
 extension DistributionStrategy where Self == LoadBalancer {
-    /// Where there is most room, by what nodes measured.
+    /// Starts more children on the nodes with more spare capacity.
     ///
     /// - Parameters:
-    ///   - history: how many measurements of a node count.
-    ///   - decay: what each of them counts against the next younger one, 0 to 1.
-    ///   - interval: between two measurements.
-    ///   - movesOnJoin: whether children are placed anew when a node joins.
+    ///   - history: the number of measurements to average per node.
+    ///   - decay: the weight of each measurement relative to the next newer one, from 0 to 1.
+    ///   - interval: the time between measurements.
+    ///   - movesOnJoin: whether children are placed again when a node joins.
     public static func loadBalancer(
         history: Int = 30, decay: Double = 0.9, interval: Duration = .seconds(10), movesOnJoin: Bool = false
     ) -> Self {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Whom the `owners` of a strategy of a user's own named for each child. It may take long to answer, so it is asked away from
-/// the machine, about many at a time, and what it said counts until it says something else.
+/// Caches the result of a custom strategy's `owners` for each child. The strategy may be slow, so it is called in
+/// batches outside the state machine. A cached owner stays in use until a new result replaces it.
 package struct NamedOwners: Hashable, Sendable {
     private var rows = Column<Row>()
-    /// In the order in which they were named first: few, for they are members.
+    /// Interned member names, in order of first use.
     private var names: [NodeName] = []
-    /// Children about which it is to be asked; each stands here once.
+    /// Children queued for the strategy, each at most once.
     package private(set) var waiting = PiecedQueue<SlotReference>()
 
     private struct Row: Hashable, Sendable {
         var generation: UInt32 = 0
         var name = UInt32.none
-        /// In which it was named; 0 if that is to be made sure of.
+        /// The view in which the owner was computed, or 0 if it must be checked again.
         var view: UInt64 = 0
         var isKnown = false
         var isWaiting = false
@@ -20,7 +20,7 @@ package struct NamedOwners: Hashable, Sendable {
 
     package init() {}
 
-    /// Whom it named last; `nil` if it was not asked, or named nobody. It is to be asked if that was in another view.
+    /// The cached owner, if any. Queues the child for the strategy unless the result is from this view.
     package mutating func name(of child: SlotReference, in view: UInt64) -> NodeName? {
         let row = row(of: child)
         if !row.isWaiting, !row.isKnown || row.view != view {
@@ -30,13 +30,12 @@ package struct NamedOwners: Hashable, Sendable {
         return row.name == .none ? nil : names[Int(row.name)]
     }
 
-    /// Whether it was asked about the child in this view.
+    /// Whether the child has a result from this view.
     package mutating func isKnown(_ child: SlotReference, in view: UInt64) -> Bool {
         let row = row(of: child)
         return row.isKnown && row.view == view
     }
 
-    /// Takes note of what it says.
     package mutating func set(_ name: NodeName?, of child: SlotReference, in view: UInt64) {
         _ = row(of: child)
         rows[child.slot.index].name = name.map { number(of: $0) } ?? .none
@@ -44,7 +43,7 @@ package struct NamedOwners: Hashable, Sendable {
         rows[child.slot.index].isKnown = true
     }
 
-    /// The next children about which it is asked.
+    /// Dequeues the next batch for the strategy.
     package mutating func take(_ count: Int) -> [SlotReference] {
         var taken: [SlotReference] = []
         while taken.count < count, let child = waiting.popFirst() {
@@ -54,7 +53,7 @@ package struct NamedOwners: Hashable, Sendable {
         return taken
     }
 
-    /// The row of a child, which begins anew where another one had the slot.
+    /// The child's row, which is reset if the slot was reused.
     private mutating func row(of child: SlotReference) -> Row {
         rows.extend(to: Int(child.slot.index) + 1, with: Row())
         if rows[child.slot.index].generation != child.generation {

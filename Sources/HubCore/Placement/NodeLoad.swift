@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How often a node measures how busy it is, and how much of the past counts.
+/// How often a node measures its load, and how it averages the measurements.
 public struct LoadMeasurement: Hashable, Sendable {
     public var interval: Duration
-    /// How many measurements count.
+    /// The number of measurements to average.
     public var history: Int
-    /// What each of them counts against the next younger one, 0 to 1.
+    /// The weight of each measurement relative to the next newer one, from 0 to 1.
     public var decay: Double
 
     public init(interval: Duration = .seconds(10), history: Int = 30, decay: Double = 0.9) {
@@ -15,11 +15,11 @@ public struct LoadMeasurement: Hashable, Sendable {
     }
 }
 
-/// What a node uses, measured once.
+/// One sample of a node's resource use.
 package struct NodeLoad: Hashable, Sendable {
-    /// Of all processors that it may use, 0 to 1.
+    /// The used fraction of the available CPUs, 0 to 1.
     package var processors: Double
-    /// Of the memory that it may use, 0 to 1.
+    /// The used fraction of the available memory, 0 to 1.
     package var memory: Double
     /// Calls that wait for their turn.
     package var waitingCalls: Int
@@ -32,26 +32,26 @@ package struct NodeLoad: Hashable, Sendable {
         self.children = children
     }
 
-    /// All of it as one number, 0 to 1: whatever is used up fills the node, however little there is of the rest.
+    /// The combined load, 0 to 1. Any exhausted resource makes it 1.
     package var total: Double {
         let waiting = Self.share(waitingCalls, half: Limits.busyCalls)
         let hosted = Self.share(children, half: Limits.busyChildren)
         return 1 - [processors, memory, waiting, hosted].reduce(1) { $0 * (1 - min(max($1, 0), 1)) }
     }
 
-    /// 0 for none, a half for so many, and never 1.
+    /// Maps a count to 0..<1, with `half` at 0.5.
     private static func share(_ count: Int, half: Int) -> Double { Double(count) / Double(count + half) }
 }
 
-/// The last measurements of a node, of which the younger ones count more.
+/// A weighted moving average of a node's load, in which newer samples weigh more.
 package struct LoadHistory: Hashable, Sendable {
     private let measurement: LoadMeasurement
-    /// The youngest first.
+    /// Newest first.
     private var loads: [Double] = []
 
     package init(_ measurement: LoadMeasurement) { self.measurement = measurement }
 
-    /// - Returns: how busy the node is, with what was measured before.
+    /// - Returns: the new average.
     package mutating func add(_ load: Double) -> Double {
         loads.insert(load, at: 0)
         loads.removeLast(max(0, loads.count - min(max(1, measurement.history), Limits.loadHistory)))

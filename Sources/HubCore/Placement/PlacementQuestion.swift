@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Children that a strategy is to place. It may take long, so it is asked away from the machine, which hears the answer as
-/// an event.
+/// A request to a strategy to place children. The strategy may be slow, so it runs outside the state machine, which
+/// receives the answer as an event.
 package struct PlacementQuestion: Hashable, Sendable {
     package var reason: Reason
     package var children: [Child]
-    /// Of the start; `nil` where recorded nodes were lost.
+    /// The start options, or `nil` if the question is not about a start.
     package var options: StartOptions?
     package var view: PlacementView
 
@@ -19,11 +19,11 @@ package struct PlacementQuestion: Hashable, Sendable {
     package enum Reason: Hashable, Sendable {
         /// The children of an operation are to be started.
         case start(OperationID)
-        /// Some of them still are, by their places, and their nodes have left since.
+        /// The nodes chosen for the operation's children at these indices left before the children started.
         case startElsewhere(OperationID, [Int])
-        /// No node is left of those that were recorded.
+        /// All recorded nodes are gone.
         case lost([PlacedChild])
-        /// Nothing is recorded, and members came or went: its `owners` are asked.
+        /// The members changed, so `owners` is called for children without a recorded placement.
         case owners([SlotReference], change: UInt64)
     }
 }
@@ -35,11 +35,11 @@ package struct PlacedChild: Hashable, Sendable {
 }
 
 package enum PlacementAnswer: Hashable, Sendable {
-    /// To be recorded, by child; none where the strategy's `owners` decide.
+    /// The nodes to record for each child. Empty if the strategy's `owners` decides.
     case nodes([[NodeName]])
-    /// Whom these name, by child; they are asked again whenever members come or go.
+    /// The result of `owners` for each child, recomputed whenever the members change.
     case owners([[NodeName]])
-    /// The start is not to be.
+    /// The start is rejected.
     case refused
 
     var rows: [[NodeName]] {
@@ -53,9 +53,9 @@ package enum PlacementAnswer: Hashable, Sendable {
 extension PlacementQuestion {
     private var isStart: Bool { if case .start = reason { true } else { false } }
 
-    /// Asks the strategy, and makes sure of what it says.
+    /// Calls the strategy and validates its answer.
     ///
-    /// - Throws: ``HubError`` if the start is refused, or the answer is of no use for it.
+    /// - Throws: ``HubError`` if the strategy rejects a start or places it invalidly.
     package func answer(of strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
         if case .owners = reason { return .owners(owners(of: strategy)) }
         if isStart, let options { try strategy.validate(children, options) }
@@ -68,7 +68,7 @@ extension PlacementQuestion {
         let members = Set(view.members.map(\.name))
         return .nodes(
             zip(children, rows).map { child, row in
-                // The same once more: the child waits for them.
+                // An unchanged list means that the child waits for those nodes.
                 row == child.nodes ? row : row.filter { $0 == .anywhere || members.contains($0) }
             })
     }
@@ -77,7 +77,7 @@ extension PlacementQuestion {
         strategy.owners(of: children.map(\.id), copies: 1, in: view)
     }
 
-    /// What was recorded for lost children is forgotten, so that their owners are asked next.
+    /// Falls back to `owners`. For lost children it only clears the recorded nodes, and `owners` is called later.
     private func byOwners(_ strategy: any DistributionStrategy) throws(HubError) -> PlacementAnswer {
         if case .lost = reason { return .nodes([]) }
         let rows = owners(of: strategy)
@@ -85,7 +85,7 @@ extension PlacementQuestion {
         return .owners(rows.count == children.count ? rows : [])
     }
 
-    /// - Throws: ``HubError`` if it names no members for one of the children.
+    /// - Throws: ``HubError`` unless every child has a valid list of members.
     private func checked(_ rows: [[NodeName]]) throws(HubError) -> [[NodeName]] {
         guard rows.count == children.count else {
             throw HubError(
@@ -105,7 +105,7 @@ extension PlacementQuestion {
             let what = row.isEmpty ? "no node is to run \(child)" : "\(child) is to run on \(row.count) nodes"
             throw HubError(row.isEmpty ? .tooFewNodes : .invalidConfiguration, what, outcome: .notExecuted)
         }
-        // What a configuration names waits for its nodes.
+        // A declared child may list absent nodes and waits for them.
         if options?.isDeclared ?? false { return }
         for name in row where name != .anywhere && !members.contains(name) {
             throw HubError(
@@ -116,7 +116,7 @@ extension PlacementQuestion {
 }
 
 extension HubError {
-    /// Nodes are named for a child, and the hub's distribution would not look at them.
+    /// The error for a child that specifies nodes which the hub's distribution would ignore.
     package static func unread(_ child: ChildID) -> HubError {
         HubError(
             .invalidConfiguration, "nodes are named for \(child), and the hub's distribution is not a guided one",

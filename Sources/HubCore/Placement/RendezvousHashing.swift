@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Spreads children over the nodes by hashing: evenly, by weight, and so that a node that comes or goes moves only the
-/// children that come to it or went with it. Of several copies of a child no two are in one zone while there are others.
+/// Spreads children over the nodes by hashing, in proportion to their weights. When a node joins or leaves, only the
+/// children that it gains or loses move. Copies of a child go to different zones where possible.
 ///
-/// Each node has a score for each child, and the highest owns it. After Thaler and Ravishankar, *Using Name-Based Mappings
-/// to Increase Hit Rates* (1998); weights after Schindelhauer and Schomaker, *Weighted Distributed Hash Tables* (2005).
+/// Each node has a score for each child, and the highest owns it. After Thaler and Ravishankar, *Using Name-Based
+/// Mappings to Increase Hit Rates* (1998); weights after Schindelhauer and Schomaker, *Weighted Distributed Hash
+/// Tables* (2005).
 public struct RendezvousHashing: DistributionStrategy, Hashable {
     public init() {}
 
@@ -19,7 +20,7 @@ public struct RendezvousHashing: DistributionStrategy, Hashable {
         }
     }
 
-    /// The best of each zone, then again of each. A member without a zone stands alone.
+    /// Picks the best member of each zone, in rounds. A member without a zone counts as its own zone.
     private static func spread(_ ranked: [Int], copies: Int, in view: PlacementView) -> [Int] {
         var (rest, chosen) = (ranked, [Int]())
         var zones: Set<String> = []
@@ -37,13 +38,13 @@ public struct RendezvousHashing: DistributionStrategy, Hashable {
 }
 
 extension DistributionStrategy where Self == RendezvousHashing {
-    /// Evenly by hashing, with the fewest moves: the default.
+    /// The default: spreads children evenly by hashing, with the fewest moves.
     public static var consistentHashing: Self { RendezvousHashing() }
 }
 
-/// The members of one view, made ready for many questions.
+/// The members of one view, with precomputed hash seeds for repeated lookups.
 package struct RendezvousTable: Hashable, Sendable {
-    /// Of the members that take anything, in the order of the view.
+    /// The members with a positive weight, in view order.
     private var seats: [Seat] = []
     /// Whether all weigh the same: then the hash alone decides, and no logarithm is needed.
     private var isEven = true
@@ -61,14 +62,14 @@ package struct RendezvousTable: Hashable, Sendable {
         isEven = seats.allSatisfy { $0.weight == seats[0].weight }
     }
 
-    /// The place in the view of the member that owns the child of this hash; `nil` if none takes anything.
+    /// The view index of the owner for this hash, or `nil` if no member has a positive weight.
     package func owner(ofHash hash: UInt64) -> Int? {
         guard isEven else { return unevenOwner(hash) }
         var best: UInt64 = 0
         var owner: Int?
         for seat in seats {
             let score = Mix.finish(hash ^ seat.seed)
-            // Of equal scores the first by name wins, on every node.
+            // Ties go to the first member by name, so all nodes agree.
             if score > best || owner == nil {
                 best = score
                 owner = seat.index
@@ -90,7 +91,7 @@ package struct RendezvousTable: Hashable, Sendable {
         return owner
     }
 
-    /// The places in the view of the members that own the child, the best first.
+    /// The view indices of the child's owners, best first.
     package func rank(ofHash hash: UInt64, copies: Int, into ranked: inout [Int]) {
         ranked.removeAll(keepingCapacity: true)
         if copies == 1 {
@@ -109,8 +110,8 @@ package struct RendezvousTable: Hashable, Sendable {
     }
 }
 
-/// The logarithm by additions, multiplications and divisions alone: these give the same bits on every machine, which what
-/// a system's library offers does not promise.
+/// A logarithm that uses only basic arithmetic, so the result is bit-identical on every machine. System math libraries
+/// do not guarantee that.
 enum NaturalLogarithm {
     /// - Parameter value: finite and above 0.
     static func of(_ value: Double) -> Double {

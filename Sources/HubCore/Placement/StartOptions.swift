@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How a start of one or many children is done.
+/// Options for starting one or more children.
 public struct StartOptions: Hashable, Sendable {
     /// Ten seconds.
     public static let defaultDeadline = Limits.operationDeadline
 
-    /// For the whole operation, however many nodes it concerns.
+    /// The time limit for the whole operation, across all nodes.
     public var deadline: Duration
     public var onFailure: FailurePolicy
-    /// Whether a child that is desired already is an error; otherwise the start makes sure that it runs.
+    /// Whether an already started child is an error. If not, the start ensures that the child runs.
     public var existing: ExistingPolicy
-    /// On which nodes children are to run, by preference, for a distribution that looks at it, as ``GuidedDistribution``
-    /// does. Counts before what a child itself says.
+    /// The nodes for each child, in order of preference, for a strategy such as ``GuidedDistribution``. Overrides the
+    /// nodes set on the child itself.
     public var nodes: [ChildID: [NodeName]]
-    /// The children are those of a configuration.
+    /// Whether the children are declared in the configuration.
     package var isDeclared = false
 
     public init(
@@ -26,27 +26,27 @@ public struct StartOptions: Hashable, Sendable {
         self.nodes = nodes
     }
 
-    /// What becomes of the others when one child cannot be started.
+    /// What happens to the other children when one fails to start.
     public enum FailurePolicy: UInt8, Hashable, Sendable, CaseIterable {
         case `continue` = 0
-        /// What this operation started is stopped again.
+        /// The children that this operation started are stopped again.
         case rollBack = 1
     }
 
     public enum ExistingPolicy: UInt8, Hashable, Sendable, CaseIterable {
-        /// The child fails as already started, the others go on.
+        /// The existing child fails with `alreadyStarted`. The other children continue.
         case refuse = 0
-        /// It counts as started if it is the same kind.
+        /// The existing child counts as started if it is of the same kind.
         case keep = 1
     }
 }
 
-/// How a stop of one or many children is done.
+/// Options for stopping one or more children.
 public struct StopOptions: Hashable, Sendable {
     /// Ten seconds.
     public static let defaultDeadline = Limits.operationDeadline
 
-    /// For the whole operation, however many nodes it concerns.
+    /// The time limit for the whole operation, across all nodes.
     public var deadline: Duration
     /// The turns of other nodes that wait for the stop.
     package var chain: [TurnID] = []

@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// One copy in a slice. Copies of a slice hang together in the order of their numbers, those of a child in a chain.
+/// One copy in a slice. Each row is linked into its slice's list, ordered by number, and into its child's chain.
 struct CopyRow: Hashable, Sendable {
     var number: UInt64 = 0
     var epoch = Stamp.zero
@@ -10,14 +10,14 @@ struct CopyRow: Hashable, Sendable {
     var nextOfChild = UInt32.none
     var previous = UInt32.none
     var next = UInt32.none
-    /// Into the pool of targets, for a copy that moves or has a version.
+    /// An index into `targets`, for a copy that is moving or has a version.
     var target = UInt32.none
     var slice: UInt16 = 0
     var status = Status.active
-    /// Bits: complete; the place of a stream may be here; not yet in the slice's order.
+    /// Bits: `isComplete`, `isMarked` (a cursor may point here) and `isLoose`.
     var flags: UInt8 = 0
 
-    /// The numbers are those of the wire.
+    /// The raw values are used on the wire.
     enum Status: UInt8, Hashable, Sendable {
         case active = 0
         case moving = 1
@@ -38,58 +38,58 @@ struct CopyRow: Hashable, Sendable {
         set { flags = newValue ? flags | 2 : flags & ~2 }
     }
 
-    /// It came before what precedes it: it counts, but is in the list of the loose.
+    /// Whether the row arrived out of order. It is valid, but linked into the slice's `loose` list.
     var isLoose: Bool {
         get { flags & 4 != 0 }
         set { flags = newValue ? flags | 4 : flags & ~4 }
     }
 
-    /// What the hash of a slice is made of.
+    /// This row's contribution to the slice's hash.
     func digest(_ childHash: UInt64) -> UInt64 {
         Mix.finish(childHash ^ Mix.finish(number ^ Mix.finish(epoch.time) &+ UInt64(status.rawValue)))
     }
 }
 
-/// What few copies have: where it moves or moved, or under which epoch it will be, and the version of its state.
+/// Rarely used fields of a copy: the target node and epoch of a move, and the state version.
 struct CopyTarget: Hashable, Sendable {
     var node: NodeName?
     var epoch = Epoch.none
     var version: UInt64 = 0
 }
 
-/// The copies of one life, as a numbered list: written by that life alone, copied by all others.
+/// The copies held by one hub run, as a numbered list. Only that run writes it; all other nodes replicate it.
 struct Slice: Hashable, Sendable {
-    /// The place of this node's own among the slices.
+    /// The index of the local slice.
     static var own: UInt16 { 0 }
 
     var life: HubLife
     var state = State.live
-    /// Everything up to here is held; of the own slice, the last number given.
+    /// All changes up to this number are applied. For the local slice, the last number assigned.
     var number: UInt64 = 0
-    /// Of all copies held.
+    /// The XOR of the digests of the rows in `list`.
     var hash: UInt64 = 0
-    /// By number.
+    /// The copies, ordered by number.
     var list = Ends()
-    /// Copies that came before what precedes them.
+    /// Copies that arrived out of order.
     var loose = Ends()
     var count = 0
-    /// Copies that are gone, by number, for those who still have them.
+    /// Removed copies, ordered by number, kept for lagging peers.
     var removals: Deque<Removal> = []
-    /// Removals up to here are not told any more.
+    /// Removals up to this number are no longer sent.
     var trimmed: UInt64 = 0
-    /// Set while the whole slice is taken anew.
+    /// Set during a resync, a transfer of the whole slice.
     var resync: Resync?
-    /// The hash told of a difference: the whole slice is to be taken. Until then it is left to whoever tells it.
+    /// Set when a hash mismatch requires a resync. No other peer is asked for the slice before this instant.
     var doubted: Instant?
-    /// What came before what precedes it, in no order.
+    /// Buffered out-of-order ranges, unsorted.
     var early: [SliceRange] = []
 
     enum State: UInt8, Hashable, Sendable {
         /// → lost
         case live = 0
-        /// Its life is over; its copies count for nothing and go bit by bit. → free
+        /// The hub run ended. Its copies are ignored and removed incrementally. → free
         case lost = 1
-        /// Its place may become another's. → live
+        /// The index can be reused. → live
         case free = 2
     }
 
@@ -97,7 +97,7 @@ struct Slice: Hashable, Sendable {
         var head = UInt32.none
         var tail = UInt32.none
 
-        /// - Returns: what was the last before.
+        /// - Returns: the previous tail.
         mutating func append(_ place: UInt32) -> UInt32 {
             if tail == .none { head = place }
             defer { tail = place }
@@ -110,23 +110,23 @@ struct Slice: Hashable, Sendable {
         var child: ChildID
     }
 
-    /// How far the whole slice has been taken, from one teller or from several, each of which has what it has, and
-    /// forgot the removals that it forgot.
+    /// The progress of a resync. Ranges may come from several senders, which differ in how current they are and in
+    /// which removals they have trimmed.
     struct Resync: Hashable, Sendable {
         var number: UInt64 = 0
-        /// The tellers had the slice up to there at least: what they told was not removed by then.
+        /// The lowest `top` of all senders. No received row had been removed by this number.
         var floor = UInt64.max
-        /// It ends there, where the furthest of them was: what that one did not tell any more lies not before it.
+        /// The highest `top` of all senders. The resync ends there, so that it covers rows changed in the meantime.
         var top: UInt64 = 0
-        /// Removals up to there may not have been told.
+        /// Removals up to this number may have been omitted.
         var trimmed: UInt64 = 0
-        /// What lies before this copy in the list was not in it.
+        /// The first row written by the resync. Rows before it in the list are stale.
         var first = UInt32.none
-        /// All was taken; what was not in it is still to go.
+        /// All ranges have arrived, and the stale rows are still being removed.
         var isClosing = false
 
-        /// Whether a teller that forgot the removals up to there may go on with it: what they removed was not told before,
-        /// or they were told themselves.
+        /// Whether a sender that trimmed its removals up to `trimmed` can continue the resync. Each such removal must
+        /// either have been received, or concern a row that was never received.
         func goesOn(with trimmed: UInt64) -> Bool { !isClosing && trimmed <= max(number, floor) }
 
         mutating func extend(by range: SliceRange) {
@@ -140,24 +140,24 @@ struct Slice: Hashable, Sendable {
 
     var isDoubtful: Bool { doubted != nil }
 
-    /// Whether one that is told whole, or goes on being told so, tells too old a state to count: it would take back what is
-    /// held, or lacks what another teller forgot, which would have to begin again.
+    /// Whether a range is too old for a resync. It would either undo applied changes, or predate removals that another
+    /// sender has trimmed, which would restart the resync.
     func isBehind(_ range: SliceRange) -> Bool { needsWhole(range.trimmed) && isBehind(range.top) }
 
-    /// Whether one who has the slice up to there is of no help to take it whole.
+    /// Whether a peer whose slice ends at `top` is too far behind to serve a resync.
     func isBehind(_ top: UInt64) -> Bool { top < max(number, resync?.trimmed ?? 0) }
 
-    /// Whether only the whole slice helps, told by one that forgot the removals up to there. Once begun, it is taken to
-    /// its end: the copies taken so far are not where their numbers belong.
+    /// Whether a resync is needed, given a sender that trimmed its removals up to `trimmed`. A started resync must
+    /// finish, because until then the list is not ordered by number.
     func needsWhole(_ trimmed: UInt64) -> Bool {
         isDoubtful || number < trimmed || resync.map { !$0.isClosing } ?? false
     }
 
-    // Here, where a slice lies: it is large to be copied.
+    // Defined on `Slice` to work in place: a slice is expensive to copy.
 
     /// Puts a copy at the end of the list.
     ///
-    /// - Returns: the copy before it, and whether it is the first that the whole slice being taken anew has in it.
+    /// - Returns: the previous tail, and whether the copy is the first row of the current resync.
     mutating func link(_ place: UInt32, _ digest: UInt64) -> (tail: UInt32, isFirst: Bool) {
         hash ^= digest
         let isFirst = resync?.first == UInt32.none
@@ -165,7 +165,7 @@ struct Slice: Hashable, Sendable {
         return (list.append(place), isFirst)
     }
 
-    /// Up to where the holder wants no more.
+    /// The number after which this node needs rows.
     var position: UInt64 {
         guard let resync, !resync.isClosing else { return number }
         return resync.number

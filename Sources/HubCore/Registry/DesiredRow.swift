@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One child in the registry's table: its wish, and where the chain of its copies begins.
+/// One child in the registry's table: its desired entry and the head of its chain of copies.
 struct DesiredRow: Hashable, Sendable {
     var stamp = Stamp.zero
     var origin = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
     var arguments = SmallBytes.none
     var firstCopy = UInt32.none
-    /// Into the pool of what few children have.
+    /// An index into `extras`.
     var extra = UInt32.none
-    /// Of what was seen running last; none of a child that this node knows by its tombstone alone.
+    /// The kind last seen running, or `none` if this node has only seen the tombstone.
     var kind = KindNames.none
-    /// How often the machine asked to keep the slot.
+    /// The number of pins that keep the slot from being freed.
     var pins: UInt16 = 0
     var state = State.none
     var restart = RestartPolicy.permanent
-    /// It waits in the queue of changed ones.
+    /// Whether the row is in the `dirty` queue.
     var isDirty = false
-    /// It is not told to others yet, nor is what was written later.
+    /// Whether the entry is held back from peers, which also holds back later log entries.
     var isWithheld = false
     /// There may be a vacancy.
     var isVacated = false
-    /// It waits to be recorded.
+    /// Whether the entry is waiting to be persisted.
     var isUnrecorded = false
 
     enum State: UInt8, Hashable, Sendable {
@@ -33,12 +33,12 @@ struct DesiredRow: Hashable, Sendable {
     }
 }
 
-/// What few children have.
+/// Rarely used fields of a desired entry.
 struct DesiredExtra: Hashable, Sendable {
-    /// Of the start that a change goes back to, or of a request that was decided late; zero if the wish begins with its own.
+    /// The stamp of the original start for a change, or of the request for a late decision. Otherwise zero.
     var since = Stamp.zero
     var metadata: [String: MetadataValue] = [:]
-    /// Of the child's memberships in the tag index.
+    /// The head of the child's chain in the tag index.
     var tags = UInt32.none
     var shutdown = Limits.childShutdown
     var placedOn: [NodeName] = []
@@ -46,7 +46,7 @@ struct DesiredExtra: Hashable, Sendable {
     var idle: Duration?
 }
 
-/// The digest of one wish: the stamp names its content, for no two wishes share one.
+/// The digest of one desired entry. Stamps are unique, so the stamp identifies the content.
 enum DesiredDigest {
     static func of(_ hash: UInt64, _ stamp: Stamp) -> UInt64 {
         Mix.finish(hash ^ Mix.finish(stamp.time ^ Mix.finish(stamp.incarnation.rawValue)))

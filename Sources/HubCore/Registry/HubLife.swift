@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One life of a hub on a node: the owner of a slice and of a log. A hub that is stopped and started again on a living
-/// node is another life, though the incarnation is the same.
+/// One run of a hub on a node, which owns a slice and a log. Restarting a hub on a running node starts a new hub run
+/// under the same incarnation.
 package struct HubLife: Hashable, Sendable, CustomStringConvertible {
     package var node: NodeName
-    /// Minted when the life began.
+    /// Minted when the run started.
     package var birth: Stamp
 
     package init(node: NodeName, birth: Stamp) {
@@ -14,10 +14,10 @@ package struct HubLife: Hashable, Sendable, CustomStringConvertible {
 
     package var incarnation: Incarnation { birth.incarnation }
 
-    /// Numbers first: nearly all that differ, differ there.
+    /// Compares stamps before names, because unequal values nearly always differ there.
     package static func == (left: Self, right: Self) -> Bool { left.birth == right.birth && left.node == right.node }
 
-    /// Whether it is an earlier life of the same hub in the same life of the node.
+    /// Whether this is an earlier hub run on the same incarnation of the node.
     package func precedes(_ other: HubLife) -> Bool {
         node == other.node && incarnation == other.incarnation && birth < other.birth
     }

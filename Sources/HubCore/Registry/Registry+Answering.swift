@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An exchange as the node sees it that is asked: it keeps nothing about it, each answer stands for itself.
+// The responder's side of an exchange. Each answer is independent of the earlier ones.
 
 extension Registry {
     mutating func answer(
@@ -13,7 +13,7 @@ extension Registry {
         askForSlices(theirs.slices, of: place, at: now, into: &actions)
         var buckets: [BucketDigest] = []
         if theirs.digest == digest {
-            // Every wish of theirs is here, so what their horizon covers was compared.
+            // Equal digests count as a full comparison, so the peer's horizon can be adopted.
             raise(theirs.horizon, from: name, at: now, into: &actions)
         } else {
             work.count(digests.count / 64)
@@ -22,7 +22,7 @@ extension Registry {
         actions.append(.send(message(.compared(summary(theirs.round), buckets: buckets)), to: name))
     }
 
-    /// One exchange serves both: this node begins none of its own meanwhile.
+    /// Records the peer's exchange and postpones this node's own, because one exchange serves both.
     private mutating func noteRound(_ theirs: Summary, of place: Int, at now: Instant) {
         guard peers[place].answered.map({ $0.round < theirs.round }) ?? true else { return }
         let target = theirs.slices.first { $0.life.birth == peers[place].birth }?.number ?? 0
@@ -33,16 +33,16 @@ extension Registry {
         }
     }
 
-    /// How long this node leaves it to the peer to begin an exchange, or to end the one it began.
+    /// How long this node waits for the peer to start or finish an exchange.
     func patience(_ place: Int) -> Duration { settings.resend * 4 }
 
-    /// The peer says that its exchange is done, and its own slice is here as it was then.
+    /// Completes the peer's exchange once the peer reports it done and its slice has reached `sliceTarget` here.
     mutating func finishAnswered(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         guard place < peers.count, let answered = peers[place].completedAnswer(),
             hasSlice(of: place, upTo: answered.sliceTarget)
         else { return }
         peers[place].answered = nil
-        // What the peer asked says nothing about why it let go of a child.
+        // Only an exchange that this node starts can resolve vacancies.
         if !hasVacancies(of: peers[place].incarnation) {
             peers[place].round = nil
             if answered.mark >= peers[place].base {
@@ -86,7 +86,7 @@ extension Registry {
         for slot in table.slots(inBucket: Int(bucket.index)) where !named.contains(slot) && !isAsleep(slot) {
             guard let mine = key(of: slot) else { continue }
             if mine.version.since <= theirs {
-                // They lack it, and whatever ended it is collected there.
+                // The peer lacks the entry because it has already collected the tombstone.
                 if mine.desired == .running { drop(mine, at: now, into: &actions) }
             } else if mine.desired == .running || mine.version.since > horizon {
                 isEqual = false
@@ -96,7 +96,7 @@ extension Registry {
         return isEqual
     }
 
-    /// A wish of theirs of which nothing is known here.
+    /// Handles an entry that only the peer has.
     ///
     /// - Returns: whether nothing has to be sent because of it.
     private mutating func lacks(

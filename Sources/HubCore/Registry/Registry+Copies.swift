@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-// Writing this node's own copies, and the list that a slice is.
+// Writes to the local slice, and the linked list behind every slice.
 
 extension Registry {
-    /// Says in this node's slice what its copy of the child is from now on.
+    /// Sets this node's copy of the child in the local slice.
     package mutating func set(_ copy: Copy, of slot: Slot) {
         release(slot)
         if let place = place(of: slot, in: Slice.own), self.copy(place) == copy { return }
@@ -15,7 +15,6 @@ extension Registry {
         hasNews = true
     }
 
-    /// Takes this node's copy out of its slice.
     package mutating func removeCopy(of slot: Slot) {
         release(slot)
         guard let place = place(of: slot, in: Slice.own) else { return }
@@ -73,7 +72,7 @@ extension Registry {
         copies[place].target = .none
     }
 
-    /// Takes a copy out, and remembers for those who still have it that it went.
+    /// Removes a copy and records the removal for peers that still have it.
     mutating func remove(_ place: UInt32, number: UInt64) {
         let (slice, child) = (Int(copies[place].slice), Slot(copies[place].child))
         erase(copyAt: place)
@@ -81,8 +80,8 @@ extension Registry {
         trimRemovals(of: slice)
     }
 
-    /// Who lags behind what is forgotten here takes the whole slice, and begins with it again if all that was remembered
-    /// then is forgotten meanwhile: as many removals as there are copies, so that it takes as long as the slice does.
+    /// Trims old removals; a peer that still needs them must resync. A resync restarts if trimming overtakes it, so at
+    /// least as many removals are kept as there are copies, which gives it time in proportion to the slice's size.
     mutating func trimRemovals(of slice: Int) {
         let most = max(settings.removals, slices[slice].count)
         // Each event may lower the count and add a removal.
@@ -141,7 +140,7 @@ extension Registry {
 
     private func digest(_ place: UInt32) -> UInt64 { copies[place].digest(table.hash(of: Slot(copies[place].child))) }
 
-    /// Moves what points at a copy in the list to its neighbour.
+    /// Moves the cursors that point at a row to its neighbour.
     private mutating func leave(_ place: UInt32, _ row: CopyRow) {
         copies[place].isMarked = false
         if slices[Int(row.slice)].resync?.first == place {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Writing wishes: this node's own, and those that others wrote.
+// Writes of desired entries, both local and received from peers.
 
 extension Registry {
-    /// Writes a wish under a new stamp, to be told to all members.
+    /// Writes a desired entry with a new stamp and queues it for replication.
     ///
-    /// - Returns: `nil` if no more children can be known.
+    /// - Returns: `nil` if the registry is full.
     ///
-    /// - Parameter since: the stamp of the start that is changed, or of the request of a start or a stop that is decided
-    ///   late; `nil` if the wish begins with its own stamp.
+    /// - Parameter since: the stamp of the original start for a change, or of the request for a start or stop that is
+    ///   decided late. If `nil`, the entry is ordered by its own stamp.
     package mutating func wish(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID, at now: Instant,
         into actions: inout [RegistryAction]
@@ -16,7 +16,7 @@ extension Registry {
         wish(content, since: since, for: id, at: find(id), origin: origin, now, into: &actions)
     }
 
-    /// The same for a child that was just looked up.
+    /// Writes a desired entry for a child that was just looked up.
     package mutating func wish(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
         _ now: Instant,
@@ -32,23 +32,23 @@ extension Registry {
         return Wished(slot: slot, stamp: wish.stamp, mark: enter(slot))
     }
 
-    /// Tells all members once more what is wished, without a new stamp: for who wants to know that it is held.
+    /// Replicates the entry again with the same stamp. The returned mark tracks the acknowledgements.
     package mutating func tellAgain(_ slot: Slot) -> DesiredMark { enter(slot) }
 
-    /// What became of a wish that came from elsewhere.
+    /// The result of merging a received entry.
     package enum Taken: Hashable, Sendable {
         case newer(Slot)
-        /// The very same was here.
+        /// The same version is already stored.
         case same(Slot)
-        /// A later one is here.
+        /// A newer version is already stored.
         case older(Slot)
-        /// A collected tombstone covers it, and nothing is known of the child: not taken.
+        /// Ignored: the child is unknown and the entry is at or below the horizon.
         case covered
         /// Its stamp is too far ahead, or there is no room.
         case refused
     }
 
-    /// Takes a wish that somebody else wrote, if it is later than what is here.
+    /// Merges an entry from another node, if it is newer than the local one.
     package mutating func take(
         _ wish: DesiredChild, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
@@ -70,7 +70,7 @@ extension Registry {
         return .newer(slot)
     }
 
-    /// Forgets a wish that a collected tombstone covers, unless it changed since. Who else has it hears of that soon.
+    /// Drops an entry that a collected tombstone covers, unless it has changed. Early exchanges spread the drop.
     mutating func drop(_ key: DesiredKey, at now: Instant, into actions: inout [RegistryAction]) {
         guard let slot = table.find(key.id.rawValue), wishes[slot.index].state != .none,
             wishes[slot.index].stamp == key.version.stamp
@@ -88,10 +88,10 @@ extension Registry {
         touch(slot)
     }
 
-    /// Does not tell others of a wish of this life until ``release(_:)``, or until this node shows a copy of the child. An
-    /// exchange may tell them all the same.
+    /// Holds a locally written entry back from deltas until ``release(_:)``, or until this node has a copy of the
+    /// child. An exchange may still send it.
     ///
-    /// - Returns: whether the wish is this life's.
+    /// - Returns: whether the entry is withheld.
     package mutating func withhold(_ slot: Slot) -> Bool {
         guard wishes[slot.index].state == .running, wishes[slot.index].stamp.incarnation == clock.incarnation,
             place(of: slot, in: Slice.own) == nil
@@ -109,11 +109,10 @@ extension Registry {
         hasNews = true
     }
 
-    /// Keeps a slot, whatever becomes of its child, until ``unpin(_:)`` was called as often: nobody who holds it finds another
-    /// child in it.
+    /// Keeps a slot from being freed and reused until a matching ``unpin(_:)``.
     package mutating func pin(_ slot: Slot) { wishes[slot.index].pins += 1 }
 
-    /// A slot of which nothing is known is among the changed then, and ``free(_:)`` comes with them.
+    /// Releases a pin. A slot that is now unused is marked dirty, which leads to ``free(_:)``.
     package mutating func unpin(_ slot: Slot) {
         wishes[slot.index].pins -= 1
         if isUnused(slot) { touch(slot) }
@@ -130,7 +129,7 @@ extension Registry {
         return slot
     }
 
-    /// Frees a slot of which nothing is known, which nobody keeps and which is not among the changed.
+    /// Frees a slot if it has no entry, copies or pins and is not dirty.
     package mutating func free(_ slot: Slot) {
         guard isUnused(slot), !wishes[slot.index].isDirty else { return }
         wishes[slot.index] = DesiredRow()
@@ -142,23 +141,23 @@ extension Registry {
         wishes[slot.index].state == .none && wishes[slot.index].firstCopy == .none && wishes[slot.index].pins == 0
     }
 
-    /// Notes that the wish or a copy of the child changed.
+    /// Marks the child dirty after its entry or one of its copies changed.
     mutating func touch(_ slot: Slot) {
         guard !wishes[slot.index].isDirty else { return }
         wishes[slot.index].isDirty = true
         dirty.append(slot.index)
     }
 
-    /// Whether the wish or the copies of a child changed since ``takeDirty(_:)``.
+    /// Whether ``takeDirty()`` may have a child to return.
     @inline(__always)
     package var hasDirty: Bool { dirty.count > 0 }
 
-    /// What changed of the child up to now was looked at already.
+    /// Marks the child's changes so far as handled.
     package mutating func clean(_ slot: Slot) { wishes[slot.index].isDirty = false }
 
-    /// The next child whose wish or copies changed, by whomever; each comes once, however often it changed.
+    /// The next child whose entry or copies changed, locally or remotely. Multiple changes are coalesced.
     ///
-    /// Once it was looked at, call ``free(_:)``: perhaps nothing is known of it any more.
+    /// Call ``free(_:)`` after handling the child, because its slot may now be unused.
     package mutating func takeDirty() -> Slot? {
         while let index = dirty.popFirst() {
             guard wishes[index].isDirty else { continue }  // it was cleaned
@@ -191,7 +190,7 @@ extension Registry {
         switch wish.content {
         case .stopped:
             wishes[slot.index].state = .stopped
-            // How long the instance that ends now may take is kept.
+            // Keep the shutdown timeout for the instance that must now stop.
             let extra = DesiredExtra(since: since, shutdown: shutdown)
             if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
@@ -222,7 +221,7 @@ extension Registry {
         if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
     }
 
-    /// Takes the wish out of its row; the copies stay.
+    /// Clears the desired entry of a row and keeps its copies.
     mutating func erase(_ slot: Slot) {
         let row = wishes[slot.index]
         guard row.state != .none else { return }
@@ -238,7 +237,7 @@ extension Registry {
             firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty)
     }
 
-    /// Adds the wish to the digests or takes it out: the same step, for they are sums without carry.
+    /// Adds the entry to the digests or removes it. With XOR, both are the same operation.
     private mutating func account(_ slot: Slot, bucketCount: Int32) {
         if isAsleep(slot) { return }
         let bucket = table.bucket(of: slot)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// An exchange as the node sees it that began it: compare digests, then the buckets that differ, until nothing differs.
+// The initiator's side of an exchange: compare digests, then the buckets that differ, until all match.
 
 extension Registry {
     mutating func beginRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
@@ -17,7 +17,7 @@ extension Registry {
             slices: sliceSummaries)
     }
 
-    /// The peer answered the first question.
+    /// Handles the peer's reply to `compare`.
     mutating func compared(
         _ theirs: Summary, _ buckets: [BucketDigest], with place: Int, at now: Instant,
         into actions: inout [RegistryAction]
@@ -39,7 +39,7 @@ extension Registry {
         askBuckets(place, at: now, into: &actions)
     }
 
-    /// Sends the keys of the next buckets, as long as not too many are under way.
+    /// Sends the keys of the next buckets, up to the in-flight limit.
     private mutating func askBuckets(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         while var keys = peers[place].round?.beginKeys() {
             var asked: [UInt16] = []
@@ -68,7 +68,7 @@ extension Registry {
         table.slots(inBucket: bucket).compactMap { isAsleep($0) ? nil : key(of: $0) }
     }
 
-    /// The peer said in what the buckets differ.
+    /// Handles the peer's reply to `keys`.
     mutating func take(
         _ differences: BucketDifferences, from place: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -81,14 +81,14 @@ extension Registry {
         guard let flight = round.asked.firstIndex(where: { !answered.isDisjoint(with: $0) }) else { return }
         peers[place].round?.asked.remove(at: flight)
         peers[place].round?.attempts = 0
-        // What was not answered is asked again too.
+        // Requeue unanswered buckets as well as unequal ones.
         let open = round.asked[flight].filter { !equal.contains($0) }
         peers[place].round?.queue.append(contentsOf: open.reversed())
         for index in open { peers[place].round?.counts[Int(index)] = digestCounts[Int(index)] }
         askBuckets(place, at: now, into: &actions)
     }
 
-    /// Sends wishes that were asked for, in as many messages as they need.
+    /// Sends the requested entries, split into messages.
     private mutating func send(_ wanted: [ChildID], to place: Int, into actions: inout [RegistryAction]) {
         var room = MessageRoom(rows: settings.messageRows)
         var wishes: [DesiredChild] = []
@@ -104,7 +104,7 @@ extension Registry {
         if !wishes.isEmpty { actions.append(.send(message(.wishes(wishes)), to: peers[place].name)) }
     }
 
-    /// Ends the exchange once all wishes were compared and the peer's own slice is here as it was then.
+    /// Ends the exchange once all entries are compared and the peer's slice has reached `sliceTarget` here.
     mutating func finishRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         guard place < peers.count, let round = peers[place].comparedRound(), let theirs = round.theirs else { return }
         let name = peers[place].name
@@ -119,7 +119,7 @@ extension Registry {
         complete(place, horizon: theirs.horizon, mark: round.mark, at: now, into: &actions)
     }
 
-    /// Everything that both sides hold was compared, and nothing differs.
+    /// Records a successful exchange, on either side.
     mutating func complete(
         _ place: Int, horizon: Stamp, mark: UInt64, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -145,7 +145,7 @@ extension Registry {
         return slices[slice].number >= number && !slices[slice].isDoubtful
     }
 
-    /// Nothing came back in time: asks again, and after a while leaves it to the next exchange.
+    /// Retries after a timeout. After too many attempts, gives up until the next exchange.
     mutating func retryRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         guard let round = peers[place].round else { return }
         guard round.attempts < Limits.exchangeAttempts else {
@@ -160,7 +160,7 @@ extension Registry {
             actions.append(.send(message(.compare(summary(round.number))), to: peers[place].name))
             return
         }
-        // Where others tell of its slice, what was asked for may be lost.
+        // With gossip the peer may not push its slice here, so repeat the request in case it was lost.
         if settings.passesOn, let theirs = round.theirs, !hasSlice(of: place, upTo: round.sliceTarget) {
             let own = theirs.slices.filter { $0.life.birth == peers[place].birth }
             askForSlices(own, of: place, at: now, into: &actions)

@@ -2,14 +2,14 @@
 
 internal import DequeModule
 
-// Telling the others what changed here, as much as is not on its way already.
+// Sends local changes to peers as deltas.
 
 extension Registry {
-    /// Sends what is new, in as few messages as possible; call it at the end of every event.
+    /// Sends pending changes in as few messages as possible. Call it at the end of every event.
     ///
     /// - Parameters:
-    ///   - isAwaited: whether somebody waits until members hold what is sent: they are to say so at once.
-    ///   - budget: rows; what is left when it is spent follows by ``work(_:at:into:)``.
+    ///   - isAwaited: whether an operation waits for the receipts, so that peers must not delay them.
+    ///   - budget: the number of rows to process. The rest follows with ``work(_:at:into:)``.
     package mutating func flush(
         isAwaited: Bool, at now: Instant, budget: inout Int, into actions: inout [RegistryAction]
     ) {
@@ -36,7 +36,7 @@ extension Registry {
         if hasNews || isCollecting { actions.append(.continueWork) }
     }
 
-    /// Whether there may be something that was not sent to the peer: after most events there is nothing.
+    /// A quick check for unsent changes. After most events there are none.
     private func mayLack(_ place: Int) -> Bool {
         !peers[place].isSuperseded
             && (peers[place].isTold
@@ -45,16 +45,16 @@ extension Registry {
                 || !peers[place].relays.isEmpty || !peers[place].passing.isEmpty)
     }
 
-    /// Sends one delta to a peer, and to those after it that stand exactly where it does.
+    /// Sends one delta to a peer, and to all later peers at the same stream position.
     ///
-    /// - Returns: whether there may be more for it.
+    /// - Returns: whether there may be more to send to the peer.
     private mutating func sendDelta(
         _ place: Int, _ isAwaited: Bool, at now: Instant, budget: inout Int, into actions: inout [RegistryAction]
     ) -> Bool {
         var room = MessageRoom(rows: min(settings.messageRows, settings.windowRows - peers[place].rowsInFlight))
         var delta = Delta(number: 0)
         var receivers = [place]
-        // What is passed on for others and what is this node's own take turns.
+        // Alternate between relayed and local changes.
         var passed = lastNumber % 2 == 0 ? addOthers(to: &delta, for: place, room: &room) : []
         if delta.isEmpty, peers[place].isTold {
             receivers += abreast(of: place, room.rows)
@@ -89,7 +89,7 @@ extension Registry {
         peers[place].flights.count < Limits.windowMessages / 4 && !mayLack(place)
     }
 
-    /// The peers after this one that are to be told the very same next, and have room for as much.
+    /// The later peers that need the same delta and have room for `rows` in their window.
     private func abreast(of place: Int, _ rows: Int) -> [Int] {
         let (own, desiredSent) = (peers[place].own, peers[place].desiredSent)
         guard own.whole == nil, own.sent >= slices[Int(own.slice)].trimmed, desiredSent >= log.trimmed
@@ -102,7 +102,7 @@ extension Registry {
         }
     }
 
-    /// What is new of this node's own: the next of its slice, and the next of its wishes.
+    /// Adds the next rows of the local slice and the local log.
     private mutating func addOwn(to delta: inout Delta, for receivers: [Int], room: inout MessageRoom, at now: Instant)
     {
         let (first, others) = (receivers[0], receivers.dropFirst())
@@ -138,26 +138,26 @@ extension Registry {
         }
     }
 
-    /// What was written up to there was not told, for it is forgotten already, or not taken: an acknowledgement says
-    /// nothing about it, and an exchange shows what the peer holds.
+    /// Records that an entry up to `mark` was erased before it was sent, or was rejected. Receipts prove nothing about
+    /// it, so this schedules an exchange to find out what the peer holds.
     mutating func leaveOut(_ mark: UInt64, for place: Int, at now: Instant) {
         guard mark > peers[place].exchangedMark else { return }
         peers[place].base = max(peers[place].base, mark)
         peers[place].roundDue = now
     }
 
-    /// What this node has of a child whose wish it tells, unless the receiver has it or it is in the range beside.
+    /// The local copy to send with a child's entry, unless the receiver has it or `range` contains it.
     private mutating func looseRow(
         of slot: Slot, beside range: SliceRange?, acknowledged: UInt64
     ) -> SliceRow? {
         guard let own = place(of: slot, in: Slice.own), copies[own].number > acknowledged else { return nil }
         let number = copies[own].number
-        // Only a range that begins where the receiver surely stands is surely applied.
+        // A range is certain to be applied only if it starts at or before the acknowledged position.
         if let range, range.from <= acknowledged, number <= range.to, range.trimmed <= range.from { return nil }
         return SliceRow(child: id(of: slot), number: number, copy: copy(own))
     }
 
-    /// The log was trimmed beyond the peer: it takes an exchange, and then what is new.
+    /// Handles a peer that is behind the trimmed log: schedules an exchange and resumes deltas from the log's end.
     private mutating func fallBehind(_ place: Int, at now: Instant) {
         peers[place].base = log.last
         peers[place].desiredSent = log.last
@@ -167,7 +167,7 @@ extension Registry {
         peers[place].roundDue = now
     }
 
-    /// The next rows of a slice that the peer takes by way of this node.
+    /// The next rows of a slice that this node relays to the peer.
     mutating func relayRange(for place: Int, room: inout MessageRoom) -> SliceRange? {
         for relay in peers[place].relays.indices {
             var stream = peers[place].relays[relay]
@@ -178,7 +178,7 @@ extension Registry {
         return nil
     }
 
-    /// Forgets of the own log what everybody has.
+    /// Trims the log entries that all direct recipients have acknowledged.
     private mutating func trimLog() {
         guard log.count > 0 else { return }
         var held = settings.passesOn ? toldWishes : log.last
@@ -192,7 +192,7 @@ extension Registry {
         peers[place].attempts == 0 ? settings.resend : settings.resend * (1 << min(peers[place].attempts, 4))
     }
 
-    /// Begins again after the last that the peer acknowledged.
+    /// Rewinds to the peer's last acknowledgement in order to resend.
     mutating func sendAgain(_ place: Int) {
         for flight in peers[place].flights where !flight.isAcknowledged {
             peers[place].passing.append(contentsOf: flight.passed)
@@ -214,7 +214,7 @@ extension Delta {
 
 // MARK: - Ranges of a slice
 
-/// What still fits into a message, and what was looked at for it.
+/// The space left in a message, and the number of rows examined for it.
 struct MessageRoom {
     var rows: Int
     var bytes = Limits.registryMessageBytes
@@ -233,7 +233,7 @@ extension SliceRow {
 }
 
 extension DesiredChild {
-    /// What it weighs in a message, about.
+    /// The approximate size on the wire.
     var weight: Int {
         guard case .running(let child, let placedOn) = content else { return 64 }
         return 96 + child.arguments.count + child.metadata.packedBytes + child.tags.count * 32 + placedOn.count * 32
@@ -241,7 +241,7 @@ extension DesiredChild {
 }
 
 extension Registry {
-    /// A slice that is being taken anew is not passed on.
+    /// Whether the slice can be sent. It cannot while a resync is pending or running.
     func isTellable(_ slice: UInt16) -> Bool {
         let slice = Int(slice)
         return slices[slice].state == .live && !slices[slice].isDoubtful && slices[slice].resync == nil
@@ -310,11 +310,11 @@ extension Registry {
         return low
     }
 
-    /// The stream where its peer stands.
+    /// The stream, rewound to its acknowledged position.
     mutating func rewound(_ stream: SliceStream) -> SliceStream {
         var stream = stream
         stream.sent = stream.acknowledged
-        // What is on its way is bounded, so this walk is; from further off it begins anew and skips.
+        // The send window bounds this walk. If the position is further back, restart at the head and skip rows.
         var steps = 2 * settings.windowRows
         while stream.cursor != .none, copies[stream.cursor].number > stream.acknowledged, steps > 0 {
             stream.cursor = copies[stream.cursor].previous

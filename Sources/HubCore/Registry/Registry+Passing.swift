@@ -2,21 +2,21 @@
 
 internal import DequeModule
 
-// Where a strategy names a few members that are told what changes, and these pass it on. Who does so says it in its
-// summaries. All others tell everybody what changes on them, are told by everybody, and have nothing to pass on.
+// Gossip: a node sends changes to the few members that the strategy names, and they relay them. A node advertises this
+// in its summaries. Nodes that do not gossip send to and receive from all members directly, and relay nothing.
 
 extension Registry {
-    /// Whether the member passes on what it hears, as far as is known.
+    /// Whether the member relays changes. Assumed until it reports otherwise.
     package func mayPassOn(_ member: Member) -> Bool {
         peer(member.incarnation).map { peers[$0].passesOn ?? true } ?? true
     }
 
-    /// Who is told what changes here and by whom others hear of it. Those that are told by this node from now on may have
-    /// missed something: it compares all with them.
+    /// Computes this node's recipients and relay paths. Schedules an exchange with the recipients, because new ones may
+    /// have missed changes.
     ///
     /// - Parameters:
-    ///   - recipients: whom each of these members tells, in their order.
-    ///   - members: all that may pass on what they hear.
+    ///   - recipients: the recipients of each member, in the order of `members`.
+    ///   - members: all members that may relay changes.
     package mutating func choose(_ recipients: [[NodeName]], among members: [Member], at now: Instant) {
         needsChoice = false
         let places = Dictionary(uniqueKeysWithValues: zip(members.map(\.name), members.indices))
@@ -27,7 +27,7 @@ extension Registry {
         fanout = own.map { $0.count + peers.count { $0.isMember && $0.passesOn == false } }
         let ways = recipients.map { $0.compactMap { places[$0] } }
         for place in peers.indices {
-            // Who is in no view yet, as its own node sees it, tells everybody.
+            // A node that is not yet in its own view sends to all peers.
             peers[place].isRecipient = own == nil || told.contains(peers[place].name)
             peers[place].next = []
             guard let author = places[peers[place].name], let teller = places[node] else { continue }
@@ -36,13 +36,13 @@ extension Registry {
         for place in peers.indices where peers[place].isMember && isNear(place) { hurryRound(place, at: now) }
     }
 
-    /// The peer says whether it passes on what it hears. Mostly all do, or none.
+    /// Records whether the peer relays changes. Usually all members do, or none.
     mutating func heard(_ passesOn: Bool, from place: Int) {
         if settings.passesOn, (peers[place].passesOn ?? true) != passesOn { (needsChoice, hasNews) = (true, true) }
         peers[place].passesOn = passesOn
     }
 
-    /// The first exchange with a peer is done. Of what it told meanwhile, nothing was passed on.
+    /// Schedules exchanges with the recipients after the first exchange with a peer, whose data was not relayed.
     mutating func met(_ place: Int, at now: Instant) {
         if !isNear(place), peers[place].roundDue > now { peers[place].roundDue = nextRound(place, at: now) }
         for other in peers.indices where peers[other].isRecipient && peers[other].isExchanged {
@@ -50,8 +50,8 @@ extension Registry {
         }
     }
 
-    /// Whom a node tells what it hears of an author: those who have no shorter way to that one, nor one as short that comes
-    /// first. All nodes see the same ways, so everybody is told once.
+    /// The members to which `node` relays an author's changes: its children in the breadth-first tree rooted at the
+    /// author. All nodes compute the same tree, so each member receives a change once.
     private static func next(from author: Int, by node: Int, along ways: [[Int]]) -> [Int] {
         var isTold = [Bool](repeating: false, count: ways.count)
         var order = [author]
@@ -71,8 +71,8 @@ extension Registry {
         return []
     }
 
-    /// This node has something to settle with a member: that one is told directly what changes, for a while, and at least
-    /// what was written up to now.
+    /// Sends changes directly to a member that this node must coordinate with. This lasts for ``Limits/directTime``,
+    /// and at least until the member acknowledges the current log.
     package mutating func tellDirectly(_ name: NodeName, at now: Instant) {
         guard settings.passesOn else { return }
         for place in peers.indices where peers[place].name == name {
@@ -81,20 +81,20 @@ extension Registry {
         }
     }
 
-    /// Whether everything is compared with the peer at the usual interval, and whenever the members change.
+    /// Whether exchanges with the peer run at the regular interval and on every membership change.
     func isNear(_ place: Int) -> Bool {
         !settings.passesOn || peers[place].passesOn != true || peers[place].isRecipient || !peers[place].isExchanged
     }
 
-    /// When everything is compared with the peer anew. With those that are told by others that is now and then, with a few
-    /// of them in each interval: should the strategy leave somebody out, or a node pass on nothing, it comes to light.
+    /// When the next exchange with the peer is due. Indirect peers are spread out, a few per interval. Those exchanges
+    /// repair the gaps if the strategy omits a member or a node fails to relay.
     func nextRound(_ place: Int, at now: Instant) -> Instant {
         guard !isNear(place) else { return now.advanced(by: settings.antiEntropy) }
         let turn = 1 + Mix.finish(lastNumber ^ life.birth.time) % UInt64(peers.count)
         return now.advanced(by: settings.antiEntropy * Int(turn))
     }
 
-    /// Begins to tell peers what changes here, from what was told to others last, or leaves it to those who pass it on.
+    /// Updates which peers get changes directly. A new direct peer starts at the position last sent to the others.
     mutating func chooseTold(at now: Instant) {
         guard settings.passesOn else { return }
         for place in peers.indices {
@@ -112,14 +112,14 @@ extension Registry {
         peers[place].own = fromEnd(SliceStream(slice: Slice.own, acknowledged: toldCopies, restarted: lastNumber))
     }
 
-    /// The stream where its peer stands, which is near the end: to look for that from the beginning takes long.
+    /// Seeks to the acknowledged position from the tail, which is much closer than the head.
     mutating func fromEnd(_ stream: SliceStream) -> SliceStream {
         var stream = stream
         stream.cursor = slices[Int(stream.slice)].list.tail
         return rewound(stream)
     }
 
-    /// Takes note of what those hear now that are told.
+    /// Records how far the local log and slice are released to direct recipients.
     mutating func noteTold() {
         guard settings.passesOn else { return }
         toldWishes = max(toldWishes, log.trimmed)
@@ -128,19 +128,19 @@ extension Registry {
     }
 }
 
-// MARK: - Passing on
+// MARK: - Relaying
 
 extension Registry {
-    /// Whether what the peer tells may be passed on.
+    /// Whether changes received from the peer may be relayed.
     func passesOn(from place: Int) -> Bool { settings.passesOn && peers[place].passesOn != false }
 
-    /// Those who hear from this node what a life wrote of which the peer told.
+    /// The peers to which this node relays the author's changes, excluding the sender.
     private func receivers(of author: Incarnation, from place: Int) -> [Int] {
         guard let author = peer(author), peers[author].isMember else {
-            // It is gone, and nobody knows whom it told.
+            // The author is gone and its paths are unknown, so relay to all recipients.
             return peers.indices.filter { $0 != place && peers[$0].isRecipient && isReceiver($0) }
         }
-        // Who does not pass on tells everybody itself.
+        // An author that does not gossip sends to all members itself.
         guard peers[author].passesOn != false else { return [] }
         return peers[author].next.compactMap { name in
             peers.indices.first { peers[$0].name == name && $0 != place && isReceiver($0) }
@@ -151,17 +151,17 @@ extension Registry {
         peers[place].isMember && peers[place].passesOn != false && !peers[place].isSuperseded
     }
 
-    /// Passes on what is new of a slice.
+    /// Relays the new rows of a slice.
     mutating func pass(_ life: HubLife, after number: UInt64, from place: Int) {
         guard let slice = liveSlice(of: life), slices[slice].number > number,
-            peer(life.incarnation).map({ peers[$0].isExchanged }) ?? true  // else all that it has is new only here
+            peer(life.incarnation).map({ peers[$0].isExchanged }) ?? true  // otherwise the rows are new only here
         else { return }
         for receiver in receivers(of: life.incarnation, from: place) {
             addStream(of: life, after: number, for: receiver)
         }
     }
 
-    /// Takes a wish, and passes it on if it is news: what comes in the first exchange with a peer may be new only here.
+    /// Merges an entry and relays it if newer, except in a first exchange, where it may be new only to this node.
     mutating func learn(
         _ wish: DesiredChild, from place: Int, isExchange: Bool, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
@@ -177,7 +177,7 @@ extension Registry {
         for receiver in receivers(of: wishes[slot.index].stamp.incarnation, from: place) {
             hasNews = true
             guard peers[receiver].passing.count < settings.logRows else {
-                // It lags too far behind: an exchange tells it more quickly.
+                // The receiver is so far behind that an exchange is faster.
                 peers[receiver].passing = []
                 hurryRound(receiver, at: now)
                 continue
@@ -186,10 +186,10 @@ extension Registry {
         }
     }
 
-    /// Adds to a delta what others told: copies of one slice and, with the last of these, wishes. So nobody sees a wish
-    /// without the start that its owner ordered.
+    /// Adds relayed rows of one slice to a delta, and desired entries once all rows are sent. This order ensures that
+    /// no peer sees an entry without the start that its owner ordered.
     ///
-    /// - Returns: the children whose wishes are in it.
+    /// - Returns: the children whose entries were added.
     mutating func addOthers(to delta: inout Delta, for place: Int, room: inout MessageRoom) -> [UInt32] {
         delta.slice = relayRange(for: place, room: &room)
         guard !peers[place].passing.isEmpty, !hasRelays(for: place) else { return [] }

@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-// Who there is to tell, and who holds what this node wished.
+// Tracks peers, and which local writes each of them holds.
 
 extension Registry {
-    /// The settled view changed. Copies held by lives that left it count for nothing from now on.
+    /// Applies a new settled view. Copies held by incarnations that left it are ignored from now on.
     package mutating func viewChanged(_ view: MemberView, at now: Instant, into actions: inout [RegistryAction]) {
         for place in peers.indices.reversed() {
             let isMember = view[peers[place].name]?.incarnation == peers[place].incarnation
@@ -19,7 +19,7 @@ extension Registry {
         }
         loseFormerLives(isUnheardLater: true)
         if firstMet == nil, peers.contains(where: \.isMember) { firstMet = now }
-        // Whoever left may have told some of its wishes to a few only.
+        // A departed member may have sent some of its entries to only a few peers.
         needsChoice = settings.passesOn
         if !needsChoice { for place in peers.indices where peers[place].isMember { hurryRound(place, at: now) } }
         let isAlone = view.standing == .serving && peers.allSatisfy { !$0.isMember }
@@ -27,8 +27,8 @@ extension Registry {
         if hasWork { actions.append(.continueWork) }
     }
 
-    /// There is a connection to this life of the node. One that was greeted as a life that is over leads to its next life,
-    /// which went on with it.
+    /// Handles a new connection to a node. If the incarnation from the handshake is gone, the connection belongs to the
+    /// node's next incarnation, which inherited it.
     package mutating func linked(
         _ name: NodeName, _ greeted: Incarnation, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -49,7 +49,7 @@ extension Registry {
         timePassed(at: now, into: &actions)
     }
 
-    /// This node goes on under a new incarnation: its slice is another life's from now on, with all copies that are in it.
+    /// Switches this node to a new incarnation. The local slice and all its copies pass to a new hub run.
     package mutating func renew(
         _ incarnation: Incarnation, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -60,20 +60,20 @@ extension Registry {
         for place in peers.indices { restart(place, at: now) }
     }
 
-    /// Whether the member holds the wish as it was written there, or a later one.
+    /// Whether the member holds the entry written at `mark`, or a newer one.
     @inline(__always)
     package func holds(_ name: NodeName, _ mark: DesiredMark) -> Bool {
         peers.indices.contains { peers[$0].isMember && peers[$0].name == name && peers[$0].holds(mark) }
     }
 
-    /// How many members of the view hold the wish, this node among them.
+    /// How many members hold the entry, including this node.
     @inline(__always)
     package func holders(of mark: DesiredMark) -> Int {
         peers.indices.reduce(1) { $0 + (peers[$1].isMember && peers[$1].holds(mark) ? 1 : 0) }
     }
 
-    /// Until when a node that has the child, and is in no view, may still become a member; `nil` if there is none. Who began
-    /// alone knows the wishes of others before it knows what they run: to it each of them may have the child.
+    /// How long to wait for a non-member that has the child and may be joining, or `nil` if there is none. A node that
+    /// started alone learns desired entries before copies, so it assumes that any peer may have the child.
     package func strangerComes(with slot: Slot, at now: Instant) -> Instant? {
         var until: Instant?
         forEachCopy(of: slot) { known in
@@ -94,25 +94,25 @@ extension Registry {
         return until
     }
 
-    /// Whether an exchange with this member was completed in its present life.
+    /// Whether an exchange with the member's current hub run has completed.
     package func isExchanged(with name: NodeName) -> Bool {
         peers.indices.contains { peers[$0].isMember && peers[$0].name == name && peers[$0].isExchanged }
     }
 
-    /// With how many members of the view an exchange was completed in their present lives.
+    /// The number of members whose current hub run has completed an exchange with this node.
     @inline(__always)
     package var exchangedMembers: Int {
         peers.indices.reduce(0) { $0 + (peers[$1].isMember && peers[$1].isExchanged ? 1 : 0) }
     }
 }
 
-// MARK: - Lives of others
+// MARK: - Peer lifecycle
 
 extension Registry {
     @inline(__always)
     func peer(_ incarnation: Incarnation) -> Int? { peers.indices.first { peers[$0].incarnation == incarnation } }
 
-    /// Compares with the peer soon: of a pair, the first by name begins, the other only if it does not.
+    /// Schedules an early exchange. The node with the smaller name starts it, and the other is the fallback.
     mutating func hurryRound(_ place: Int, at now: Instant) {
         let due = node < peers[place].name ? now : now.advanced(by: patience(place))
         peers[place].roundDue = min(peers[place].roundDue, due)
@@ -127,10 +127,10 @@ extension Registry {
         return peers.count - 1
     }
 
-    /// A life of a member that was only ever heard of, and is over: nothing that it held counts any more. Should it be the
-    /// later one after all, it comes back with its view.
+    /// Drops older incarnations of members that never entered the view, along with their copies. If one turns out to be
+    /// the newer incarnation, a later view adds it again.
     ///
-    /// - Parameter isUnheardLater: whether a member of which nothing was heard is taken for the later life.
+    /// - Parameter isUnheardLater: whether a member that has sent nothing yet counts as the newer incarnation.
     private mutating func loseFormerLives(isUnheardLater: Bool) {
         for place in peers.indices.reversed() where !peers[place].isMember {
             let (name, birth) = (peers[place].name, peers[place].birth ?? .zero)
@@ -139,26 +139,26 @@ extension Registry {
         }
     }
 
-    /// A member is reached where another process of its name had been: that one is over. Should it be the later life after
-    /// all, it comes back with its view.
+    /// Drops non-members that have the name of a member that just connected. If one turns out to be the newer
+    /// incarnation, a later view adds it again.
     private mutating func loseStrangers(named name: NodeName) {
         for place in peers.indices.reversed() where peers[place].name == name && !peers[place].isMember { lose(place) }
     }
 
-    /// Forgets a life that left the view, and all that it held.
+    /// Drops an incarnation that left the view, along with its copies.
     mutating func lose(_ place: Int) {
         let peer = peers.remove(at: place)
         gone.append(peer.incarnation)
         if gone.count > Limits.deadRemembered { gone.removeFirst() }
         loseSlices(of: peer.name) { $0 == peer.incarnation }
         fillVacancies(of: peer.incarnation)
-        // It may have been telling them.
+        // The peer may have been serving these resyncs, so allow asking another one now.
         for slice in slices.indices where slices[slice].isDoubtful {
             slices[slice].doubted = Instant(nanoseconds: 0)
         }
     }
 
-    /// The hub on the peer is another life: it holds nothing of what the former did.
+    /// Resets the replication state of a peer after either side started a new hub run.
     mutating func restart(_ place: Int, at now: Instant) {
         let old = peers[place]
         peers[place] = RegistryPeer(old.name, old.incarnation, base: log.last, at: now)
@@ -177,7 +177,7 @@ extension Registry {
         }
     }
 
-    /// A hub that was begun again holds nothing of what its earlier lives on the same node did, whoever still tells of it.
+    /// Drops the slices of a restarted hub's earlier runs, even if peers still relay them.
     mutating func loseSlices(before life: HubLife) {
         for slice in slices.indices.dropFirst() where slices[slice].state == .live && slices[slice].life.precedes(life)
         {
@@ -193,7 +193,7 @@ extension Registry {
         for place in peers.indices { peers[place].relays.removeAll { Int($0.slice) == slice } }
     }
 
-    /// The peer that sent a message, if it is of its present life.
+    /// The index of a message's sender, or `nil` unless the message is from its current hub run.
     mutating func sender(
         _ name: NodeName, _ incarnation: Incarnation, birth: Stamp, at now: Instant,
         into actions: inout [RegistryAction]
@@ -203,7 +203,7 @@ extension Registry {
         else { return nil }
         guard let known = peers[place].birth else {
             peers[place].birth = birth
-            // What lay unread since before the view may be a former life's.
+            // A message queued since before the view changed may be from an older incarnation.
             loseFormerLives(isUnheardLater: false)
             loseSlices(before: HubLife(node: name, birth: birth))
             return peer(incarnation)

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What the machine asks about a child. Nothing here changes anything but the count of work.
+// Queries about children. They change nothing except the work counter.
 //
-// Small questions are inlined: a registry that is part of what changes is copied to be asked, though only to the stack.
+// Small queries are inlined, because a call from a mutating context copies the registry, if only to the stack.
 
 extension Registry {
     package mutating func slot(of id: ChildID) -> Slot? { table.find(id.rawValue) }
 
-    /// The same without counting it as work: for who watches a machine, and is no part of it.
+    /// Looks up a child without counting work, for observers outside the state machine.
     package func peek(_ id: ChildID) -> Slot? { table.peek(id.rawValue) }
 
-    /// Where a child stands in the table, for who asks about it and then writes it.
+    /// The result of a lookup, which a following write can reuse.
     package struct Found: Sendable {
         package let hash: UInt64
         package let slot: Slot?
@@ -35,10 +35,10 @@ extension Registry {
     @inline(__always)
     package func slot(of reference: SlotReference) -> Slot? { table.slot(of: reference) }
 
-    /// Slots ever given out: what the machine's own columns are as long as.
+    /// The number of slots ever allocated, and so the length of the machine's own columns.
     package var slotCapacity: Int { table.capacity }
 
-    /// What is wished; `nil` if nothing is known of it but copies.
+    /// The desired state, or `nil` if only copies are known.
     @inline(__always)
     package func desired(of slot: Slot) -> Desired? {
         switch wishes[slot.index].state {
@@ -48,11 +48,11 @@ extension Registry {
         }
     }
 
-    /// The stamp of the wish, `.zero` if there is none.
+    /// The stamp of the desired entry, or `.zero` if there is none.
     @inline(__always)
     package func stamp(of slot: Slot) -> Stamp { wishes[slot.index].stamp }
 
-    /// The stamp from which the wish counts: its own, that of the start it changes, or that of a request decided late.
+    /// The stamp that orders the entry: its own, that of the start it changes, or that of a request decided late.
     @inline(__always)
     package func since(of slot: Slot) -> Stamp {
         let extra = wishes[slot.index].extra
@@ -60,7 +60,7 @@ extension Registry {
         return extras[extra].since
     }
 
-    /// From when a start or a stop counts that this node decides now: `nil` from its own stamp.
+    /// The `since` for a start or stop decided now: the request's stamp if the decision is late, otherwise `nil`.
     package func since(_ request: Stamp, at now: Instant) -> Stamp? {
         clock.isLate(for: request, at: now) ? request : nil
     }
@@ -70,7 +70,7 @@ extension Registry {
         DesiredChild.Version(since: since(of: slot), stamp: wishes[slot.index].stamp)
     }
 
-    /// The operation that asked for the wish.
+    /// The operation that requested the entry.
     @inline(__always)
     package func origin(of slot: Slot) -> RequestID { wishes[slot.index].origin }
 
@@ -84,7 +84,7 @@ extension Registry {
     @inline(__always)
     package func restart(of slot: Slot) -> RestartPolicy { wishes[slot.index].restart }
 
-    /// Whether a decision about where it is to be was recorded.
+    /// Whether the child has a recorded placement.
     @inline(__always)
     package func isPlaced(_ slot: Slot) -> Bool {
         wishes[slot.index].extra != .none && !extras[wishes[slot.index].extra].placedOn.isEmpty
@@ -114,7 +114,7 @@ extension Registry {
         return extra == .none ? Limits.childShutdown : extras[extra].shutdown
     }
 
-    /// Which declaration of the child this is.
+    /// The revision of the child's declaration.
     @inline(__always)
     package func revision(of slot: Slot) -> Int {
         wishes[slot.index].extra == .none ? 0 : extras[wishes[slot.index].extra].revision
@@ -136,7 +136,7 @@ extension Registry {
         return child
     }
 
-    /// The same with the nodes that were recorded for it.
+    /// The whole child, including its recorded nodes.
     package func recordedChild(of slot: Slot) -> Child? {
         var child = child(of: slot)
         child?.nodes = placedOn(slot)
@@ -158,7 +158,7 @@ extension Registry {
         }
     }
 
-    /// Whether this node holds the wish as it was then, or a later one.
+    /// Whether this node holds the entry with this stamp, or a newer one.
     package mutating func holds(_ id: ChildID, at stamp: Stamp) -> Bool {
         guard let slot = slot(of: id) else { return false }
         return holds(slot, at: stamp)
@@ -169,14 +169,14 @@ extension Registry {
         wishes[slot.index].state != .none && wishes[slot.index].stamp >= stamp
     }
 
-    /// The children that carry a tag: work in proportion to their number.
+    /// The children with a tag, in time proportional to their number.
     package mutating func children(tagged tag: String) -> [Slot] { tags.children(of: tag) }
 
-    /// The next known children from `index` on, for whoever walks over all in bounded steps.
+    /// The next child from `index` on, for iterating over all children in bounded steps.
     ///
     /// - Parameters:
-    ///   - index: where to begin, 0 at first; set to where to go on.
-    ///   - steps: how many rows may be looked at; set to how many are left.
+    ///   - index: the cursor, initially 0. Advanced by the call.
+    ///   - steps: the number of rows that may be examined. Decremented by the call.
     /// - Returns: `nil` when the steps are used up, or with steps left when there are no more.
     package mutating func nextSlot(from index: inout UInt32, steps: inout Int) -> Slot? {
         table.next(from: &index, steps: &steps)
@@ -186,7 +186,7 @@ extension Registry {
 // MARK: - Copies
 
 extension Registry {
-    /// All copies of the child in living slices, by the name of their node.
+    /// All copies of the child in live slices, sorted by node name.
     package func copies(of slot: Slot) -> [KnownCopy] {
         var held: [KnownCopy] = []
         forEachCopy(of: slot) { held.append($0) }
@@ -194,7 +194,7 @@ extension Registry {
         return held
     }
 
-    /// In the order in which they came to be known, which is not the same on every node.
+    /// Visits the copies in live slices. The order depends on arrival and differs between nodes.
     package func forEachCopy(of slot: Slot, _ body: (KnownCopy) -> Void) {
         var place = wishes[slot.index].firstCopy
         while place != .none {
@@ -203,12 +203,12 @@ extension Registry {
         }
     }
 
-    /// Where a walk through the copies of a child stands.
+    /// A cursor over the copies of a child.
     package struct CopyWalk: Sendable {
         fileprivate var place: UInt32
     }
 
-    /// The same as ``forEachCopy(of:_:)`` for who asks the registry, or changes it, in between.
+    /// Like ``forEachCopy(of:_:)``, for callers that access the registry between steps.
     @inline(__always)
     package func walk(_ slot: Slot) -> CopyWalk { CopyWalk(place: wishes[slot.index].firstCopy) }
 
@@ -221,7 +221,7 @@ extension Registry {
         return nil
     }
 
-    /// The copy that is known of a child, if there is one and no other, not even one whose life is over.
+    /// The child's copy, if it is live and there is no other, not even in a lost slice.
     @inline(__always)
     package func onlyCopy(of slot: Slot) -> KnownCopy? {
         let place = wishes[slot.index].firstCopy
@@ -231,7 +231,7 @@ extension Registry {
         return held(place)
     }
 
-    /// Whether a living slice says that the child moved to this node.
+    /// Whether a live slice shows that the child moved to `node`.
     package func isMoved(_ slot: Slot, to node: NodeName) -> Bool {
         var place = wishes[slot.index].firstCopy
         while place != .none {
@@ -245,7 +245,7 @@ extension Registry {
         return false
     }
 
-    /// Whether another node's slice shows a copy, or showed one that is still to go.
+    /// Whether another node's slice has a copy, including a lost one that awaits removal.
     @inline(__always)
     package func hasForeignCopy(_ slot: Slot) -> Bool {
         let first = wishes[slot.index].firstCopy
@@ -255,12 +255,11 @@ extension Registry {
     @inline(__always)
     package func hasCopies(_ slot: Slot) -> Bool { wishes[slot.index].firstCopy != .none }
 
-    /// This node's own copy.
     package func ownCopy(of slot: Slot) -> Copy? {
         place(of: slot, in: Slice.own).map(copy)
     }
 
-    /// Where callers are sent: the highest epoch first.
+    /// The routes for calls, highest epoch first.
     package func routes(of slot: Slot) -> [Route] {
         var routes: [Route] = []
         forEachCopy(of: slot) { held in
@@ -270,7 +269,7 @@ extension Registry {
         return routes
     }
 
-    /// The copies that this node holds.
+    /// The number of copies on this node.
     package var ownCopies: Int { slices[Int(Slice.own)].count }
 
     func held(_ place: UInt32) -> KnownCopy {

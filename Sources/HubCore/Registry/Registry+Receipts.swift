@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Telling a peer that its deltas came: at once where somebody there waits for it or the receipt asks for something, else
-// with what is sent there next, or a little later. A receipt of its own costs both nodes as much as what it is for.
+// Delayed acknowledgements, because a separate receipt costs as much as its delta. A receipt is sent immediately if the
+// peer waits for it or must act on it. Otherwise it goes with the next message, or after a short delay.
 
 extension Registry {
     mutating func owe(
@@ -15,14 +15,14 @@ extension Registry {
         if receiptsDue == nil { receiptsDue = now.advanced(by: Limits.receiptPatience) }
     }
 
-    /// Something else is sent to these nodes now.
+    /// Sends the delayed receipts for nodes that are about to get another message.
     package mutating func payReceipts(to nodes: [NodeName], into actions: inout [RegistryAction]) {
         for place in peers.indices where !peers[place].owed.isEmpty && nodes.contains(peers[place].name) {
             payReceipts(to: place, into: &actions)
         }
     }
 
-    /// Whether there may be receipts that were put off.
+    /// Whether there may be delayed receipts.
     package var owesReceipts: Bool { receiptsDue != nil }
 
     mutating func payReceipts(into actions: inout [RegistryAction]) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What comes from others.
+// Handles messages from peers.
 
 extension Registry {
     /// Handles a message of a registry on another node; its cost is ``RegistryMessage/rows``.
@@ -53,7 +53,7 @@ extension Registry {
             takeLoose(delta.loose, in: slice, from: sender, at: now, into: &actions)
         }
         for wish in delta.wishes {
-            // A tombstone stays where it is: there may be others to tell, and no horizon there covers it.
+            // Do not make the sender drop a tombstone: its horizon does not cover it, and other peers may need it.
             let taken = learn(wish, from: place, isExchange: false, at: now, into: &actions)
             guard taken == .covered, wish.isRunning else { continue }
             receipt.covered.append(DesiredKey(id: wish.id, version: wish.version, desired: .running))
@@ -69,11 +69,11 @@ extension Registry {
         if let position = receipt.slice { advance(to: position, for: place, by: receipt.number) }
         guard let flight = peers[place].flights.firstIndex(where: { $0.number == receipt.number }) else { return }
         peers[place].flights[flight].isAcknowledged = true
-        // It is of a life that the peer does not know: nobody is told of it unasked.
+        // The peer does not know the slice's hub run. Stop relaying it until the peer asks.
         if receipt.slice == nil, let relay = peers[place].flights[flight].relay {
             peers[place].relays.removeAll { $0.slice == relay }
         }
-        // It has read them, and does not hold what its horizon covers.
+        // The peer received the entries but rejected those that its horizon covers.
         if !receipt.covered.isEmpty { leaveOut(peers[place].flights[flight].wishes, for: place, at: now) }
         let before = peers[place].desiredAcknowledged
         while let first = peers[place].flights.first, first.isAcknowledged {
@@ -88,7 +88,7 @@ extension Registry {
         }
     }
 
-    /// The peer holds a slice up to there.
+    /// Applies the slice position that the peer acknowledged.
     private mutating func advance(to position: SlicePosition, for place: Int, by number: UInt64) {
         guard let slice = liveSlice(of: position.life) else { return }
         if slice == Int(Slice.own) { peers[place].own = moved(peers[place].own, to: position, by: number) }
@@ -104,7 +104,7 @@ extension Registry {
         _ stream: SliceStream, to position: SlicePosition, by number: UInt64
     ) -> SliceStream {
         var stream = stream
-        // What was sent before the stream went back met the same gap, or is from before it began anew.
+        // Ignore receipts for deltas sent before the last rewind or restart. They report the same gap or are stale.
         guard number > stream.restarted else { return stream }
         guard position.isGap else {
             stream.acknowledged = max(stream.acknowledged, position.number)

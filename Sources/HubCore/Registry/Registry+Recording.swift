@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Wishes as they are kept where they outlive every node.
+/// A batch of desired entries in the form that the store persists.
 package struct DesiredRecords: Hashable, Sendable {
-    /// New ones, and later ones of the same children.
+    /// New and updated entries.
     package var wishes: [DesiredChild] = []
-    /// Stops that nobody needs to know of any more.
+    /// Entries that can be deleted, such as collected tombstones.
     package var forgotten: [DesiredKey] = []
-    /// Stops at or below it may be forgotten.
+    /// Tombstones at or below this stamp may have been collected.
     package var horizon = Stamp.zero
 
     package init(wishes: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
@@ -22,7 +22,7 @@ extension Registry {
         settings.isRecorded && (unrecorded.count > 0 || !forgotten.isEmpty || horizon != recordedHorizon)
     }
 
-    /// What changed since the last time.
+    /// The changes since the last call.
     package mutating func takeRecords() -> DesiredRecords {
         var records = DesiredRecords(forgotten: forgotten, horizon: horizon)
         forgotten = []
@@ -35,7 +35,7 @@ extension Registry {
         return records
     }
 
-    /// Takes in what was recorded in an earlier life, before anything else is known: work in proportion to all children.
+    /// Loads the entries persisted by an earlier run. Call it first. The cost is linear in the number of children.
     package mutating func recall(_ records: DesiredRecords, at now: Instant, into actions: inout [RegistryAction]) {
         for wish in records.wishes {
             guard case .newer(let slot) = take(wish, from: node, at: now, into: &actions) else { continue }
@@ -51,7 +51,7 @@ extension Registry {
         unrecorded.append(slot.index)
     }
 
-    /// The wish is about to be erased, and not for a later one.
+    /// Queues the deletion of a stored entry that is about to be erased without a replacement.
     mutating func noteForgotten(_ slot: Slot) {
         guard settings.isRecorded, let key = key(of: slot) else { return }
         forgotten.append(key)

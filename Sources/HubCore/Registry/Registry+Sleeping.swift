@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Stops of children that sleep. There may be millions, and nobody needs to know of one for long: a member that missed it runs the
-// child again, which does no harm. So they take no part in exchanges, are told once more to whoever still wishes for the child, and
-// are forgotten soon, without a horizon that covers them.
+// Tombstones of sleeping children. There may be millions, and missing one is harmless: the member runs the child again.
+// So they are excluded from exchanges, are resent if a peer still reports the child as running, and expire early
+// without raising the horizon.
 
 extension Registry {
     @inline(__always)

@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-// Copying the slices of others, from whoever tells them.
+// Replicates the slices of other nodes, received directly or through a relay.
 
 extension Registry {
-    /// The slice of a life that may be one: of a node in the view, or that has a connection.
+    /// Finds or creates the slice of a hub run. The run must be current, and its node a member or connected.
     mutating func livingSlice(of life: HubLife) -> Int? {
         if let known = liveSlice(of: life) { return known }
         guard let place = peer(life.incarnation), peers[place].name == life.node,
@@ -27,14 +27,14 @@ extension Registry {
         slices.indices.first { slices[$0].state == .live && slices[$0].life == life }
     }
 
-    /// Whether anything is known of what a life has.
+    /// Whether any copy on this incarnation is known.
     package func knowsCopies(of incarnation: Incarnation) -> Bool {
         slices.contains { $0.state == .live && $0.life.incarnation == incarnation && $0.count > 0 }
     }
 
-    /// Takes a range of a slice, and with it those that came before it and follow it.
+    /// Applies a range of a slice, then any buffered ranges that follow it.
     ///
-    /// - Returns: where the slice stands now; `nil` if this node does not want it.
+    /// - Returns: the slice's new position, or `nil` if this node does not want the slice.
     mutating func take(
         _ range: SliceRange, from sender: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> SlicePosition? {
@@ -55,7 +55,7 @@ extension Registry {
         return position(of: slice, for: range, isGap: !follows)
     }
 
-    /// Writes what a range tells, if it follows what is held.
+    /// Applies a range unless it is too old or leaves a gap.
     private mutating func write(
         _ range: SliceRange, in slice: Int, from sender: NodeName, at now: Instant,
         into actions: inout [RegistryAction]
@@ -88,14 +88,14 @@ extension Registry {
         return SlicePosition(life: range.life, number: number, isGap: isGap, isWhole: isWhole)
     }
 
-    /// Whoever passes on what is behind is done with it, and asked again once it has more; the owner has that already, and
-    /// goes on from where the slice stands.
+    /// The position to report for an outdated range. A relay gets a full acknowledgement and is asked again once it has
+    /// more. The owner already has more, so it is asked to continue from the current position.
     private func position(of slice: Int, behind range: SliceRange, from sender: NodeName) -> SlicePosition {
         guard sender != range.life.node else { return position(of: slice, for: range, isGap: true) }
         return SlicePosition(life: range.life, number: range.top, isGap: false, isWhole: false)
     }
 
-    /// Takes copies that came before what precedes them: they count at once, and take their place in the order later.
+    /// Applies out-of-order copies. They take effect immediately and join the ordered list later.
     mutating func takeLoose(
         _ rows: [SliceRow], in slice: Int, from sender: NodeName, at now: Instant,
         into actions: inout [RegistryAction]
@@ -133,7 +133,7 @@ extension Registry {
         if isNews { touch(slot) }
     }
 
-    /// Takes note of the epochs that a copy names.
+    /// Advances the clock to the epochs in a copy.
     private mutating func observe(
         _ copy: Copy, from sender: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Bool {
@@ -152,12 +152,12 @@ extension Registry {
     }
 }
 
-// MARK: - A whole slice
+// MARK: - Resync
 
 extension Registry {
-    /// Begins to take the whole slice anew, or goes on with it.
+    /// Starts or continues a resync.
     ///
-    /// - Returns: whether the range follows what was taken of it.
+    /// - Returns: whether the range continues the resync without a gap.
     private mutating func beginWhole(_ range: SliceRange, in slice: Int) -> Bool {
         if let resync = slices[slice].resync, resync.goesOn(with: range.trimmed) { return range.from <= resync.number }
         guard range.from == 0, slices[slice].resync?.isClosing != true else { return false }
@@ -165,7 +165,7 @@ extension Registry {
         return true
     }
 
-    /// All was taken: what lies before it in the list was not in it.
+    /// Ends the transfer. Rows before the resync's first row are now stale.
     private mutating func closeWhole(_ slice: Int) {
         guard let resync = slices[slice].resync else { return }
         slices[slice].number = resync.number
@@ -174,7 +174,7 @@ extension Registry {
         slices[slice].resync?.isClosing = true
     }
 
-    /// Lets go, bit by bit, of what was not in a slice that was taken whole.
+    /// Incrementally removes the stale rows after a resync.
     mutating func close(_ slice: Int, budget: inout Int, at now: Instant, into actions: inout [RegistryAction]) {
         while budget > 0, let place = stale(in: slice) {
             let child = Slot(copies[place].child)
@@ -193,7 +193,7 @@ extension Registry {
         return loose != .none && copies[loose].number <= resync.number ? loose : nil
     }
 
-    /// Lets go, bit by bit, of what a life held that is over.
+    /// Incrementally removes the copies of a hub run that ended.
     mutating func bury(_ slice: Int, budget: inout Int) {
         while budget > 0, let place = lastCopy(of: slice) {
             let child = Slot(copies[place].child)
@@ -210,10 +210,10 @@ extension Registry {
     }
 }
 
-// MARK: - Telling others
+// MARK: - Sending and requesting slices
 
 extension Registry {
-    /// The peer wants this slice from there on.
+    /// Starts sending the peer the rows of a slice after `number`.
     mutating func addStream(of life: HubLife, after number: UInt64, for place: Int) {
         guard let slice = liveSlice(of: life) else { return }
         hasNews = true
@@ -232,12 +232,12 @@ extension Registry {
     }
 
     var sliceSummaries: [SliceSummary] {
-        // With loose copies, the hash is not that of the number.
+        // With loose copies, the hash does not correspond to the number.
         slices.indices.filter { isTellable(UInt16($0)) && slices[$0].loose.head == .none }
             .map { SliceSummary(life: slices[$0].life, number: slices[$0].number, hash: slices[$0].hash) }
     }
 
-    /// Asks a peer for slices of which it has more, or others at the same number.
+    /// Requests the slices for which the peer is ahead, or has a different hash at the same number.
     mutating func askForSlices(
         _ summaries: [SliceSummary], of place: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -250,14 +250,14 @@ extension Registry {
         }
     }
 
-    /// Whether the peer tells this node of the slice unasked.
+    /// Whether the peer pushes this slice here without a request.
     private func isDirect(_ life: HubLife, by place: Int) -> Bool {
         life.node == peers[place].name && !(settings.passesOn && peers[place].passesOn == true)
     }
 
-    /// Whether a peer is to tell its slice: what is new of its own it tells unasked.
+    /// Whether to request the slice from the peer. A peer that pushes it is asked only for a resync.
     private mutating func lacks(_ summary: SliceSummary, in slice: Int, isDirect: Bool, at now: Instant) -> Bool {
-        // Until something comes everybody is asked; who was asked and stops in the middle is not waited for long.
+        // Ask every peer until one responds. If that one stalls, ask again after a short timeout.
         if let doubted = slices[slice].doubted { return now >= doubted && !slices[slice].isBehind(summary.number) }
         guard slices[slice].number == summary.number else {
             return slices[slice].number < summary.number && !isDirect && !slices[slice].isBehind(summary.number)

@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-// What is done when time passes, and what is left over from one batch for the next.
+// Timers, and work carried over from one batch to the next.
 
 extension Registry {
-    /// When time passing will be news.
+    /// When the next timer is due.
     @inline(__always)
     package var nextTick: Instant? {
         var next = isCaughtUp ? tombstones.first?.due : nil
@@ -13,7 +13,7 @@ extension Registry {
         Instant.lower(&next, to: vacanciesDue)
         Instant.lower(&next, to: sleepers.first?.due)
         Instant.lower(&next, to: receiptsDue)
-        // By their places: a peer, and a slice, is large to be copied.
+        // Iterate by index, because peers are expensive to copy.
         for place in peers.indices {
             if !peers[place].isSuperseded {
                 Instant.lower(&next, to: peers[place].resendAt)
@@ -33,7 +33,7 @@ extension Registry {
         if let due = receiptsDue, due <= now { payReceipts(into: &actions) }
         for place in peers.indices where !peers[place].isSuperseded {
             if let due = peers[place].resendAt, due <= now { resend(place, at: now, into: &actions) }
-            if settings.passesOn { finishRound(place, at: now, into: &actions) }  // others may have told the rest
+            if settings.passesOn { finishRound(place, at: now, into: &actions) }  // the rest may have been relayed
             if let round = peers[place].round {
                 if round.retryAt <= now { retryRound(place, at: now, into: &actions) }
             } else if peers[place].roundDue <= now {
@@ -58,16 +58,16 @@ extension Registry {
 // MARK: - Work in bounded steps
 
 extension Registry {
-    /// Whether there is something to be done that no event asks for.
+    /// Whether background work is pending.
     @inline(__always)
     package var hasWork: Bool {
         sweep != nil || isCollecting
             || slices.indices.contains { slices[$0].state == .lost || slices[$0].resync?.isClosing == true }
     }
 
-    /// Goes on with what one batch left over.
+    /// Continues the work left over from the previous batch.
     ///
-    /// - Parameter budget: rows that may be touched; what is left of it is left in it.
+    /// - Parameter budget: the number of rows that may be touched. Decremented by the call.
     package mutating func work(_ budget: inout Int, at now: Instant, into actions: inout [RegistryAction]) {
         for slice in slices.indices where budget > 0 {
             if slices[slice].state == .lost { bury(slice, budget: &budget) }
@@ -82,7 +82,7 @@ extension Registry {
 // MARK: - Tombstones
 
 extension Registry {
-    /// Takes over a horizon after an exchange was completed.
+    /// Adopts a peer's horizon after a completed exchange.
     mutating func raise(
         _ other: Stamp, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) {
@@ -91,7 +91,7 @@ extension Registry {
         if tombstones.count > 0 { sweep = 0 }
     }
 
-    /// Collects tombstones whose time is over, or that are too many.
+    /// Collects tombstones that have expired or exceed the limit.
     private mutating func collect(at now: Instant, budget: inout Int, into actions: inout [RegistryAction]) {
         while budget > 0, isCollectable(at: now), let tombstone = tombstones.popFirst() {
             if let place = sweep { sweep = max(0, place - 1) }
@@ -106,16 +106,16 @@ extension Registry {
         isCollecting = isCollectable(at: now) || hasSleepersDue(at: now)
     }
 
-    /// Whether the oldest tombstone goes now, if this life has caught up: its time is over, or there are too many and all
-    /// members were told of it, or take an exchange because they lag. Who never catches up keeps no more than twice as many
-    /// as is usual.
+    /// Whether the oldest tombstone can be collected. It must have expired, or exceed the limit and be trimmed from the
+    /// log, so that each member has it or needs an exchange. A node that has not caught up collects only above twice
+    /// the usual limit.
     func isCollectable(at now: Instant) -> Bool {
         guard isCaughtUp || tombstones.count > settings.tombstones + Limits.tombstones, let tombstone = tombstones.first
         else { return false }
         return tombstone.due <= now || (tombstones.count > settings.tombstones && tombstone.mark <= log.trimmed)
     }
 
-    /// Lets go of tombstones that a horizon taken over covers already.
+    /// Removes the tombstones that an adopted horizon covers.
     private mutating func sweepGraves(budget: inout Int, into actions: inout [RegistryAction]) {
         guard var place = sweep else { return }
         while budget > 0, place < tombstones.count {
@@ -130,7 +130,7 @@ extension Registry {
         sweep = place < tombstones.count ? place : nil
     }
 
-    /// Whether the child is still stopped by this very wish.
+    /// Whether this tombstone is still the child's current entry.
     private func isLaid(_ tombstone: Tombstone) -> Bool {
         let row = wishes[tombstone.slot]
         return row.state == .stopped && row.stamp == tombstone.stamp

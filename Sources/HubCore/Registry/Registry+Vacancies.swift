@@ -2,20 +2,20 @@
 
 internal import DequeModule
 
-/// A child whose host let go of it, lives on, and is not known to have given it to anybody.
+/// A child whose host is still a member but removed its copy, with no known successor.
 struct Vacancy: Hashable, Sendable {
     var child: SlotReference
     var host: Incarnation
-    /// Only an exchange that this node began later tells why.
+    /// Only a locally started exchange with a higher number resolves the vacancy.
     var after: UInt64
     var since: Instant
-    /// Somebody waits to take the child over: when the host is asked.
+    /// Whether a takeover is waiting, so that the host must be queried.
     var isAsked = false
 }
 
-// A member that ends its instance of a child for good mostly holds a tombstone, which may come later than the news that its
-// copy is gone, or by way of others. Whoever took the child for lost meanwhile would bring back what was stopped. So who is
-// to take it over compares wishes with that member first, unless the tombstone comes by itself in a moment.
+// A member that permanently ends an instance usually has a tombstone, which may arrive after the copy's removal or
+// through a relay. Treating the child as lost in between would restart a stopped child. So the new owner first runs an
+// exchange with that member, unless the tombstone arrives shortly.
 
 extension Registry {
     /// A member took its copy out of its slice.
@@ -29,10 +29,9 @@ extension Registry {
         vacancies.append(Vacancy(child: reference(to: slot), host: host, after: nextNumber(), since: now))
     }
 
-    /// Asks the child's last host, soon, if it lives on and was not heard about the child since it let go of it.
+    /// Schedules an exchange with the child's last host, if the child has an unresolved vacancy.
     ///
-    /// - Returns: whether its word is to be awaited: the child is among the changed once it came, or the host is gone, or
-    ///   took too long.
+    /// - Returns: whether the caller must wait. The child is marked dirty when the host answers, leaves or times out.
     package mutating func asksLastHost(of slot: Slot) -> Bool {
         guard wishes[slot.index].isVacated else { return false }
         var isVacated = false
@@ -46,7 +45,7 @@ extension Registry {
         return isVacated
     }
 
-    /// Asks the hosts of children for which somebody still waits.
+    /// Schedules exchanges with the last hosts of children whose takeover is still waiting.
     private mutating func askHosts(at now: Instant) {
         guard let due = vacanciesDue, due <= now else { return }
         vacanciesDue = nil
@@ -62,14 +61,14 @@ extension Registry {
             else {
                 continue
             }
-            // One that began earlier ends first.
+            // An exchange in progress finishes first.
             peers[host].roundDue = min(peers[host].roundDue, now)
         }
     }
 
     func hasVacancies(of host: Incarnation) -> Bool { vacancies.contains { $0.host == host } }
 
-    /// Wishes were compared with a member in the exchange of this number, or it is no member any more.
+    /// Resolves a host's vacancies after exchange `round` completed, or after the host left.
     mutating func fillVacancies(of host: Incarnation, before round: UInt64 = .max) {
         guard hasVacancies(of: host) else { return }
         let told = vacancies.filter { $0.host == host && $0.after < round }

@@ -2,17 +2,16 @@
 
 internal import DequeModule
 
-/// What one node knows of a hub's children: what is wished, and who holds which copy. And how two nodes come to know the
-/// same.
+/// One node's replica of a hub's desired entries and copy locations, and the protocol that synchronizes replicas.
 ///
-/// Wishes and copies are kept apart, so that a lost event never loses a child. A wish is the last that was written
-/// anywhere, by stamp; copies are written by their holder alone and copied by everyone else. The registry decides nothing
-/// about either: its machine writes, and hears of every change in a ``RegistryAction``.
+/// A desired entry (a *wish* in the code) says whether a child should run, and the last write wins, by stamp. A copy is
+/// written only by its holder and replicated by the other nodes. The two are kept apart, so that a lost event never
+/// loses a child. The registry makes no decisions: its machine writes to it and is notified through ``RegistryAction``.
 ///
-/// Nothing here does work in proportion to the number of children within one call, but for what says so.
+/// Unless documented otherwise, no call does work proportional to the number of children.
 package struct Registry: Sendable {
     package let node: NodeName
-    /// This node's own life of the hub.
+    /// The local hub run.
     package internal(set) var life: HubLife
     package let settings: RegistrySettings
     var clock: StampClock
@@ -25,59 +24,59 @@ package struct Registry: Sendable {
 
     var copies = Pool<CopyRow>(blank: CopyRow())
     var targets = Pool<CopyTarget>(blank: CopyTarget())
-    /// The first is this life's own.
+    /// The local slice comes first.
     var slices: [Slice]
 
-    /// The wishes that this life wrote, in order.
+    /// The locally written entries, in order.
     var log = NumberedLog()
     var digests = [UInt64](repeating: 0, count: 1 << Self.bucketBits)
     var digestCounts = [UInt32](repeating: 0, count: 1 << Self.bucketBits)
-    /// Of all wishes.
+    /// The XOR of all bucket digests.
     var digest: UInt64 = 0
     package internal(set) var counts = Counts()
 
     var tombstones = PiecedQueue<Tombstone>()
-    /// Stops of children that sleep.
+    /// Tombstones of sleeping children.
     var sleepers = PiecedQueue<Tombstone>()
-    /// Tombstones at or below it may be gone from here.
+    /// Tombstones at or below this stamp may have been collected.
     package internal(set) var horizon = Stamp.zero
-    /// How far the tombstones below a raised horizon were looked for.
+    /// The position of the sweep through `tombstones` after the horizon was raised.
     var sweep: Int?
-    /// Some tombstone's time is over, or there are too many.
+    /// Whether tombstones have expired or exceed the limit.
     var isCollecting = false
 
     var peers: [RegistryPeer] = []
-    /// When there first was another member.
+    /// When another member first appeared in the view.
     var firstMet: Instant?
-    /// How many members the strategy has this node tell; `nil` where everybody is told.
+    /// The number of direct recipients, or `nil` if this node sends to all members.
     package internal(set) var fanout: Int?
-    /// Some member turned out to pass nothing on, or to pass on what it hears: call ``choose(_:among:at:)`` again.
+    /// Whether the set of relaying members changed, so that ``choose(_:among:at:)`` must be called again.
     package internal(set) var needsChoice = false
-    /// What those were told, or will be, that are told directly: the own log and slice up to there.
+    /// How far the local log and the local slice are released to direct recipients.
     var toldWishes: UInt64 = 0
     var toldCopies: UInt64 = 0
-    /// Lives that left the settled view: they never come back, whoever still speaks of them.
+    /// Incarnations that left the settled view. Messages cannot add them again.
     var gone: Deque<Incarnation> = []
-    /// Children that members let go of, the oldest first.
+    /// Oldest first.
     var vacancies: Deque<Vacancy> = []
-    /// When hosts of some are asked.
+    /// When to query the next vacancy's host.
     var vacanciesDue: Instant?
     /// The last number given to a delta, a round or a vacancy.
     var lastNumber: UInt64 = 0
-    /// When receipts that are owed are sent at the latest.
+    /// The deadline for sending delayed receipts.
     var receiptsDue: Instant?
     /// Something may be waiting to be sent.
     package internal(set) var hasNews = false
-    /// Whether the first full exchange is done, or there was nobody to have one with: wishes may be taken.
+    /// Whether starts and stops can be accepted: the first full exchange is done, or the node is alone.
     package internal(set) var isReady = false
 
-    /// Whether this life took part in a full exchange: before that it collects no tombstone, for the horizon that it leaves
-    /// would cover what others wish for and this node has not heard of.
+    /// Whether this hub run has completed a full exchange. Until then it does not collect tombstones, because the
+    /// raised horizon would cover entries that it has not received yet.
     var isCaughtUp = false
 
-    /// Children whose wish or copies changed, for the machine.
+    /// Children whose entry or copies changed, queued for the machine.
     var dirty = PiecedQueue<UInt32>()
-    /// Those whose wish is to be recorded, and wishes that no longer are.
+    /// Entries to persist, and entries to delete from the store.
     var unrecorded = PiecedQueue<UInt32>()
     var forgotten: [DesiredKey] = []
     var recordedHorizon = Stamp.zero
@@ -86,18 +85,17 @@ package struct Registry: Sendable {
 
     static var bucketBits: Int { 12 }
 
-    /// How many children there are.
     package struct Counts: Hashable, Sendable {
         package var running = 0
         package var stopped = 0
-        /// Wishes that record a decision about where the child is to be.
+        /// Entries with a recorded placement.
         package var placed = 0
         package var refusedStamps: UInt64 = 0
         package var covered: UInt64 = 0
     }
 
-    /// - Parameter clock: of an earlier life of this hub in the same life of the node: this one is born after it, also if
-    ///   the wall clock was set back between them, and no epoch of the two is the same.
+    /// - Parameter clock: the clock of an earlier hub run on this incarnation. It ensures that the new run has a later
+    ///   birth and distinct epochs, even if the wall clock was set back.
     package init(
         node: NodeName, incarnation: Incarnation, at now: Instant, settings: RegistrySettings = RegistrySettings(),
         clock: StampClock? = nil
@@ -110,7 +108,7 @@ package struct Registry: Sendable {
         slices = [Slice(life: life)]
     }
 
-    /// What all tables counted so far.
+    /// The sum of the work counters of all tables.
     @inline(__always)
     package var totalWork: UInt64 { work.units &+ table.work.units &+ log.work.units &+ tags.work }
 }
@@ -118,14 +116,14 @@ package struct Registry: Sendable {
 // MARK: - Stamps
 
 extension Registry {
-    /// A stamp above everything that this node has seen: for a wish, or for an activation.
+    /// A stamp above all that this node has seen, for a desired entry or an activation.
     package mutating func mint(at now: Instant) -> Stamp { clock.mint(at: now) }
 
     package mutating func mintEpoch(at now: Instant) -> Epoch { Epoch(clock.mint(at: now)) }
 
-    /// Takes note of a stamp that came with a message.
+    /// Advances the clock to a received stamp.
     ///
-    /// - Returns: whether it can be one; a stamp more than a year ahead is refused and counted.
+    /// - Returns: whether the stamp is plausible. One more than a year ahead is refused and counted.
     package mutating func observe(
         _ stamp: Stamp, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Bool {

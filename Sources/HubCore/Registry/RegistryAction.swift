@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the registry asks of the machine it is part of, or tells it, in order.
+/// A request or notification from the registry to its machine, to be handled in order.
 package enum RegistryAction: Hashable, Sendable {
     case send(RegistryMessage, to: NodeName)
-    /// The member holds what this node wished, up to this mark.
+    /// The member holds this node's writes up to this mark.
     case held(NodeName, upTo: DesiredMark)
-    /// The first full exchange is done, or there is nobody to have one with: wishes may be taken from now on.
+    /// Starts and stops can now be accepted: the first full exchange is done, or the node is alone.
     case becameReady
     /// A full exchange with the member was completed.
     case exchanged(NodeName)
-    /// A collected tombstone covers this wish: it came back with a member that was away, and was dropped.
+    /// A returning member's stale entry was dropped, because a collected tombstone covers it.
     case dropped(ChildID)
-    /// A stamp more than a year ahead came from there and was refused.
+    /// The node sent a stamp more than a year ahead, which was refused.
     case refusedStamp(Stamp, from: NodeName)
-    /// There is more to be done than one batch may: call ``Registry/work(_:at:into:)`` in the next.
+    /// Work remains after this batch. Call ``Registry/work(_:at:into:)`` in the next one.
     case continueWork
 }
 
-/// Where in this life's own log a wish was written: whoever has acknowledged as much holds it.
+/// The position of an entry in the local log. A peer that acknowledged this position holds the entry.
 package struct DesiredMark: Hashable, Comparable, Sendable {
     package let number: UInt64
     package init(_ number: UInt64) { self.number = number }
     package static func < (left: Self, right: Self) -> Bool { left.number < right.number }
 }
 
-/// A wish that was written here.
+/// The result of a local write of a desired entry.
 package struct Wished: Hashable, Sendable {
     package var slot: Slot
     package var stamp: Stamp

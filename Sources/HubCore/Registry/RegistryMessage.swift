@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How the copies of wishes and slices on two nodes are brought together. Each may be lost, doubled, late or out of
-/// order: all are statements or questions that can be repeated.
+/// A message that synchronizes the registries of two nodes. All are idempotent, because they may be lost, duplicated,
+/// delayed or reordered.
 package struct RegistryMessage: Hashable, Sendable {
-    /// When the sender's life began: a message to or from an earlier one means nothing.
+    /// The birth of the sender's hub run. Messages to or from an earlier run are ignored.
     package var birth: Stamp
     package var body: Body
 
@@ -12,27 +12,27 @@ package struct RegistryMessage: Hashable, Sendable {
         self.body = body
     }
 
-    /// What is large lies apart: messages are handed on often.
+    /// Large cases are `indirect`, because messages are copied often.
     package enum Body: Hashable, Sendable {
-        /// Wishes and copies that changed.
+        /// Desired entries and copies that changed.
         indirect case delta(Delta)
-        /// What became of a delta.
+        /// Acknowledges a delta.
         case received(Receipt)
-        /// The beginning of an exchange: this is what I hold, in short.
+        /// Starts an exchange with the sender's summary.
         case compare(Summary)
-        /// The answer to `compare`: the same, and the digests of the buckets unless all is equal.
+        /// The reply to `compare`: the responder's summary, and its bucket digests if the total digests differ.
         case compared(Summary, buckets: [BucketDigest])
-        /// These are the wishes I hold in these buckets.
+        /// The keys of the sender's entries in some buckets.
         case keys(BucketKeys)
-        /// The answer to `keys`: what the sender of the keys lacks, what it should send, what it should drop.
+        /// The reply to `keys`: the entries that the initiator lacks, should send and should drop.
         indirect case differences(BucketDifferences)
-        /// Wishes that were asked for.
+        /// The entries requested in `differences`.
         case wishes([DesiredChild])
-        /// The exchange of this number is done: everything you and I hold was compared.
+        /// The exchange with this number has compared everything and is done.
         case completed(round: UInt64, horizon: Stamp)
-        /// Send me this slice from this number on.
+        /// Requests a slice from this number on.
         case sliceWanted(HubLife, from: UInt64)
-        /// I do not reach this member: compare with it what you have from me.
+        /// The sender cannot reach this member, and asks the receiver to relay its changes through an exchange.
         case relayAsked(NodeName)
         /// A message that only a newer version knows; it is dropped.
         case unknown(UInt8)
@@ -40,7 +40,7 @@ package struct RegistryMessage: Hashable, Sendable {
 }
 
 extension RegistryMessage {
-    /// How many rows it makes the receiver look at, at least 1.
+    /// The number of rows that the receiver must process, at least 1.
     package var rows: Int {
         switch body {
         case .delta(let delta): 1 + delta.wishes.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
@@ -58,18 +58,18 @@ extension RegistryMessage {
 
 // MARK: - Deltas
 
-/// Wishes that the sender wrote, and copies of one slice, by number.
+/// A batch of desired entries, and rows of one slice in order.
 ///
-/// With each wish comes what the sender has of the child itself, in the slice or, if that may not follow what the
-/// receiver holds, among the loose: so nobody sees a wish without the start that its owner ordered.
+/// Each entry comes with the sender's own copy of the child: in `slice`, or in `loose` if the range might leave a gap.
+/// So no peer sees an entry without the start that its owner ordered.
 package struct Delta: Hashable, Sendable {
-    /// By which it is acknowledged.
+    /// The number that the receipt refers to.
     package var number: UInt64
     package var wishes: [DesiredChild]
     package var slice: SliceRange?
-    /// Of the sender's own slice.
+    /// Out-of-order rows of the sender's own slice.
     package var loose: [SliceRow]
-    /// Nobody waits for its receipt: that may come a little later, with something else.
+    /// Whether the receipt may be delayed and sent with another message.
     package var isPatient: Bool
 
     package init(
@@ -84,16 +84,16 @@ package struct Delta: Hashable, Sendable {
     }
 }
 
-/// Everything in a slice that changed last between two numbers: above `from`, up to `to`.
+/// The rows of a slice whose latest change is above `from` and at most `to`.
 package struct SliceRange: Hashable, Sendable {
     package var life: HubLife
     package var from: UInt64
     package var to: UInt64
     /// The last number of the slice when this was written.
     package var top: UInt64
-    /// What went up to here is no longer told: who holds less must take the whole slice, from 0.
+    /// Removals up to this number are omitted. A receiver that is behind it must resync from 0.
     package var trimmed: UInt64
-    /// By number.
+    /// Ordered by number.
     package var rows: [SliceRow]
 
     package init(life: HubLife, from: UInt64, to: UInt64, top: UInt64, trimmed: UInt64, rows: [SliceRow]) {
@@ -108,9 +108,9 @@ package struct SliceRange: Hashable, Sendable {
 
 package struct SliceRow: Hashable, Sendable {
     package var child: ChildID
-    /// When the copy changed last.
+    /// The number of the copy's latest change.
     package var number: UInt64
-    /// `nil` if there is none any more.
+    /// `nil` if the copy was removed.
     package var copy: Copy?
 
     package init(child: ChildID, number: UInt64, copy: Copy?) {
@@ -121,12 +121,12 @@ package struct SliceRow: Hashable, Sendable {
 }
 
 package struct Receipt: Hashable, Sendable {
-    /// The life that sent the delta.
+    /// The birth of the hub run that sent the delta.
     package var to: Stamp
     package var number: UInt64
-    /// Up to where the slice of the delta is held.
+    /// The receiver's position in the delta's slice.
     package var slice: SlicePosition?
-    /// Wishes of the delta that a collected tombstone covers: they were not taken, and the sender drops them too.
+    /// Entries that were rejected because a collected tombstone covers them. The delta's sender drops them too.
     package var covered: [DesiredKey]
 
     package init(to: Stamp, number: UInt64, slice: SlicePosition?, covered: [DesiredKey]) {
@@ -140,9 +140,9 @@ package struct Receipt: Hashable, Sendable {
 package struct SlicePosition: Hashable, Sendable {
     package var life: HubLife
     package var number: UInt64
-    /// The range did not follow what is held: go on from here.
+    /// Whether the range left a gap, so that the sender must rewind to `number`.
     package var isGap: Bool
-    /// The whole slice is being taken as of the same trimming, and this is how far it has come.
+    /// Whether `number` is the progress of a resync that the sender can continue.
     package var isWhole: Bool
 
     package init(life: HubLife, number: UInt64, isGap: Bool, isWhole: Bool) {
@@ -155,15 +155,15 @@ package struct SlicePosition: Hashable, Sendable {
 
 // MARK: - Exchanges
 
-/// What a node holds, in short.
+/// A summary of a node's registry.
 package struct Summary: Hashable, Sendable {
     package var round: UInt64
     package var horizon: Stamp
     /// Whether the sender has had its own first exchange.
     package var isReady: Bool
-    /// Whether the sender tells only a few members what changes there, and passes on what it hears.
+    /// Whether the sender gossips: it sends changes to a few members and relays those it receives.
     package var passesOn: Bool
-    /// Of all wishes.
+    /// The digest of all desired entries.
     package var digest: UInt64
     package var slices: [SliceSummary]
 
@@ -182,7 +182,7 @@ package struct Summary: Hashable, Sendable {
 package struct SliceSummary: Hashable, Sendable {
     package var life: HubLife
     package var number: UInt64
-    /// Of the copies at that number.
+    /// The slice's hash at `number`.
     package var hash: UInt64
 
     package init(life: HubLife, number: UInt64, hash: UInt64) {

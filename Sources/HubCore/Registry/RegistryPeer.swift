@@ -2,16 +2,16 @@
 
 internal import DequeModule
 
-/// What this node knows of one life of another, and what is on its way there.
+/// The replication state for one incarnation of another node.
 struct RegistryPeer: Hashable, Sendable {
     let name: NodeName
     let incarnation: Incarnation
-    /// When its life of the hub began, once it said so.
+    /// The birth of the peer's hub run, known from its first message.
     var birth: Stamp?
     var isMember = false
-    /// Another life of the node has a connection: this one hears nothing any more.
+    /// Whether another incarnation of the node is connected, so that nothing is sent to this one.
     var isSuperseded = false
-    /// Whether it has had its own first exchange, as it said last.
+    /// Whether the peer last reported that its first exchange is done.
     var isReady = false
     /// Whether this node completed an exchange with it.
     var isExchanged = false
@@ -20,38 +20,38 @@ struct RegistryPeer: Hashable, Sendable {
     var resendAt: Instant?
     var attempts = 0
 
-    /// The own log when the peer came, or when it fell behind it: what is older it gets by an exchange.
+    /// The local log position when the peer was added or fell behind. It gets older entries through an exchange.
     var base: UInt64
     var desiredSent: UInt64
     /// Everything between the base and here is acknowledged.
     var desiredAcknowledged: UInt64
-    /// Everything up to here was held when an exchange was completed.
+    /// The log position covered by the last completed exchange.
     var exchangedMark: UInt64 = 0
     var own = SliceStream(slice: Slice.own)
     var relays: [SliceStream] = []
 
-    /// Whether it tells only a few what changes there, and passes on what it hears; `nil` until it said so.
+    /// Whether the peer gossips, or `nil` until it has reported that.
     var passesOn: Bool?
-    /// The strategy has this node tell it.
+    /// Whether the strategy lists the peer as a recipient of this node.
     var isRecipient = false
-    /// Whom this node tells what it hears of there.
+    /// The members to which this node relays the peer's changes.
     var next: [NodeName] = []
-    /// What changes here is told to it, not left to those who pass it on.
+    /// Whether local changes are sent to the peer directly instead of through relays.
     var isTold = true
-    /// It is told until then, and up to there in the own log, whatever the strategy says.
+    /// Changes are sent directly until this instant and up to `directMark`, regardless of the strategy.
     var directUntil = Instant(nanoseconds: .min)
     var directMark: UInt64 = 0
-    /// Children whose wishes are to be passed on to it.
+    /// Children whose entries are queued to be relayed to the peer.
     var passing: Deque<UInt32> = []
 
-    /// Receipts for what it sent last, which nobody there waits for.
+    /// Delayed receipts for the peer's latest deltas.
     var owed: [Receipt] = []
 
     var round: ExchangeRound?
-    /// The exchange that the peer began here.
+    /// The exchange that the peer started.
     var answered: Answered?
     var roundDue: Instant
-    /// When a peer that is in no view is forgotten.
+    /// When the peer is dropped unless it has become a member.
     var strangerUntil: Instant
 
     init(_ name: NodeName, _ incarnation: Incarnation, base: UInt64, at now: Instant) {
@@ -64,12 +64,12 @@ struct RegistryPeer: Hashable, Sendable {
         strangerUntil = now.advanced(by: Limits.strangerTime)
     }
 
-    /// What an exchange that the peer began will have compared.
+    /// The scope of an exchange that the peer started.
     struct Answered: Hashable, Sendable {
         var round: UInt64
-        /// The own log when it began.
+        /// The local log position at the start.
         var mark: UInt64
-        /// What its own slice must have reached here.
+        /// The number that the local replica of the peer's slice must reach.
         var sliceTarget: UInt64
         var horizon: Stamp
         var isCompleted = false
@@ -79,13 +79,13 @@ struct RegistryPeer: Hashable, Sendable {
 
     var rowsInFlight: Int { flights.reduce(0) { $0 + ($1.isAcknowledged ? 0 : $1.rows) } }
 
-    // Asked with every message, and mutating so that it is asked where it lies: nearly always there is nothing.
+    // These run for every message and nearly always return `nil`. They are `mutating` to avoid copying the peer.
 
-    /// The round whose wishes were all compared.
+    /// The current round, if all entries are compared.
     @inline(never)
     mutating func comparedRound() -> ExchangeRound? { round?.isCompared == true ? round : nil }
 
-    /// The exchange that the peer began, and says is done.
+    /// The exchange that the peer started, if the peer has reported it done.
     @inline(never)
     mutating func completedAnswer() -> Answered? { answered?.isCompleted == true ? answered : nil }
 
@@ -93,7 +93,7 @@ struct RegistryPeer: Hashable, Sendable {
         mark.number <= exchangedMark || (mark.number > base && mark.number <= desiredAcknowledged)
     }
 
-    /// A copy leaves its place in the list: a stream that stands there stands before it from now on.
+    /// Moves the cursors that point at an unlinked row to the previous row.
     mutating func leave(_ place: UInt32, for previous: UInt32, in slice: UInt16) {
         if own.slice == slice, own.cursor == place { own.cursor = previous }
         for relay in relays.indices where relays[relay].slice == slice && relays[relay].cursor == place {
@@ -102,71 +102,70 @@ struct RegistryPeer: Hashable, Sendable {
     }
 }
 
-/// One delta on its way.
+/// One delta in flight.
 struct DeltaFlight: Hashable, Sendable {
     var number: UInt64
-    /// The last wish in it, by its number in the own log.
+    /// The local log position of the delta's last entry.
     var wishes: UInt64
     var rows: Int
-    /// Another life's slice of which it tells.
+    /// The slice that the delta relays, if any.
     var relay: UInt16?
-    /// Children of which it passes on what others wished.
+    /// The children whose entries the delta relays.
     var passed: [UInt32] = []
     var isAcknowledged = false
 }
 
-/// How far a peer has one slice of this node's.
+/// The progress of sending one slice to one peer.
 struct SliceStream: Hashable, Sendable {
     var slice: UInt16
     var acknowledged: UInt64 = 0
     var sent: UInt64 = 0
-    /// The last copy sent, or one before it; none: at the beginning.
+    /// The last row sent, or an earlier one. `none` means the head of the list.
     var cursor = UInt32.none
-    /// The whole slice is being sent, as it was when its last number was this: removals up to there need not be told.
+    /// During a resync, the slice's number when it started. Removals up to that number need not be sent.
     var whole: UInt64?
-    /// The last delta before the stream went back.
+    /// The number of the last delta before the stream was rewound.
     var restarted: UInt64 = 0
 
-    /// Whether the same comes next as in the other.
+    /// Whether both streams send the same rows next.
     func isAbreast(of other: SliceStream) -> Bool {
         slice == other.slice && sent == other.sent && cursor == other.cursor && whole == other.whole
     }
 }
 
-/// One exchange that this node began with a peer.
+/// One exchange that this node started with a peer.
 struct ExchangeRound: Hashable, Sendable {
     let number: UInt64
-    /// The own log when it began: what is in it is compared.
+    /// The local log position at the start. The exchange covers all entries up to it.
     let mark: UInt64
-    /// The own horizon when it began.
+    /// The local horizon at the start.
     let horizon: Stamp
     var retryAt: Instant
     var attempts = 0
-    /// What the peer said of itself; `nil` until it did.
+    /// The peer's summary, once received.
     var theirs: Summary?
-    /// What its own slice must have reached here.
+    /// The number that the local replica of the peer's slice must reach.
     var sliceTarget: UInt64 = 0
     /// Rows that the peer has in each bucket.
     var counts: [UInt32] = []
-    /// Buckets still to be compared, the next last.
+    /// A stack of the buckets still to compare.
     var queue: [UInt16] = []
     /// Buckets whose keys were sent, message by message.
     var asked: [[UInt16]] = []
     var passes: [UInt16: Int] = [:]
-    /// Some bucket could not be made equal: the horizon is not taken over.
+    /// Whether a bucket failed to converge, in which case the peer's horizon is not adopted.
     var isIncomplete = false
-    /// All wishes were compared.
     var isCompared: Bool { theirs != nil && queue.isEmpty && asked.isEmpty }
 }
 
-// Where a round lies: it is large to be copied.
+// Defined on the round to work in place: it is expensive to copy.
 extension ExchangeRound {
-    /// What carries the keys of more buckets, if not too many are under way and some are left.
+    /// An empty `keys` message, or `nil` if no buckets are left or too many messages are in flight.
     mutating func beginKeys() -> BucketKeys? {
         asked.count < 2 && !queue.isEmpty ? BucketKeys(round: number, horizon: horizon, buckets: []) : nil
     }
 
-    /// Takes the next bucket out of the queue, if no more rows than `room` are in it here and there.
+    /// Dequeues the next bucket if its local and remote rows together fit in `room`.
     mutating func takeBucket(of room: Int, beside own: [UInt32]) -> (index: UInt16, rows: Int)? {
         guard let index = queue.last else { return nil }
         let rows = Int(own[Int(index)]) + Int(counts[Int(index)])

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Ranges of a slice that overtook what precedes them. A teller goes back to the gap and tells all again; who keeps what
-// came is done as soon as the gap is closed. Without that, where much overtakes, a round trip gains only what came in
-// order.
+// Buffers ranges that arrive out of order. The sender resends everything from the gap, but with the buffer the receiver
+// is done as soon as the gap closes. Without it, each round trip gains only the ranges that arrived in order.
 
 extension Slice {
-    /// Keeps a range for later, if there is room: no closed gap lets more be written than a message may bring.
+    /// Buffers a range if there is room. The limit keeps the work of closing a gap within that of one message.
     mutating func keep(_ range: SliceRange) {
         let rows = early.reduce(range.rows.count) { $0 + $1.rows.count }
         guard rows <= Limits.earlyRows, early.count < Limits.windowMessages,
@@ -14,7 +13,7 @@ extension Slice {
         early.append(range)
     }
 
-    /// A range that was kept and follows what is held by now.
+    /// Removes and returns a buffered range that can now be applied.
     mutating func takeEarly() -> SliceRange? {
         guard !early.isEmpty else { return nil }
         let held = position

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Which children carry a tag: a ring of memberships for each tag and a chain for each child, so that adding, removing
-/// and listing cost what they touch.
+/// An index from tags to children. Memberships are linked per tag and per child, so adding, removing and listing cost
+/// only the entries involved.
 struct TagIndex: Hashable, Sendable {
     private var tags = SlotTable(bits: 6)
     /// The first membership of each tag, by the tag's slot.

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A tombstone, in the order they came, for its collection; worth nothing once the child has another wish.
+/// An entry in the queue of tombstones to collect. It is obsolete once the child has a newer desired entry.
 struct Tombstone: Hashable, Sendable {
     var slot: UInt32
     var stamp: Stamp
     var due: Instant
-    /// Its place in the log of this node's own wishes; 0 if another wrote it.
+    /// The position in the local log, or 0 if another node wrote the tombstone.
     var mark: UInt64
 }

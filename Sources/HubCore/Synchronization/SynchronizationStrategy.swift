@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides whom a node tells at once when children start, move or stop; these members pass it on.
+/// Decides which members a node notifies directly when children start, move or stop; they relay the change.
 ///
-/// A value, pure and quick, and the same on all members. It never decides what is true: whoever missed something finds out when
-/// nodes compare what they know. The built-in ones are ``pubSub(interval:)`` and ``gossip(fanout:interval:)``.
+/// A strategy must be pure, fast and the same on all members. It does not affect correctness: a periodic comparison
+/// repairs missed updates. The built-in strategies are ``pubSub(interval:)`` and ``gossip(fanout:interval:)``.
 ///
 /// ```swift
 /// struct ByZone: SynchronizationStrategy {
@@ -17,20 +17,20 @@
 /// }
 /// ```
 ///
-/// Here everybody tells its own zone, and the first node of each zone also tells the first ones of the others.
+/// Here each node notifies its own zone, and the first node of each zone also notifies the first nodes of the others.
 public protocol SynchronizationStrategy: Sendable {
-    /// Registered with the hub for as long as it uses the strategy; none by default.
+    /// Hooks that are registered while the hub uses this strategy; none by default.
     var hooks: [Hook] { get }
-    /// How often a node compares all that it knows with the members that it tells; 15 seconds by default.
+    /// How often a node compares its whole registry with its recipients; 15 seconds by default.
     var interval: Duration { get }
 
-    /// Whom a node tells what changed on it, and what it hears of others. Each node asks this about every member, so it knows on
-    /// which way news of each one is everywhere first, and passes it on along that way only: nobody is told twice.
+    /// Returns the members to which a node sends its own and relayed changes. Each node calls this for every member and
+    /// relays changes only along the shortest paths, so no member receives a change twice.
     ///
     /// - Parameters:
     ///   - node: one of the members.
-    ///   - members: those that pass on what they hear, sorted by name. From each there has to be a way to each other one.
-    /// - Returns: the node itself may be among them, and means nothing.
+    ///   - members: the members that relay changes, sorted by name. There must be a path from each to every other.
+    /// - Returns: the names of the recipients. The node's own name is ignored.
     func recipients(of node: Member, among members: [Member]) -> [NodeName]
 }
 
@@ -39,7 +39,7 @@ extension SynchronizationStrategy {
     public var interval: Duration { Limits.antiEntropyInterval }
 }
 
-/// Each node tells all others what changes on it.
+/// A strategy in which each node sends its changes to all other members.
 public struct PubSub: SynchronizationStrategy, Hashable {
     public var interval: Duration
 
@@ -50,9 +50,9 @@ public struct PubSub: SynchronizationStrategy, Hashable {
     }
 }
 
-/// Each node tells a few others, which pass it on.
+/// A strategy in which each node sends its changes to a few members, which relay them.
 public struct Gossip: SynchronizationStrategy, Hashable {
-    /// How many members a node tells.
+    /// The number of members that each node sends changes to.
     public var fanout: Int
     public var interval: Duration
 
@@ -61,9 +61,9 @@ public struct Gossip: SynchronizationStrategy, Hashable {
         self.interval = interval
     }
 
-    /// The same few as long as the members are the same. Chosen at random, they would leave out one member in twenty each time;
-    /// so each member is told by about as many as it tells, and news is everywhere after log(members) / log(fanout) steps. After
-    /// Imase and Itoh, *Design to Minimize Diameter on Building-Block Network* (1981).
+    /// Returns recipients that depend only on the member list; a random choice would miss one member in twenty. Each
+    /// member has about as many senders as recipients, and a change reaches all in log(members) / log(fanout) hops.
+    /// After Imase and Itoh, *Design to Minimize Diameter on Building-Block Network* (1981).
     public func recipients(of node: Member, among members: [Member]) -> [NodeName] {
         guard let place = members.firstIndex(where: { $0.name == node.name }) else { return [] }
         let count = min(max(1, fanout), members.count - 1)
@@ -81,19 +81,19 @@ public struct Gossip: SynchronizationStrategy, Hashable {
 // MARK: - Short names
 
 extension SynchronizationStrategy where Self == PubSub {
-    /// The default: each node tells all others what changes on it. Quickest, and right for up to some dozens of nodes.
+    /// The default: each node sends its changes to all others. This is fastest, and suits up to a few dozen nodes.
     ///
-    /// - Parameter interval: how often a node compares all that it knows with each other one.
+    /// - Parameter interval: how often a node compares its whole registry with each other member.
     public static func pubSub(interval: Duration = .seconds(15)) -> PubSub { PubSub(interval: interval) }
 }
 
 extension SynchronizationStrategy where Self == Gossip {
-    /// For large clusters: each node tells a few others, which pass it on. A start or a stop is acknowledged once as many nodes
-    /// hold it as one tells, or a majority if that is fewer; the others know some moments later.
+    /// For large clusters: each node sends changes to a few members, which relay them. A start or stop is acknowledged
+    /// once `fanout` nodes have it, or a majority if that is fewer. The other nodes receive it shortly after.
     ///
     /// - Parameters:
-    ///   - fanout: how many members a node tells.
-    ///   - interval: how often a node compares all that it knows with these.
+    ///   - fanout: the number of members that each node sends changes to.
+    ///   - interval: how often a node compares its whole registry with those members.
     public static func gossip(fanout: Int = 3, interval: Duration = .seconds(15)) -> Gossip {
         Gossip(fanout: fanout, interval: interval)
     }

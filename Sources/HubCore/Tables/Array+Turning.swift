@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension Array {
-    /// The last first, so that each can be taken out of the end: what is taken from there is moved, and what is read from
-    /// anywhere else is copied, as the standard library's own reversing does.
+    /// Reverses the array, so that elements can be moved out from the end in their original order. Reading them by
+    /// index would copy them, and so would the standard library's `reverse()`.
     @inlinable
     @inline(__always)
     package mutating func turnRound() {
@@ -14,7 +14,7 @@ extension Array {
         withUnsafeMutableBufferPointer { elements in
             guard var low = elements.baseAddress else { return }
             var high = low + (elements.count - 1)
-            // Unsafe, for only so an element is moved and not copied; each place is full again at the end of a turn.
+            // Unsafe pointers move elements without copying. Both positions are initialized again after each iteration.
             while low < high {
                 let element = low.move()
                 low.moveInitialize(from: high, count: 1)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A column of a table, by slot: pages instead of one array, so that growing never moves what is already there.
+/// A table column, indexed by slot. It is stored in pages, so that growing never moves the whole column.
 package struct Column<Element: Sendable>: Sendable {
     private var pages: [[Element]] = []
     package private(set) var count = 0
@@ -28,7 +28,7 @@ package struct Column<Element: Sendable>: Sendable {
         count += 1
     }
 
-    /// Makes the column as long as the table whose slots it follows.
+    /// Pads the column to the capacity of its table.
     package mutating func extend(to count: Int, with element: Element) {
         while self.count < count { append(element) }
     }
@@ -39,7 +39,7 @@ extension Column: Hashable where Element: Hashable {
     package func hash(into hasher: inout Hasher) { hasher.combine(count) }
 }
 
-/// A column whose rows come and go: freed rows are taken again, the last freed first.
+/// A column with a free list. The most recently freed row is reused first.
 package struct Pool<Element: Sendable>: Sendable {
     private var rows = Column<Element>()
     private var free: [UInt32] = []
@@ -49,7 +49,7 @@ package struct Pool<Element: Sendable>: Sendable {
     package init(blank: Element) { self.blank = blank }
 
     package var count: Int { rows.count - free.count }
-    /// Rows ever given out.
+    /// The number of rows ever allocated.
     package var capacity: Int { rows.count }
 
     @inline(__always)
@@ -58,8 +58,7 @@ package struct Pool<Element: Sendable>: Sendable {
         _modify { yield &rows[index] }
     }
 
-    /// Changes a row where it lies. The subscript does so as well, but for a row that may be empty, as in `pool[index]?.a = b`:
-    /// that takes memory each time.
+    /// Mutates a row in place. Prefer this for optional rows, where `pool[index]?.a = b` allocates each time.
     @inline(__always)
     package mutating func update(_ index: UInt32, _ body: (inout Element) -> Void) { body(&rows[index]) }
 
@@ -86,6 +85,6 @@ extension Pool: Hashable where Element: Hashable {
 }
 
 extension UInt32 {
-    /// No row.
+    /// The null index.
     package static var none: UInt32 { .max }
 }

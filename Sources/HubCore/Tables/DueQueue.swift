@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Things to look at later, the earliest first: a binary heap. Nothing is taken out before its time; who looks finds out
-/// whether there is still something to do.
+/// A binary heap of elements ordered by due time. Entries cannot be cancelled, so the caller must check whether a due
+/// element is still relevant.
 package struct DueQueue<Element: Hashable & Sendable>: Hashable, Sendable {
     private var entries: [Entry] = []
     private var added: UInt64 = 0
 
     private struct Entry: Hashable, Sendable {
         var at: Int64
-        /// Of two that are due together, the first added comes first.
+        /// Breaks ties in insertion order.
         var order: UInt64
         var element: Element
 
@@ -26,7 +26,6 @@ package struct DueQueue<Element: Hashable & Sendable>: Hashable, Sendable {
         rise(from: entries.count - 1)
     }
 
-    /// Takes out the first if it is due.
     package mutating func popDue(at now: Instant) -> Element? {
         guard let first = entries.first, first.at <= now.nanoseconds else { return nil }
         let last = entries.removeLast()

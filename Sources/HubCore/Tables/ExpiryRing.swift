@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Keys that all live equally long, in the order they came: one per node, so that an idle process pays nothing.
+/// A FIFO queue of keys with equal lifetimes. There is one per node, so an idle process costs nothing.
 ///
-/// Bounded: the key that finds no room pushes out the oldest. Both ends are O(1), and no single append copies what is
-/// already there.
+/// When the queue is full, a new key evicts the oldest. Both ends are O(1), and appending never copies existing keys.
 ///
-/// Not generic: what is generic in a package is not specialised for another module.
+/// The type is not generic, because `package` generics are not specialized across modules.
 package struct ExpiryRing: Sendable {
-    /// A request, and who remembers it.
+    /// A request and the object that caches it.
     package struct Key: Sendable {
         package var owner: any AnyObject & Sendable
         package var request: RequestID
@@ -20,7 +19,7 @@ package struct ExpiryRing: Sendable {
 
     private let lifetime: Duration
     private let capacity: Int
-    /// Full but for the last; pieces instead of one array, so that growing never moves the whole ring.
+    /// Chunks, all full except the last, so that growing never moves the whole ring.
     private var pieces: [Piece] = []
     /// The piece that holds the oldest key, and that key's place in it.
     private var head = (piece: 0, place: 0)
@@ -42,7 +41,7 @@ package struct ExpiryRing: Sendable {
 
     /// Adds a key that expires one lifetime after `now`.
     ///
-    /// - Returns: the oldest key, if it had to go to make room.
+    /// - Returns: the evicted key, if the ring was full.
     package mutating func append(_ key: Key, at now: Instant) -> Key? {
         let evicted = count == capacity ? removeFirst() : nil
         if pieces.last.map({ $0.count == Self.pieceSize }) ?? true {
@@ -60,13 +59,13 @@ package struct ExpiryRing: Sendable {
         count == 0 ? nil : pieces[head.piece][head.place].expires
     }
 
-    /// Takes out the oldest key if its time is over.
+    /// Removes the oldest key if it has expired.
     package mutating func popExpired(at now: Instant) -> Key? {
         guard let next = nextExpiry, next <= now else { return nil }
         return removeFirst()
     }
 
-    /// Takes out the oldest key before its time, to make room for something else.
+    /// Evicts the oldest key before it expires.
     package mutating func popOldest() -> Key? {
         count == 0 ? nil : removeFirst()
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a few numbers have, for a while: found without much hashing, read and changed where it lies.
+/// A small hash map with integer keys, cheap hashing and in-place access to values.
 ///
-/// Open addressing at most half full, linear probing with backward shift deletion, as in ``SlotTable``. The numbers stand
-/// apart from what they have, so that a search touches little memory. Nothing depends on the order of the places. The
-/// highest number is none.
+/// Uses open addressing, at most half full, with linear probing and backward shift deletion, as in ``SlotTable``. Keys
+/// are stored apart from values, so that a lookup touches little memory. Nothing depends on the storage order.
+/// `Number.max` marks an empty position and cannot be a key.
 struct NumberMap<Number: FixedWidthInteger & UnsignedInteger & Sendable, Value: Hashable & Sendable>: Sendable {
     private var keys: [Number] = []
     private var values: [Value?] = []
@@ -18,13 +18,13 @@ struct NumberMap<Number: FixedWidthInteger & UnsignedInteger & Sendable, Value: 
 
     private static var none: Number { .max }
 
-    /// Numbers are dense: multiplied by the golden ratio, neighbours lie far apart.
+    /// Fibonacci hashing, which spreads consecutive keys far apart.
     @inline(__always)
     private func home(_ number: Number) -> Int {
         Int(truncatingIfNeeded: (UInt64(truncatingIfNeeded: number) &* 0x9E37_79B9_7F4A_7C15) >> 32) & mask
     }
 
-    /// Where the number stands, or the empty place where it would.
+    /// The index of the key, or the empty index where it would be inserted.
     private func place(of number: Number) -> Int {
         var place = home(number)
         while keys[place] != number, keys[place] != Self.none { place = (place + 1) & mask }
@@ -35,17 +35,17 @@ struct NumberMap<Number: FixedWidthInteger & UnsignedInteger & Sendable, Value: 
 // MARK: - Reading
 
 extension NumberMap {
-    /// A copy of what the number has.
+    /// A copy of the key's value.
     subscript(number: Number) -> Value? { count == 0 ? nil : values[place(of: number)] }
 
     func contains(_ number: Number) -> Bool {
         count > 0 && number != Self.none && keys[place(of: number)] == number
     }
 
-    /// All numbers, in no order.
+    /// All keys, unordered.
     var numbers: [Number] { keys.filter { $0 != Self.none } }
 
-    /// What a number has, if it has something, read where it lies: it may be large to be copied.
+    /// Reads a value in place, to avoid copying a large one.
     @inline(__always)
     func read<Result>(_ number: Number, _ body: (Value?) -> Result) -> Result {
         guard count > 0 else { return body(nil) }
@@ -57,13 +57,13 @@ extension NumberMap {
 // MARK: - Changing
 
 extension NumberMap {
-    /// Gives a number this, whatever it had.
+    /// Inserts or replaces a value.
     mutating func put(_ value: consuming Value, _ number: Number) {
         let place = makePlace(of: number)
         values[place] = value
     }
 
-    /// Takes out what a number has.
+    /// Removes and returns a value.
     mutating func take(_ number: Number) -> Value? {
         guard count > 0 else { return nil }
         let place = place(of: number)
@@ -72,7 +72,7 @@ extension NumberMap {
         return value
     }
 
-    /// Changes what the number has, if it has something, where it lies. It is not to be taken away.
+    /// Mutates an existing value in place. `body` must not set it to `nil`.
     @inline(__always)
     @discardableResult
     mutating func update<Result>(_ number: Number, _ body: (inout Value?) -> Result?) -> Result? {
@@ -81,7 +81,7 @@ extension NumberMap {
         return values.withUnsafeMutableBufferPointer { body(&$0[place]) }
     }
 
-    /// Changes what the number has, beginning with `fresh` if that is nothing.
+    /// Mutates a value, starting from `fresh` if the key is absent.
     mutating func change<Result>(
         _ number: Number, from fresh: @autoclosure () -> Value, _ body: (inout Value) -> Result
     ) -> Result {
@@ -91,10 +91,10 @@ extension NumberMap {
         return body(&value)
     }
 
-    /// Changes what the number has, if it has something.
+    /// Mutates an existing value and optionally removes it.
     ///
-    /// - Parameter body: returns whether nothing is left.
-    /// - Returns: the same; `false` if it had nothing.
+    /// - Parameter body: returns whether to remove the value.
+    /// - Returns: whether a value was removed.
     mutating func reduce(_ number: Number, _ body: (inout Value) -> Bool) -> Bool {
         guard count > 0 else { return false }
         let place = place(of: number)
@@ -107,7 +107,7 @@ extension NumberMap {
         return false
     }
 
-    /// The place of a number, which has something from now on.
+    /// The index of the key, which is inserted if absent.
     private mutating func makePlace(of number: Number) -> Int {
         assert(number != Self.none)
         if (count + 1) * 2 > keys.count { grow() }
@@ -127,7 +127,7 @@ extension NumberMap {
         }
     }
 
-    /// Lets go of a place whose value was taken.
+    /// Frees an index whose value was already taken.
     private mutating func unlink(_ start: Int) {
         count -= 1
         var hole = start
@@ -145,7 +145,7 @@ extension NumberMap {
 }
 
 extension NumberMap: Hashable {
-    /// Two are equal if their numbers have the same, wherever that lies.
+    /// Compares keys and values, regardless of the storage order.
     static func == (left: Self, right: Self) -> Bool {
         left.count == right.count
             && zip(left.keys, left.values).allSatisfy { number, value in

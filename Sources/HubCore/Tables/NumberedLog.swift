@@ -2,9 +2,9 @@
 
 internal import DequeModule
 
-/// Rows in the order in which they changed, numbered from 1: whoever holds everything up to a number asks for the rest.
+/// A log of changed rows, numbered from 1, so that a reader can resume after the last number it has.
 ///
-/// Kept in pieces: neither appending nor trimming moves what stays.
+/// It is stored in chunks, so appending and trimming do not move the other entries.
 package struct NumberedLog: Hashable, Sendable {
     private var pieces: Deque<[UInt32]> = []
     /// The number before the first that is kept.

@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-/// First in, first out, in pieces: neither end moves what stays.
+/// A FIFO queue stored in chunks, so that neither end moves the other elements.
 package struct PiecedQueue<Element: Sendable>: Sendable {
     private var pieces: Deque<[Element]> = []
-    /// Taken from the first piece already.
+    /// The number of elements already popped from the first chunk.
     private var gone = 0
     package private(set) var count = 0
 
@@ -21,7 +21,7 @@ package struct PiecedQueue<Element: Sendable>: Sendable {
 
     package var first: Element? { count == 0 ? nil : pieces[0][gone] }
 
-    /// Counted from the first that is left.
+    /// Indexed from the front of the queue.
     package subscript(place: Int) -> Element {
         pieces[(gone + place) / Self.pieceSize][(gone + place) % Self.pieceSize]
     }
@@ -39,8 +39,8 @@ package struct PiecedQueue<Element: Sendable>: Sendable {
         return element
     }
 
-    /// The last that is left is moved out, and its piece kept if it is small: what is mostly empty takes no memory anew for
-    /// each element.
+    /// Pops the only element. Keeps its chunk if that is small, so that a mostly empty queue does not allocate for each
+    /// element.
     private mutating func popOnly() -> Element? {
         gone = 0
         guard pieces[0].capacity <= Self.keptCapacity else { return pieces.removeFirst().last }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Names a row of a hub's tables for as long as its child is known there: dense, so that columns follow it.
+/// The index of a child's row in a hub's tables, valid while the child is known. Slots are dense, to index columns.
 package struct Slot: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let index: UInt32
     package init(_ index: UInt32) { self.index = index }
@@ -8,21 +8,21 @@ package struct Slot: Hashable, Comparable, Sendable, CustomStringConvertible {
     package var description: String { "#\(index)" }
 }
 
-/// A slot as somebody remembered it: worth nothing once the slot was freed.
+/// A slot with its generation. It becomes invalid when the slot is freed.
 package struct SlotReference: Hashable, Sendable {
     package let slot: Slot
     package let generation: UInt32
 }
 
-/// Texts and their slots: sharded open addressing, so that no single growth is long.
+/// Maps strings to slots with sharded open addressing, so that no single resize takes long.
 ///
-/// The shard of a text is the high bits of its hash and serves as the bucket of digests too. A place in a shard holds a
-/// slot and eight bits of the hash, so that a row is seldom looked at in vain. Linear probing with backward shift
-/// deletion, after Knuth, *The Art of Computer Programming*, volume 3, 6.4, algorithm R.
+/// The high bits of a key's hash select its shard, which is also its digest bucket. A shard entry holds a slot and
+/// eight hash bits, which avoids most reads of non-matching rows. Linear probing with backward shift deletion, after
+/// Knuth, *The Art of Computer Programming*, volume 3, 6.4, algorithm R.
 package struct SlotTable: Sendable {
     private var shards: [[UInt32]]
-    /// The bits of a hash that choose the place in each shard, 0 in one that has no place. Read instead of the shard's own
-    /// length, so that nobody waits for two pieces of far memory, one after the other.
+    /// The log2 of each shard's size, or 0 if it is unallocated. Reading this instead of the shard's `count` avoids two
+    /// dependent cache misses.
     private var widths: [UInt8]
     private var occupied: [UInt32]
     private var rows = Column<Row>()
@@ -37,7 +37,7 @@ package struct SlotTable: Sendable {
         var isUsed = true
     }
 
-    /// - Parameter bits: of the hash that choose the shard, 0 to 16.
+    /// - Parameter bits: the number of hash bits that select the shard, 0 to 16.
     package init(bits: Int) {
         self.bits = UInt64(bits)
         shards = Array(repeating: [], count: 1 << bits)
@@ -46,22 +46,22 @@ package struct SlotTable: Sendable {
     }
 
     package var count: Int { rows.count - free.count }
-    /// Slots ever given out: what columns are as long as.
+    /// The number of slots ever allocated, and so the length of the columns.
     package var capacity: Int { rows.count }
     package var buckets: Int { shards.count }
 
-    /// The hash of a text, by which it has its bucket here and its place among the nodes.
+    /// The hash that determines both a key's bucket and its placement on the nodes.
     package static func hash(_ key: String) -> UInt64 { XXHash64.hash(key) }
 
     private static var emptyPlace: UInt32 { .max }
     private static var slotMask: UInt32 { 0xFF_FFFF }
-    /// Slots have 24 bits, and the last is no slot.
+    /// Slots have 24 bits, and the highest value is reserved.
     package static var capacityLimit: Int { Int(slotMask) }
 
     @inline(__always)
     private func shard(_ hash: UInt64) -> Int { bits == 0 ? 0 : Int(hash >> (64 - bits)) }
 
-    /// Of the hash, for its place in the shard.
+    /// The mask that maps a hash to an index in the shard.
     @inline(__always)
     private func mask(_ shard: Int) -> Int { 1 << Int(widths[shard]) - 1 }
 
@@ -96,14 +96,13 @@ extension SlotTable {
         return place(of: key, hash, in: shard).map { Slot(shards[shard][$0] & Self.slotMask) }
     }
 
-    /// The same without counting it: for who watches, and is no part of what is watched.
+    /// Looks up a key without counting work, for observers outside the state machine.
     package func peek(_ key: String) -> Slot? {
         let hash = Self.hash(key)
         let shard = shard(hash)
         return place(of: key, hash, in: shard).map { Slot(shards[shard][$0] & Self.slotMask) }
     }
 
-    /// How many texts a bucket holds.
     package func count(inBucket bucket: Int) -> Int { Int(occupied[bucket]) }
 
     /// The slots of a bucket, in the order of the table.
@@ -133,7 +132,7 @@ extension SlotTable {
             let content = shards[shard][place]
             if content == Self.emptyPlace { return nil }
             if content & ~Self.slotMask == tag {
-                // Where the row lies: to copy it would hold its text and let go of it again.
+                // Read the row in place: a copy would retain and release its key.
                 let index = content & Self.slotMask
                 if rows[index].hash == hash, rows[index].key == key { return place }
             }
@@ -145,7 +144,7 @@ extension SlotTable {
 // MARK: - Writing
 
 extension SlotTable {
-    /// The slot of a text, a new one if it has none.
+    /// Returns the slot of a key, allocating one if needed.
     ///
     /// - Returns: `nil` if the table is full.
     package mutating func insert(_ key: String, hash: UInt64) -> (slot: Slot, isNew: Bool)? {
@@ -153,7 +152,7 @@ extension SlotTable {
         return add(key, hash: hash).map { ($0, true) }
     }
 
-    /// The slot of a text that has none, as ``find(_:hash:)`` just said.
+    /// Allocates a slot for a key that ``find(_:hash:)`` just reported absent.
     ///
     /// - Returns: `nil` if the table is full.
     package mutating func add(_ key: String, hash: UInt64) -> Slot? {
@@ -166,7 +165,7 @@ extension SlotTable {
         return Slot(slot)
     }
 
-    /// Frees a slot; what is remembered of it is void from now on.
+    /// Frees a slot and invalidates all references to it.
     package mutating func remove(_ slot: Slot) {
         let row = rows[slot.index]
         guard row.isUsed else { return }
@@ -190,7 +189,7 @@ extension SlotTable {
         return slot
     }
 
-    /// Half as much again in four steps would save memory; doubling keeps the mask.
+    /// Doubles a shard. Smaller steps would save memory, but masking needs a power of two.
     private mutating func grow(_ shard: Int) {
         let old = shards[shard]
         widths[shard] = max(2, widths[shard] + 1)
@@ -214,7 +213,7 @@ extension SlotTable {
         var next = (hole + 1) & mask
         while shards[shard][next] != Self.emptyPlace {
             let home = Int(truncatingIfNeeded: rows[shards[shard][next] & Self.slotMask].hash) & mask
-            // A place may move back only if its home is not between the hole and itself.
+            // An entry may move back only if its home is not between the hole and itself.
             if (next - home) & mask >= (next - hole) & mask {
                 shards[shard][hole] = shards[shard][next]
                 hole = next

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Bytes that are mostly few: up to 14 lie in the row itself, so that the arguments of a child cost no allocation.
+/// A byte array that stores up to 14 bytes inline, so that small child arguments need no allocation.
 package enum SmallBytes: Hashable, Sendable {
     case few(UInt64, UInt32, UInt16, UInt8)
     case many([UInt8])

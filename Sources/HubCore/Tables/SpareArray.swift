@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// An empty array that was full, to be filled again: what comes with every event takes no memory anew. No part of what its
-/// owner is, so that all of them are equal.
+/// Keeps an emptied array for reuse, to avoid an allocation per event. It is not part of its owner's state, so all
+/// values are equal.
 struct SpareArray<Element: Sendable>: Hashable, Sendable {
     private var memory: [Element] = []
 
@@ -12,7 +12,7 @@ struct SpareArray<Element: Sendable>: Hashable, Sendable {
         return taken
     }
 
-    /// Keeps what has become empty, unless it grew large.
+    /// Keeps the storage of an empty array, unless it grew large.
     @inline(__always)
     mutating func keep(_ array: inout [Element]) {
         if array.isEmpty, array.capacity <= Self.keptCapacity { swap(&memory, &array) }

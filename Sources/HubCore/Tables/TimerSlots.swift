@@ -3,8 +3,8 @@
 /// Timers that are mostly cancelled before they fire: adding and cancelling cost the same however many there are.
 ///
 /// A hierarchical wheel after Varghese and Lauck, *Hashed and Hierarchical Timing Wheels* (1987): levels of 64 slots,
-/// each slot as wide as the whole level below. A timer fires at the first tick that is not before its time, never early.
-/// Whoever uses it keeps what each timer is for, by its index.
+/// each slot as wide as the whole level below. A timer fires at the first tick at or after its time.
+/// The caller stores each timer's payload under the timer's index.
 package struct TimerSlots: Sendable {
     private let origin: Int64
     private let tickNanoseconds: Int64
@@ -33,7 +33,7 @@ package struct TimerSlots: Sendable {
     }
 
     private static var none: Int32 { -1 }
-    /// Six bits each: every time that an `Instant` can name is within the highest level.
+    /// Each level covers six bits, so ten levels cover every `Instant`.
     private static var levels: Int { 10 }
 }
 
@@ -43,7 +43,7 @@ package struct TimerID: Hashable, Sendable {
     package var generation: UInt32
 }
 
-// MARK: - What the wheel does
+// MARK: - Operations
 
 extension TimerSlots {
     /// Arms a timer.

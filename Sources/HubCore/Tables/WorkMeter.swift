@@ -2,8 +2,8 @@
 
 /// Counts the work that a table did: rows looked at, rows written, rows copied because something grew.
 ///
-/// So that a test and the simulator can say that no event does work in proportion to the number of children. It takes no
-/// part in equality: two tables are equal when they hold the same.
+/// Tests and the simulator use it to check that no event does work proportional to the number of children. It does not
+/// affect equality, so tables with the same contents are equal.
 package struct WorkMeter: Hashable, Sendable {
     package private(set) var units: UInt64 = 0
 

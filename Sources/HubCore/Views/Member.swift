@@ -3,18 +3,18 @@
 /// One node of the cluster, as strategies and users see it.
 public struct Member: Hashable, Sendable {
     public var name: NodeName
-    /// Which life of the node.
+    /// The node's current incarnation.
     public var incarnation: Incarnation
-    /// What the node says about itself; the same for the whole life.
+    /// The node's weight, zone and labels, which are fixed for an incarnation.
     public var traits: NodeTraits
-    /// The hubs that run there, sorted.
+    /// The hubs that run on the node, sorted.
     public var hubs: [HubID]
     public var service: Service
     /// Where the node can be dialed, `nil` if it does not listen.
     package var address: PeerAddress?
-    /// It says itself that it takes nothing new.
+    /// Whether the node has announced that it accepts no new children.
     package var isClosed = false
-    /// The hubs whose children move off.
+    /// The hubs that are draining on the node.
     package var endingHubs: [HubID] = []
 
     package init(
@@ -29,21 +29,21 @@ public struct Member: Hashable, Sendable {
         self.address = address
     }
 
-    /// Whether the node takes children.
+    /// Whether a node accepts children.
     public enum Service: UInt8, Hashable, Sendable, CaseIterable {
         case inService = 0
-        /// It moves everything off itself, is nobody's target and owns nothing new.
+        /// The node is moving all its children away and accepts no new ones.
         case draining = 1
-        /// What it hosts stays, and nothing new goes there: it is cordoned, or came and went too often lately.
+        /// The node keeps its children but gets no new ones, because it is cordoned or has been flapping.
         case damped = 2
     }
 }
 
-/// What an operator says about a node, for strategies that want to know.
+/// Attributes that an operator sets on a node, for use by strategies.
 public struct NodeTraits: Hashable, Sendable {
-    /// How much the node takes, relative to others; 1 by default.
+    /// The node's share of children relative to other nodes; 1 by default.
     public var weight: Double
-    /// Where it stands: nodes of one zone fail together.
+    /// The node's failure domain. Nodes in one zone are expected to fail together.
     public var zone: String?
     public var labels: [String: String]
 

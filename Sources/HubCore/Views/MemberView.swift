@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The versioned list of members on which a node bases its decisions: the settled one.
+/// The settled, versioned list of members on which a node bases its decisions.
 ///
-/// A change about one member is in it once that member was unchanged for the settle time. A view is of one node and only
-/// a hint about who is there: whatever must be agreed is granted.
+/// A change to a member appears once that member has been stable for the settle time. A view is local to one node and
+/// only a hint. Anything that needs agreement requires an explicit grant.
 package struct MemberView: Hashable, Sendable {
     /// Grows with each view of this node (S15).
     package var version: UInt64
-    /// Whose view it is.
+    /// The node that holds this view.
     package var node: NodeName
     package var standing: Standing
     /// Sorted by name; the node itself is among them once it serves.
     package var members: [Member]
-    /// How those went that were members lately.
+    /// Recently departed members.
     package var departures: [Departure]
 
     package init(
@@ -41,9 +41,9 @@ package struct MemberView: Hashable, Sendable {
     }
 }
 
-// MARK: - Who went
+// MARK: - Departures
 
-/// The end of a member's life in the view.
+/// The removal of a member's incarnation from the view.
 package struct Departure: Hashable, Sendable {
     package var name: NodeName
     package var incarnation: Incarnation
@@ -56,22 +56,22 @@ package struct Departure: Hashable, Sendable {
     }
 
     package enum Way: UInt8, Hashable, Sendable, CaseIterable {
-        /// It does not answer, and may live on the other side of a split.
+        /// The member does not respond. It may still run on the other side of a split.
         case silent = 0
-        /// Its process is known to have ended.
+        /// The member's OS process is known to have ended.
         case ended = 1
-        /// It said that it leaves.
+        /// The member left gracefully.
         case left = 2
     }
 }
 
 extension MemberView {
-    /// How a member went that the view before had.
+    /// How a member of the previous view departed.
     package func departure(of name: NodeName, _ incarnation: Incarnation) -> Departure.Way {
         departures.last { $0.name == name && $0.incarnation == incarnation }?.way ?? .silent
     }
 
-    /// The same of the members that run a hub: where it ended and the node lives on, it left.
+    /// The view restricted to the members that run a hub. All other members are listed as having left.
     package func members(running hub: HubID) -> MemberView {
         var own = self
         own.members = members.filter { $0.hubs.contains(hub) }
@@ -87,18 +87,17 @@ extension MemberView {
     }
 }
 
-/// Where a node stands in its cluster.
+/// A node's own membership state. Arrows list the possible next states.
 package enum Standing: UInt8, Hashable, Sendable, CaseIterable {
-    /// It has neither finished an exchange with a member nor decided that it is alone; it takes no wishes. → serving,
-    /// leaving, left
+    /// The node has neither finished an exchange with a member nor decided that it is alone. It accepts no starts or
+    /// stops. → serving, leaving, left
     case joining = 0
     /// → unsure, leaving, left
     case serving = 1
-    /// It was stopped for longer than others wait and serves nothing until a member confirms that it is still in the
-    /// view. → serving (perhaps under a new incarnation), leaving
+    /// The node was paused for longer than the failure timeout. It serves nothing until a member confirms that it is
+    /// still in the view. → serving (perhaps under a new incarnation), leaving
     case unsure = 2
-    /// It was asked to leave: drains, then says so. → left, and unsure while it
-    /// still drains
+    /// The node drains, then announces its departure. → left, unsure (while draining)
     case leaving = 3
     case left = 4
 }

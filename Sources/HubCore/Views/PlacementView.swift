@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a strategy decides by: the members that take children, in one version of the view.
+/// The input of a distribution strategy: the members that accept children, in one version of the view.
 public struct PlacementView: Hashable, Sendable {
-    /// Grows with each view of this node.
+    /// The version, which increases with each view of this node.
     public var version: UInt64
-    /// The node that asks.
+    /// The node that calls the strategy.
     public var node: NodeName
-    /// Sorted by name.
+    /// The members that accept children, sorted by name.
     public var members: [Candidate]
 
     public init(version: UInt64, node: NodeName, members: [Candidate]) {
@@ -15,14 +15,14 @@ public struct PlacementView: Hashable, Sendable {
         self.members = members
     }
 
-    /// A member that takes children.
+    /// A member that accepts children.
     public struct Candidate: Hashable, Sendable {
         public var name: NodeName
-        /// How much the node takes, relative to others; 1 by default.
+        /// The node's share of children relative to other nodes; 1 by default.
         public var weight: Double
         public var zone: String?
         public var labels: [String: String]
-        /// What the node measured of itself, 0 to 1; `nil` if it did not.
+        /// The load that the node reported, from 0 to 1, or `nil` if it reported none.
         public var load: Double?
 
         public init(

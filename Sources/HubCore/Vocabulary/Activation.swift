@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What an instance began with.
+/// The state that an instance started with.
 public enum Activation: Hashable, Codable, Sendable {
-    /// With its arguments alone; whatever an earlier activation held is gone.
+    /// The instance started from its arguments only. The state of any earlier activation is lost.
     case fresh
-    /// With the whole state of its predecessor: every acknowledged effect is in it.
+    /// The instance received the whole state of its predecessor, including every acknowledged effect.
     case handedOver
-    /// With the best copy that survived a loss: `version` finished turns, `age` old when it was activated.
+    /// The instance started from the best surviving copy, which had `version` finished turns and was `age` old.
     case restored(version: UInt64, age: Duration)
 }
 
-/// What a copy of a child does.
+/// The role of one copy of a child.
 public enum Role: String, Hashable, Codable, Sendable {
-    /// It executes calls.
+    /// The copy executes calls.
     case active
-    /// It holds state and waits to be promoted.
+    /// The copy holds state and waits to be promoted.
     case passive
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Text from outside as it may be shown in a log or an error: printable ASCII stays, the rest is escaped, and it is cut
-/// after ``Limits/shownBytes`` bytes.
+/// Untrusted text made safe for a log or an error. Everything except printable ASCII is escaped, and the text is
+/// truncated after ``Limits/shownBytes`` bytes.
 package struct Escaped: Hashable, Sendable, CustomStringConvertible {
     package let description: String
 
@@ -31,11 +31,11 @@ package struct Escaped: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension String {
-    /// The text with everything escaped that could move a terminal's cursor, begin a line or turn the reading direction.
+    /// The text with escapes for characters that could move the cursor, start a line or change the text direction.
     ///
-    /// A text that a peer sent may go to a log only like this. Escaping twice changes nothing more.
+    /// Always use this to log text from a peer. Escaping is idempotent.
     package var escaped: String {
-        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return self }  // as nearly all
+        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return self }  // fast path: printable ASCII
         guard unicodeScalars.contains(where: \.isUnprintable) else { return self }
         var result = ""
         for scalar in unicodeScalars {

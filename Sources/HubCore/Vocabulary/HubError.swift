@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Whether the operation that failed happened all the same.
+/// Whether a failed operation was executed despite the error.
 public enum Outcome: UInt8, Hashable, Codable, Sendable, CaseIterable {
-    /// It did not happen and never will.
+    /// The operation was not executed and never will be.
     case notExecuted = 0
-    /// It may have happened, may happen yet, or may never happen.
+    /// The operation may have been executed, may be executed later, or may never be.
     case unknown = 1
-    /// It happened.
+    /// The operation was executed.
     case executed = 2
 }
 
-/// The one error of the library: what went wrong, in words, and whether the operation happened.
+/// The library's error type, with a code, a message and the outcome of the operation.
 ///
-/// The description never shows the state of a process, and is printable whoever the message comes from.
+/// The description never includes the state of a process. Unprintable characters in the message are escaped.
 public struct HubError: Error, CustomStringConvertible, Sendable {
     public var code: Code
     public var message: String
-    /// Whether the operation that failed happened all the same.
+    /// Whether the operation was executed despite the error.
     public var outcome: Outcome
-    /// The error underneath, if there was one.
+    /// The underlying error, if any.
     public var cause: (any Error)?
 
     public init(_ code: Code, _ message: String, outcome: Outcome, cause: (any Error)? = nil) {
@@ -29,7 +29,7 @@ public struct HubError: Error, CustomStringConvertible, Sendable {
     }
 
     public var description: String {
-        // A foreign error is named, not shown: it may hold what a process knows.
+        // Show only the type of a foreign error: its description may contain process state.
         let because =
             cause.map { ", because: \(($0 as? HubError)?.description ?? String(reflecting: type(of: $0)))" } ?? ""
         return "\(code): \(message.escaped) (\(outcome))\(because)"
@@ -86,9 +86,9 @@ extension HubError {
         private let wrapped: Wrapped
         private init(_ wrapped: Wrapped) { self.wrapped = wrapped }
 
-        /// The number that stands for the code on the wire; it never changes.
+        /// The code's wire number, which never changes.
         package var number: UInt8 { wrapped.rawValue }
-        /// The code of a number, or `nil` for one that a newer version knows.
+        /// Returns `nil` for a number that this version does not know.
         package init?(number: UInt8) {
             guard let wrapped = Wrapped(rawValue: number) else { return nil }
             self.init(wrapped)
@@ -109,7 +109,7 @@ extension HubError {
         public static let unsupportedKind = Code(.unsupportedKind)
         /// The method cannot be called through a reference: it is generic.
         public static let unsupportedMethod = Code(.unsupportedMethod)
-        /// No child of this id is desired.
+        /// No child with this id is desired: it was never started, or it was stopped.
         public static let unknownProcess = Code(.unknownProcess)
         /// The kind is not registered on the node that should run it.
         public static let unknownKind = Code(.unknownKind)
@@ -131,11 +131,11 @@ extension HubError {
         public static let stale = Code(.stale)
         /// A bounded queue is full.
         public static let overloaded = Code(.overloaded)
-        /// The deadline passed first.
+        /// The deadline passed before the operation finished.
         public static let deadlineExceeded = Code(.deadlineExceeded)
         /// The caller's task was cancelled.
         public static let cancelled = Code(.cancelled)
-        /// The connection broke before the answer came.
+        /// The connection was lost before the reply arrived.
         public static let connectionLost = Code(.connectionLost)
         /// The process no longer remembers whether it executed the request.
         public static let expired = Code(.expired)
@@ -147,9 +147,9 @@ extension HubError {
         public static let nameTaken = Code(.nameTaken)
         /// The peer refused the connection; the message says why.
         public static let refused = Code(.refused)
-        /// A certificate is missing, expired, not yet valid, of another authority or for another name.
+        /// A certificate is missing, expired, not yet valid, or issued by another authority or for another name.
         public static let untrusted = Code(.untrusted)
-        /// The node sees no quorum, or lost who grants it ownership.
+        /// The node has no quorum, or lost contact with the authority that grants ownership.
         public static let partitioned = Code(.partitioned)
         /// The node has not been run.
         public static let nodeNotRunning = Code(.nodeNotRunning)
@@ -157,27 +157,27 @@ extension HubError {
         public static let nodeStopped = Code(.nodeStopped)
         /// The node cannot listen on its address.
         public static let listenFailed = Code(.listenFailed)
-        /// The child is desired already, or one request names it twice.
+        /// The child was already started, or one request lists it twice.
         public static let alreadyStarted = Code(.alreadyStarted)
-        /// The initializer of the process threw; the cause says what.
+        /// The initializer of the process threw. See the error's cause.
         public static let startFailed = Code(.startFailed)
-        /// A promise of the library was broken; please report it.
+        /// An internal invariant was violated. Please report this as a bug.
         public static let internalFault = Code(.internalFault)
-        /// A start or a stop of no children at all.
+        /// A start or stop request contains no children.
         public static let noChildren = Code(.noChildren)
-        /// No member of the hub takes the child.
+        /// No member of the hub can run the child.
         public static let noOwner = Code(.noOwner)
-        /// Other children of the request could not be started, and this one was taken back with them.
+        /// The child's start was rolled back because other children in the request failed to start.
         public static let rolledBack = Code(.rolledBack)
-        /// A hub whose distribution is guided was not told where a child is to run.
+        /// The hub uses guided distribution, but no nodes were specified for a child.
         public static let missingNodes = Code(.missingNodes)
-        /// A child is to run on a node that is no member, or takes no children.
+        /// A child is assigned to a node that is not a member or does not accept children.
         public static let unknownNode = Code(.unknownNode)
-        /// Fewer nodes are named for a child than are to run it.
+        /// A child is assigned to fewer nodes than it needs.
         public static let tooFewNodes = Code(.tooFewNodes)
-        /// A copy that waits to take over was asked for more than to read.
+        /// A method that is not read-only was called on a passive replica.
         public static let notActive = Code(.notActive)
-        /// The hub's store did not take what was to outlive the nodes.
+        /// The hub's store could not be written or read.
         public static let notStored = Code(.notStored)
     }
 }

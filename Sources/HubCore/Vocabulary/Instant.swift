@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A point in time as a machine sees it: elapsed time, which alone orders anything, and the wall clock, which only ever
-/// goes into a stamp.
+/// A point in time for a state machine. Ordering uses only the monotonic time. The wall clock is used only for stamps.
 package struct Instant: Hashable, Comparable, Sendable {
-    /// Nanoseconds on a continuous clock whose start means nothing.
+    /// Nanoseconds on a continuous clock with an arbitrary origin.
     package var nanoseconds: Int64
     /// Milliseconds since 1970 on the wall clock; it may jump.
     package var wallMilliseconds: UInt64
@@ -14,7 +13,6 @@ package struct Instant: Hashable, Comparable, Sendable {
     }
 
     package static let zero = Instant(nanoseconds: 0)
-    /// Later than anything that happens.
     package static let distantFuture = Instant(nanoseconds: .max)
 
     package static func == (left: Self, right: Self) -> Bool { left.nanoseconds == right.nanoseconds }
@@ -28,7 +26,7 @@ package struct Instant: Hashable, Comparable, Sendable {
             nanoseconds: overflow ? (duration < .zero ? .min : .max) : sum, wallMilliseconds: wallMilliseconds)
     }
 
-    /// Makes `earliest` the earlier of the two, of which either may be none.
+    /// Sets `earliest` to the earlier of the two instants, ignoring `nil`.
     package static func lower(_ earliest: inout Instant?, to other: Instant?) {
         guard let other else { return }
         if let known = earliest, known <= other { return }
@@ -44,7 +42,7 @@ package struct Instant: Hashable, Comparable, Sendable {
 extension Duration {
     /// The duration in nanoseconds, saturated to 64 bits (292 years).
     package var wholeNanoseconds: Int64 {
-        // As nearly all are: of less than 292 years, and not negative. One division; the rest takes ten times as long.
+        // Fast path for 0 to 292 years: one division, ten times faster than the general case.
         let (high, low) = (Int64(truncatingIfNeeded: attoseconds >> 64), UInt64(truncatingIfNeeded: attoseconds))
         if high >= 0, high < 500_000_000 {
             return Int64(UInt64(1_000_000_000).dividingFullWidth((UInt64(high), low)).quotient)

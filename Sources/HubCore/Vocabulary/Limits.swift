@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Every bound of the system, by name. Reaching one is an event with a name, never unbounded memory.
+/// All bounds and timeouts of the system. Reaching a bound causes a named event, never unbounded memory use.
 package enum Limits {
     // Names.
     package static let nameBytes = 255
-    /// What is shown of a text from outside in a log line or an error.
+    /// How much of an untrusted text appears in a log line or an error.
     package static let shownBytes = 256
 
     // The wire.
@@ -12,25 +12,25 @@ package enum Limits {
     package static let frameBytes = 1 << 20
     /// A frame before the peer was admitted.
     package static let handshakeFrameBytes = 4 << 10
-    /// What the writer hands to the channel at a time: what the channel holds can no longer be overtaken.
+    /// Bytes passed to the channel per write. Later frames cannot overtake bytes that the channel already holds.
     package static let writeSliceBytes = 128 << 10
-    /// Outbound bytes that may wait on one connection before callers hear `overloaded`.
+    /// Outbound bytes queued on one connection before calls fail with `overloaded`.
     package static let outboundBytes = 64 << 20
     /// One piece of a bulk transfer.
     package static let bulkChunkBytes = 256 << 10
-    /// Pieces on their way to one peer that it has not acknowledged.
+    /// Unacknowledged bulk chunks in flight to one peer.
     package static let bulkPieces = 4
-    /// Methods that one connection may number.
+    /// Method numbers that one connection can assign.
     package static let methodsPerConnection = 65_536
-    /// What a refusal or a goodbye says to people.
+    /// The human-readable text of a refusal or a goodbye.
     package static let refusalTextBytes = 512
-    /// What a failure that crosses the wire says to people.
+    /// The message of an error on the wire.
     package static let errorTextBytes = 8 << 10
     /// The name of an error's type.
     package static let errorTypeBytes = 1_024
     /// Connections that were accepted and have not yet been admitted.
     package static let pendingHandshakes = 192
-    /// What a peer may send until it is admitted, TLS included.
+    /// Bytes that a peer may send before admission, including TLS.
     package static let preAdmissionBytes = 64 << 10
     package static let handshakeTime: Duration = .seconds(5)
 
@@ -41,24 +41,24 @@ package enum Limits {
 
     // Calls.
     package static let callDeadline: Duration = .seconds(5)
-    /// How long a caller can say that it still waits: a day.
+    /// The longest remaining time that a call can carry: one day.
     package static let remainingTimeNanoseconds: Int64 = 86_400_000_000_000
-    /// A start or a stop, however many nodes it concerns.
+    /// The default deadline of a whole start or stop, across all nodes.
     package static let operationDeadline: Duration = .seconds(10)
-    /// How long after an operation's deadline its caller is told at the latest, whatever the machine does.
+    /// How long after an operation's deadline the caller gets a result, even if the state machine gives none.
     package static let operationGrace: Duration = .seconds(1)
-    /// Until children that a configuration declares are tried again.
+    /// The retry delay for children declared in the configuration.
     package static let declaredRetry: Duration = .seconds(1)
     package static let chainTurns = 64
     /// The tracing context in the envelope of a call.
     package static let traceBytes = 2 << 10
-    /// The encoded arguments of a call: what a frame holds beside the longest envelope.
+    /// The encoded arguments of a call: the frame size minus the largest envelope.
     package static let argumentBytes = frameBytes - (4 << 10)
     package static let resultBytes = frameBytes - (4 << 10)
     package static let redirectsBeforeWaiting = 3
-    /// New requests that may follow a doubtful one of a method that may be executed twice.
+    /// Retries of an idempotent call, as a new request, after an unknown outcome.
     package static let repeatedRequests = 3
-    /// Calls one node has under way to others.
+    /// Remote calls in flight from one node.
     package static let callsUnderWay = 1 << 20
     /// How long a caller whose deadline passed waits for the process to say whether the call was executed.
     package static let answerGrace: Duration = .milliseconds(100)
@@ -71,31 +71,31 @@ package enum Limits {
     package static let parkedCalls = 10_000
     package static let windowEntries = 1_024
     package static let windowReplyBytes = 64 << 10
-    /// Callers whose forgotten requests one process tells apart.
+    /// Callers for which one process tracks evicted requests separately.
     package static let windowCallers = 1_024
-    /// Sendings of one request that may wait for the answer of the first.
+    /// Duplicates of one request that may wait for the reply to the original.
     package static let joinedSendings = 64
-    /// What a node keeps at most of replies and of waiting arguments; less where there is little memory, see ``MemoryLimits``.
+    /// A node's memory for cached replies, and for queued arguments. ``MemoryLimits`` lowers both if memory is small.
     package static let nodeReplyBytes = 256 << 20
     package static let nodeWaitingBytes = 64 << 20
-    /// What it may keep of each however little there is.
+    /// The lower bound of each of those two limits.
     package static let nodeMemoryBytes = 4 << 20
-    /// Requests that all processes of a node remember together.
+    /// Deduplication window entries across all processes of a node.
     package static let nodeWindowEntries = 1 << 20
-    /// How long a request stays in the window.
+    /// How long a request stays in the deduplication window.
     package static let windowTime: Duration = .seconds(10)
-    /// Old requests that are forgotten in one go.
+    /// Expired requests removed per sweep.
     package static let sweptReplies = 1_000
     /// Lines that one kind of event may write to the log.
     package static let logLinesPerSecond = 10
     package static let childShutdown: Duration = .seconds(5)
-    /// How long a node that leaves may take for everything together; fits the grace period of 30 s that is usual.
+    /// The total time for a node to leave. Fits the usual 30 s grace period.
     package static let leaving: Duration = .seconds(25)
-    /// How much of that its children may take to move: what is left then is stopped, and the others are told.
+    /// The part of `leaving` for moving children. The node then stops the remaining ones and notifies the members.
     package static let drainDeadline: Duration = leaving - childShutdown - farewell
 
     // Children.
-    /// The encoded arguments of a child: what a frame holds beside everything else about it.
+    /// The encoded arguments of a child. Leaves room in a frame for its other fields.
     package static let childArgumentBytes = 512 << 10
     package static let metadataBytes = 4 << 10
     package static let metadataDepth = 16
@@ -103,109 +103,109 @@ package enum Limits {
     package static let tagBytes = 64
     /// How long one hook may take.
     package static let hookTime: Duration = .seconds(5)
-    /// How long children wait for hooks that are still hearing of what came before their start.
+    /// How long a start waits for hooks that are still handling earlier events.
     package static let hookOrder: Duration = .milliseconds(100)
-    /// Calls of hooks that may wait for slower ones before them.
+    /// Hook calls that may queue behind slower ones.
     package static let waitingHooks = 1 << 17
-    /// Events that are kept for one reader of them; of more it misses the oldest.
+    /// Events buffered per subscriber. On overflow the oldest are dropped.
     package static let unreadEvents = 4_096
 
-    /// Instances that one task makes in one go, before it says which it made.
+    /// Instances that one task creates before it reports them.
     package static let startsAtOnce = 32
-    /// Tasks that make the instances of one batch of orders.
+    /// Tasks that create the instances of one batch of orders.
     package static let startingTasks = 4
 
     // Machines.
-    /// Events that a machine handles before what it said is done.
+    /// Events that a state machine handles before its effects are performed.
     package static let driverEvents = 1_000
     /// Batches that one caller handles for all others before an event loop takes over.
     package static let driverBatches = 4
-    /// What one peer's messages in a machine's inbox may weigh; what comes beyond is lost, as any message may be.
+    /// Bytes from one peer in a state machine's inbox. Further messages are dropped, which the protocols tolerate.
     package static let peerInboxBytes = 4 << 20
-    /// What a message in an inbox weighs at least.
+    /// The minimum size charged for a message in an inbox.
     package static let leastMessageBytes = 256
-    /// How long the alarm of a hub's driver rests after it rang: what falls due meanwhile is handled together.
+    /// The minimum time between timer wakeups of a hub's driver. Timers that fall due in between are coalesced.
     /// Finished operations leave stale timers behind, and each would otherwise wake the timer thread.
     package static let tickSpacing: Duration = .milliseconds(10)
-    /// A timer that is later than this found the process stopped, or starved: what lies unread comes first.
+    /// A timer later than this means the OS process was paused or starved, so pending input is read first.
     package static let tickLateness: Duration = .milliseconds(250)
 
     // Children.
-    /// Failures of one child in a row, from which on it is shown as failing.
+    /// Consecutive failures after which a child is reported as failing.
     package static let failuresInRow = 10
     package static let restartBackoffMinimum: Duration = .milliseconds(50)
     package static let restartBackoffMaximum: Duration = .seconds(30)
-    /// Once a child runs whose initializer had failed, others of its kind are tried within this time, at most once in it.
+    /// After a failed initializer succeeds, other children of its kind are retried within this time, at most once.
     package static let recovery: Duration = .seconds(2)
-    /// An instance that ran for so long did not fail in a row with those before it.
+    /// An instance that runs this long resets the count of consecutive failures.
     package static let steadyInstance: Duration = .seconds(10)
-    /// How long others are not told of a new child while its initializer is under way, so that they hear of it once.
+    /// How long a new child's announcement waits for its initializer, so that peers get one update.
     /// A start through another node then takes six messages instead of ten.
     package static let startWithheld: Duration = .milliseconds(2)
-    /// The same while more initializers are under way than this.
+    /// Replaces `startWithheld` while more than `fewStarts` initializers are running.
     package static let startsWithheld: Duration = .milliseconds(20)
     package static let fewStarts = 16
-    /// How long they are told nothing at all meanwhile, so that messages are few.
+    /// How long registry updates are batched while many children are starting.
     package static let startsTold: Duration = .milliseconds(2)
-    /// Initializers under way on one node.
+    /// Initializers running concurrently on one node.
     package static let parallelStarts = 256
-    /// Initializers that wait for the hub and keep no place among those; beyond, they do.
+    /// Initializers that may wait for the hub without counting toward `parallelStarts`.
     package static let waitingStarts = 1 << 16
-    /// Children that are leaving one node, and children that are arriving, at a time.
+    /// Concurrent moves per node, in each direction.
     package static let parallelMoves = 64
-    /// Offers that wait until fewer children arrive; what is offered beyond that is declined.
+    /// Move offers queued while incoming moves are at their limit. Further offers are declined.
     package static let waitingOffers = 4_096
     /// Targets of one move that are tried before its source waits.
     package static let moveTargets = 3
-    /// A node that leaves waits so long for somebody to take its children, if all other members drain.
+    /// How long a leaving node waits for a move target if all other members are draining.
     package static let lastLook: Duration = .milliseconds(100)
-    /// Who hears that children have found their places no longer waits for one whose moves failed more often in a row.
+    /// Consecutive failed moves after which a child no longer delays the report that placement has settled.
     package static let retriedMoves = 4
-    /// How long the state of an instance that met another one waits until that can merge it, and how many may wait.
+    /// How long a duplicate instance's state waits to be merged into the winner, and how many such states may wait.
     package static let rivalWaits: Duration = .seconds(30)
     package static let waitingRivals = 4_096
-    /// How long a child whose move failed stays where it is at least, and at most.
+    /// The backoff range after a failed move.
     package static let moveBackoffMinimum: Duration = .milliseconds(100)
     package static let moveBackoffMaximum: Duration = .seconds(5)
     /// How long an offer waits for its answer before it is sent again.
     package static let offerAnswer: Duration = .milliseconds(300)
-    /// How often a target is asked before it counts as one that declined.
+    /// Unanswered offers after which a target is treated as having declined.
     package static let offers: UInt8 = 3
-    /// How long the turns that run when a process is to move may take to end.
+    /// How long a move waits for running turns to finish.
     package static let retention: Duration = .seconds(5)
-    /// How long a process may take to give its state away, or to take one in.
+    /// How long a process may take to export or import its handover state.
     package static let handoverTime: Duration = .seconds(10)
-    /// From the last turn on the old node to the first on the new one; more for a large state.
+    /// The longest pause from the last turn on the source to the first on the target. Large states get more time.
     package static let pauseLimit: Duration = .seconds(1)
-    /// After a longer one a process serves for as long before it moves again.
+    /// After a pause of at least this length, a process serves for an equal time before it moves again.
     package static let longPause: Duration = .milliseconds(100)
-    /// What a state adds to that: a second for so many bytes.
+    /// The assumed transfer rate, used to extend `pauseLimit` for large states.
     package static let stateBytesPerSecond = 4 << 20
-    /// The state that a process may take along.
+    /// The largest handover state.
     package static let stateBytes = 64 << 20
-    /// A state that, with all that is said of it, is larger travels beside the calls.
+    /// A state whose whole message is larger than this is sent as a bulk transfer.
     package static let smallStateBytes = 32 << 10
-    /// Large states that a node receives at a time.
+    /// The total size of the large states that a node receives at a time.
     package static let arrivingStateBytes = 256 << 20
-    /// How long a process whose state is too large stays before it is asked for it again.
+    /// The retry delay for moving a process whose state is too large.
     package static let largeStateRest: Duration = .seconds(60)
-    /// How often a hidden instance asks its source whether it is still wanted.
+    /// How often a prepared move target asks its source whether the move is still on.
     package static let hiddenAsks: Duration = .seconds(1)
-    /// How long an instance that met another one waits for word of how far that came. On a busy machine that takes a while, and if
-    /// both decided without it, both would go on.
+    /// How long an instance waits for its duplicate to report its progress. This is slow on a busy machine, and if both
+    /// decided without the report, both would keep running.
     package static let countPatience: Duration = .seconds(5)
-    /// How long a place is kept for a child that was to come.
+    /// How long a target keeps its reservation for an incoming child.
     package static let arrival: Duration = .seconds(30)
     /// How long the source of a move keeps its record after the target runs.
     package static let movedRecord: Duration = .seconds(2)
-    /// How long a member that has not compared its copies keeps others from starting what was lost.
+    /// How long a member that has not synchronized its copies can delay the restart of lost children.
     package static let confirmation: Duration = .seconds(1)
 
     /// How long members remember that a child went to sleep.
     package static let sleepKept: Duration = .seconds(60)
-    /// How long nobody tries to begin a child that was called and could not.
+    /// The retry delay after an on-demand child failed to wake.
     package static let wakingPause: Duration = .seconds(1)
-    /// Records that a store is given at a time, and about how many bytes of them.
+    /// Records per store write, and their approximate total size.
     package static let storeBatch = 1_000
     package static let storeBatchBytes = 4 * 1_024 * 1_024
     /// Children that are read from a store at a time.
@@ -216,70 +216,70 @@ package enum Limits {
     package static let repairRetry: Duration = .seconds(30)
     /// After how long a store that took nothing is asked again; grows while it fails.
     package static let storeRetry: Duration = .milliseconds(250)
-    /// After how long a request to a store counts as failed; for a write it doubles each time that it was too short.
+    /// The timeout of a store request. For a write, it doubles after each timeout.
     package static let storeAnswer: Duration = .seconds(15)
     /// How long a node waits for a shared store before it looks for members that know what runs.
     package static let storeBeforeJoining: Duration = .seconds(2)
-    /// How long processes wait for the members that were there before all nodes were gone.
+    /// How long processes wait for the previous members after a full restart.
     package static let reunion: Duration = .seconds(30)
-    /// Claims of one request to an authority, and requests at a time.
+    /// Claims per request to an authority, and concurrent requests.
     package static let claimsAtOnce = 100
     package static let authorityRequests = 8
-    /// How long an authority may take to answer before its answer counts as none.
+    /// The timeout of a request to an authority.
     package static let authorityAnswer: Duration = .seconds(5)
-    /// How long a hub waits that was given no lease before it asks again, and how long it takes to give one back.
+    /// The retry delay for acquiring a lease, and the timeout for releasing one.
     package static let leaseRetry: Duration = .milliseconds(500)
     package static let leaseEnd: Duration = .seconds(1)
 
-    /// After how long a process that did not come to rest is asked for its state again, to copy it.
+    /// The retry delay for taking a snapshot of a process that stayed busy.
     package static let copyRetry: Duration = .milliseconds(100)
-    /// How long a node may take to say that it holds a state before it gets it again.
+    /// How long a node has to acknowledge a state before it is resent.
     package static let copyResend: Duration = .seconds(5)
-    /// How often the state of a process that does something by itself is copied while nobody calls it.
+    /// How often a process with background work is copied while it gets no calls.
     package static let copyIdle: Duration = .seconds(1)
-    /// How long a child that begins waits for members to say whether they have copies of it, and for those that may be of a
-    /// version which keeps none.
+    /// How long a starting child waits for members to report their copies of it. The shorter limit is for members whose
+    /// version may not support copies.
     package static let copySearch: Duration = .seconds(5)
     package static let copySearchOfStrangers: Duration = .seconds(1)
-    /// How long a new member is taken for one that keeps copies before it says so.
+    /// How long a new member is assumed to keep copies until it confirms that.
     package static let copyStranger: Duration = .seconds(2)
-    /// After how long a node asks whether the copies are needed of which it hears nothing.
+    /// How long a copy goes without updates before its node asks whether it is still needed.
     package static let copiesUnheard: Duration = .seconds(60)
-    /// Children that one message about copies names.
+    /// Children per copy message.
     package static let copiesPerMessage = 512
 
-    /// How long what a silent member ran is left to it, where sides need quorum.
+    /// The delay before taking over the children of a silent member, if a quorum is required.
     package static let takeoverMargin: Duration = .seconds(5)
-    /// Members that are remembered as missing, and how large a cluster may be said to be.
+    /// Missing members that are tracked, and the largest cluster size accepted from a peer.
     package static let lostMembers = 64
     package static let clusterSize = 65_536
 
-    /// How often, and how long after one another, members are told again which kinds a node cannot run.
+    /// How many times, and at what interval, a node repeats which kinds it cannot run.
     package static let lackingRepeats = 3
     package static let lackingRepeat: Duration = .seconds(1)
 
     // Operations.
-    /// How often a start or a stop is passed on by nodes that see another owner.
+    /// How many times a start or stop is forwarded by nodes that see another owner.
     package static let operationHops: UInt8 = 3
-    /// Children that one message of an operation asks for.
+    /// Children per operation message.
     package static let operationChunk = 256
-    /// Chunks of one operation that wait for answers; the others wait for these.
+    /// Chunks of one operation in flight. The rest are queued.
     package static let operationChunks = 16
-    /// Operations of one node under way; beyond it they fail as overloaded.
+    /// Concurrent operations per node. Further ones fail with `overloaded`.
     package static let operations = 65_536
     /// Chunks of all operations that an owner remembers; beyond it the oldest are forgotten.
     package static let decidedChunks = 4_096
-    /// Operations whose late requests an owner ignores, because nobody waits for them any more.
+    /// Abandoned operations that an owner tracks in order to ignore their late requests.
     package static let abandonedOperations = 64
     /// How long an owner remembers a chunk after the deadline of its operation.
     package static let decidedTime: Duration = .seconds(10)
-    /// A start or a stop that an owner decides so long after it was asked for counts from when it was asked: what was asked
-    /// and acknowledged since is the last word. Shorter than ``settleTime``, after which another node may own the child;
-    /// longer than requests usually wait, and than clocks that are kept usually differ.
+    /// The delay after which a start or stop is ordered by its request time, so that operations acknowledged since then
+    /// win. Shorter than ``settleTime``, after which another node may own the child. Longer than the usual queueing
+    /// delay and the skew of synchronized clocks.
     package static let lateRequest: Duration = .milliseconds(400)
-    /// How long an asking node waits before it asks again.
+    /// The retry delay of an unanswered operation request.
     package static let operationRetry: Duration = .milliseconds(500)
-    /// Messages that wait for the next batch of the driver; beyond it they are lost, as any message may be.
+    /// Messages queued for the driver's next batch. Further ones are dropped, which the protocols tolerate.
     package static let waitingMessages = 4_096
     /// Rows and children that a hub's machine looks at in one batch of the driver.
     package static let batchWork = 1_000
@@ -288,39 +288,39 @@ package enum Limits {
     package static let readRoundTime: Duration = .seconds(1)
 
     // Nodes.
-    /// How long a node that leaves waits for its machine to have told everybody, which takes the leave time at most.
+    /// How long a leaving node waits for its departure to be announced, which takes at most `leaveTime`.
     package static let farewell: Duration = .milliseconds(1_500)
-    /// How often a node writes its status at least.
+    /// The longest interval between a node's status writes.
     package static let statusInterval: Duration = .seconds(1)
-    /// How long a node waits for the names of others to be resolved before it concludes that there are none.
+    /// How long a node waits for the first name resolution before it assumes that there are no peers.
     package static let firstResolution: Duration = .seconds(3)
-    /// How often names are resolved anew.
+    /// How often host names are resolved again.
     package static let resolutionInterval: Duration = .seconds(10)
     /// How soon a name that could not be resolved is tried again.
     package static let resolutionRetry: Duration = .seconds(1)
 
-    /// How long who asks for the addresses of a name waits for them.
+    /// The timeout of a host name lookup.
     package static let lookupTime: Duration = .seconds(2)
-    /// Names that the system is asked for at a time.
+    /// Concurrent lookups in the system resolver.
     package static let lookups = 8
 
     // Links.
     package static let peers = 1_024
-    /// Of a given address at which nobody answered for so long is told.
+    /// How long a configured seed may stay unreachable before that is reported.
     package static let seedPatience: Duration = .seconds(3)
     package static let dialBackoffMinimum: Duration = .milliseconds(50)
     package static let dialBackoffMaximum: Duration = .seconds(5)
-    /// A connection that lasted for so long is dialed anew at once when it breaks.
+    /// A connection that lasted this long is redialed without backoff when it breaks.
     package static let steadyLink: Duration = .seconds(1)
-    /// How often a connection looks whether its peer was heard.
+    /// How often a connection checks for traffic from its peer.
     package static let pingInterval: Duration = .seconds(2)
     /// A peer that is silent for this long is half-open.
     package static let silence: Duration = .seconds(5)
     /// How long an established connection has to answer when a newcomer claims its peer's name.
     package static let nameClashAnswer: Duration = .seconds(1)
-    /// How often a node looks whether the files of its certificates changed.
+    /// How often a node checks its certificate files for changes.
     package static let certificateLook: Duration = .seconds(60)
-    /// How long before its end a certificate is spoken of: thirty days.
+    /// How long before a certificate expires the node starts to warn: 30 days.
     package static let certificateNotice: Duration = .seconds(30 * 86_400)
 
     // Membership.
@@ -330,17 +330,17 @@ package enum Limits {
     package static let suspicionMinimum: Duration = .seconds(2)
     package static let suspicionMaximum: Duration = .seconds(5)
     package static let suspicionConfirmations = 2
-    /// The highest local health: a node that finds itself slow takes up to this many times longer, plus one.
+    /// The highest local health score. A node that detects it is slow multiplies its timeouts by the score plus one.
     package static let localHealth = 8
     package static let gossipInterval: Duration = .milliseconds(50)
     package static let gossipFanout = 3
     package static let gossipRepeats = 3
-    /// What one message carries of rumours beside its own matter.
+    /// Rumours piggybacked on one message.
     package static let rumoursPerMessage = 12
     package static let rumourBytesPerMessage = 1_200
-    /// Rumours that wait to be passed on; the most often told go first.
+    /// Rumours queued for gossip. On overflow, the most often sent are dropped first.
     package static let rumours = 4_096
-    /// One part of a table, about; more if the table would have too many.
+    /// The approximate size of one part of a member table. Parts grow if there would be more than `tableParts`.
     package static let tablePartBytes = 64 << 10
     package static let tableParts = 256
     package static let antiEntropyInterval: Duration = .seconds(15)
@@ -350,9 +350,9 @@ package enum Limits {
     package static let flapsPerMinute = 3
     package static let dampingMinimum: Duration = .seconds(5)
     package static let dampingMaximum: Duration = .seconds(300)
-    /// Dead lives that are remembered, so that no late rumour brings one back.
+    /// Dead incarnations that are remembered, so that a late rumour cannot revive them.
     package static let deadRemembered = 4_096
-    /// Lives of its own that a node knows it led before.
+    /// Previous incarnations of itself that a node remembers.
     package static let formerLives = 64
     /// Nodes that died or left and are still shown to operators.
     package static let departedShown = 64
@@ -363,72 +363,72 @@ package enum Limits {
     /// Seeds and addresses that discovery found.
     package static let seeds = 256
     package static let discoveredTime: Duration = .seconds(600)
-    /// Probes that are under way, for oneself and for others.
+    /// Probes in flight, including those on behalf of other nodes.
     package static let probesUnderWay = 256
-    /// What a count in a statement may be: no peer can push it to its end.
+    /// The largest counter accepted in a statement, so that a peer cannot make it overflow.
     package static let membershipCount: UInt64 = 1 << 48
     package static let hubsPerNode = 256
     package static let labelsPerNode = 32
 
-    /// Children of kinds that no member can run, whose start a node remembers that it refused.
+    /// Starts that a node remembers refusing because no member can run the kind.
     package static let refusals = 4_096
-    /// Starts that a node remembers to have passed to where a strategy places them, and for how long: until all know of them.
+    /// Starts that a node remembers forwarding to their placed node, and for how long: until all members know them.
     package static let passedStarts = 4_096
     package static let passedStartTime: Duration = .seconds(1)
-    /// With so many waiting calls, or so many children, a node is half full.
+    /// The number of queued calls, or of children, that gives a node a load of 0.5.
     package static let busyCalls = 1_000
     package static let busyChildren = 10_000
     package static let loadHistory = 1_000
     package static let shortestLoadInterval: Duration = .milliseconds(100)
-    /// For so long after members came or went two nodes may see others.
+    /// How long views may differ between nodes after a membership change.
     package static let viewsDiffer: Duration = .seconds(5)
-    /// Questions that a hub's strategy answers at the same time.
+    /// Concurrent calls to a hub's distribution strategy.
     package static let strategyThreads = 2
-    /// Children that run already, about which a strategy is asked at a time.
+    /// Running children per call to a strategy.
     package static let strategyChildren = 250
 
     // The registry.
-    /// Kinds that the wishes of one hub name.
+    /// Distinct kinds among the desired children of one hub.
     package static let kindsPerHub = 4_096
     package static let tombstoneLife: Duration = .seconds(24 * 3_600)
-    /// Tombstones of one hub; beyond, the oldest are collected before their time.
+    /// Tombstones per hub. On overflow, the oldest are collected early.
     package static let tombstones = 1 << 20
-    /// Wishes written here that a member may lag behind before it has to compare everything.
+    /// Local log entries that a member may lag behind before it needs a full exchange.
     package static let desiredLogRows = 1 << 17
-    /// Copies gone from one slice that are told to those who lag.
+    /// Removals kept per slice for lagging peers.
     package static let sliceRemovals = 1 << 14
     /// Rows in one message between registries.
     package static let messageRows = 256
-    /// Rows that a message of any peer may have.
+    /// Rows accepted in one message from a peer.
     package static let peerRows = 1 << 14
-    /// Rows on their way to one member.
+    /// Rows in flight to one member.
     package static let windowRows = 1_000
-    /// Messages on their way to one member.
+    /// Messages in flight to one member.
     package static let windowMessages = 32
-    /// Rows of a slice that are kept because they overtook others.
+    /// Out-of-order rows buffered per slice.
     package static let earlyRows = 256
-    /// Rows of a delta whose receipt may come later if nobody waits for it.
+    /// The largest delta, in rows, whose receipt may be delayed if no operation waits for it.
     package static let patientRows = 8
-    /// By how much it may come later.
+    /// The longest delay of such a receipt.
     package static let receiptPatience: Duration = .milliseconds(3)
-    /// What one message between registries may weigh, about; a single row may weigh more.
+    /// The approximate size limit of a registry message. A single row may exceed it.
     package static let registryMessageBytes = 192 << 10
     package static let resendDelay: Duration = .milliseconds(250)
-    /// How long two nodes tell each other directly what changes, once they had something to settle.
+    /// How long two nodes that had to coordinate keep sending changes directly, bypassing gossip.
     package static let directTime: Duration = .seconds(5)
-    /// Slices that one member takes by way of this node at a time.
+    /// Slices that this node relays to one member at a time.
     package static let relays = 64
-    /// Children that members let go of, and how long who is to take one over waits for the word of its last host.
+    /// Vacancies that are tracked, and how long a takeover waits for the child's last host to confirm.
     package static let vacancies = 1_024
     package static let vacancyTime: Duration = .seconds(10)
-    /// After how long that host is asked: mostly its word is on its way.
+    /// The delay before that host is queried. Usually its tombstone is already in flight.
     package static let vacancyAsked: Duration = .milliseconds(50)
-    /// How long a node that is in no view may compare what it knows.
+    /// How long a node outside the view may take part in exchanges.
     package static let strangerTime: Duration = .seconds(60)
-    /// How long what such a node runs is left to it, for it may be joining.
+    /// How long the children of such a node are not taken over, because it may be joining.
     package static let strangerPatience: Duration = .seconds(8)
     /// How often the same bucket is compared in one exchange before it is left for the next.
     package static let bucketPasses = 8
-    /// How often an exchange is asked for in vain before it is left for the next.
+    /// Retries of an unanswered exchange before it is abandoned until the next one.
     package static let exchangeAttempts = 8
 }

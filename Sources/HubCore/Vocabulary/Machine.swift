@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A value that eats events and says what to do.
+/// A deterministic state machine that turns events into effects.
 ///
-/// A machine knows no clock, no socket and no task; the same events at the same instants give the same effects. Whoever
-/// drives it performs the effects in the order they were produced and never waits for one: what takes time comes back as
-/// an event. Its own timers are seen in ``nextTick``; whoever drives it sends the machine's event of passing time then,
-/// and always *after* everything that has arrived.
+/// A machine uses no clocks, sockets or tasks: the same events at the same instants produce the same effects. The
+/// driver performs the effects in order and never waits for one. The result of slow work comes back as an event. At
+/// ``nextTick`` the driver sends ``timePassed``, always *after* all events that have already arrived.
 package protocol Machine: Sendable {
     associatedtype Event: Sendable
     associatedtype Effect: Sendable
 
     /// Handles one event.
     ///
-    /// - Parameter effects: what is to be done is appended here.
+    /// - Parameter effects: receives the effects to perform.
     mutating func handle(_ event: Event, at now: Instant, into effects: inout [Effect])
 
-    /// When time passing will be news to the machine; `nil` while it waits for nothing.
+    /// When the next timer is due, or `nil` if there is none.
     var nextTick: Instant? { get }
 
-    /// The event that tells it so.
+    /// The event to send at ``nextTick``.
     static var timePassed: Event { get }
 }

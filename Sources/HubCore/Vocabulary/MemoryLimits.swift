@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node keeps in memory for calls, by the memory that its process may use: a small container has less to give, and
-/// from 2 GiB on it is as much as anybody needs.
+/// A node's memory limits for calls, scaled to the memory available to its OS process. The limits are lower in a small
+/// container and reach their maximum at 2 GiB.
 package struct MemoryLimits: Hashable, Sendable {
-    /// Arguments of calls that wait.
+    /// The limit for the arguments of queued calls.
     package let waitingBytes: Int
-    /// Replies that are remembered, should a call come again.
+    /// The limit for replies cached to answer retries.
     package let replyBytes: Int
 
-    /// - Parameter available: in bytes; `nil` if nobody knows.
+    /// - Parameter available: in bytes, or `nil` if unknown.
     package init(available: UInt64?) {
         let available = Int(clamping: available ?? .max)
         waitingBytes = min(Limits.nodeWaitingBytes, max(Limits.nodeMemoryBytes, available / 32))

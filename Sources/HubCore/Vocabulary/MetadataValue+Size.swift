@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension MetadataValue {
-    /// What the value takes in a message between nodes.
+    /// The size of the value on the wire.
     package var packedBytes: Int {
         switch self {
         case .bool: 1
@@ -16,7 +16,7 @@ extension MetadataValue {
 }
 
 extension [String: MetadataValue] {
-    /// What the metadata takes in a message between nodes.
+    /// The size of the metadata on the wire.
     package var packedBytes: Int {
         reduce(4) { $0 + MetadataValue.prefixed($1.key.utf8.count) + $1.value.packedBytes }
     }

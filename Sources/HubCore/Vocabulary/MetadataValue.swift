@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A value of a child's metadata: what can be compared, shown to an operator and sent to any node.
+/// A value in a child's metadata, which can be compared, shown to an operator and sent to any node.
 ///
-/// Two numbers that are no numbers (`Double.nan`) are equal here, unlike two doubles: a child's metadata equals itself.
+/// Unlike with `Double`, two NaN values are equal, so a child's metadata always equals itself.
 public enum MetadataValue: Hashable, Codable, Sendable {
     case string(String)
     case integer(Int64)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A name made of text: an identifier that people choose, write in a literal and read in a log.
+/// A human-readable identifier that can be written as a string literal.
 ///
-/// Making a name never fails, so that a literal or an interpolation can be one; whoever takes a name from outside calls
-/// ``validate()`` before it acts on it. Two names are one if their UTF-8 bytes are: texts that only Unicode calls equal,
-/// such as an é in one scalar and in two, are two names, on every node and in every table.
+/// Creating a name never fails, so literals and interpolations work. Call ``validate()`` before you use a name from an
+/// untrusted source. Names are always compared by their UTF-8 bytes, not by Unicode equivalence: a precomposed é and a
+/// decomposed é are different names.
 public protocol TextName: RawRepresentable, Hashable, Comparable, Codable, Sendable, ExpressibleByStringInterpolation,
     CustomStringConvertible
 where RawValue == String, StringLiteralType == String {
@@ -16,10 +16,10 @@ where RawValue == String, StringLiteralType == String {
 extension TextName {
     public init(_ text: String) { self.init(rawValue: text) }
     public init(stringLiteral text: String) { self.init(rawValue: text) }
-    /// The name as it may be shown in a terminal or a log, whoever chose it: what is not printable is escaped.
+    /// The name with unprintable characters escaped, safe for a terminal or a log.
     public var description: String { rawValue.escaped }
 
-    // Inlined, for names are compared and hashed everywhere and in all modules.
+    // Inlinable because all modules compare and hash names often.
     @inlinable
     public static func == (left: Self, right: Self) -> Bool { NameBytes.equal(left.rawValue, right.rawValue) }
 
@@ -47,7 +47,7 @@ extension TextName {
     }
 }
 
-/// Texts as bytes, which the standard library compares as Unicode does.
+/// Bytewise comparison and hashing of strings. The standard library uses Unicode equivalence instead.
 @usableFromInline
 enum NameBytes {
     @inlinable
@@ -56,13 +56,13 @@ enum NameBytes {
         isOne(left, right) || equalBytes(left, right)
     }
 
-    /// Whether two texts are the same short one or share their memory, as nearly all equal ones here: two comparisons
-    /// tell. Others may be equal too.
+    /// A fast check for identical small strings or shared storage, which covers nearly all equal names. Strings that
+    /// fail it may still be equal.
     @inlinable
     @inline(__always)
     static func isOne(_ left: String, _ right: String) -> Bool {
         guard MemoryLayout<String>.size == MemoryLayout<(UInt64, UInt64)>.size else { return false }
-        // Read only, as plain bits: what has the same bits is the same text.
+        // The bits are only read. Identical bits imply identical text.
         let (a, b) = unsafeBitCast(left, to: (UInt64, UInt64).self)
         let (c, d) = unsafeBitCast(right, to: (UInt64, UInt64).self)
         return a == c && b == d
@@ -74,7 +74,7 @@ enum NameBytes {
         return with(left, right) { same(UnsafeRawBufferPointer($0), UnsafeRawBufferPointer($1)) }
     }
 
-    /// Eight bytes at a time: the last eight may overlap those before. Both are equally long.
+    /// Compares buffers of equal length, eight bytes at a time. The last word may overlap the previous one.
     @inline(__always)
     private static func same(_ left: UnsafeRawBufferPointer, _ right: UnsafeRawBufferPointer) -> Bool {
         guard left.count >= 8 else {
@@ -106,7 +106,7 @@ enum NameBytes {
         }
     }
 
-    /// Short names, as most are, in one or two words, which takes half the time that their bytes would.
+    /// Hashes short names, the common case, as one or two words, which is twice as fast as hashing bytes.
     @inline(__always)
     private static func hash(_ bytes: UnsafeRawBufferPointer, into hasher: inout Hasher) {
         let count = bytes.count
@@ -120,7 +120,7 @@ enum NameBytes {
             hasher.combine(word)
         default:
             hasher.combine(bytes: bytes)
-            hasher.combine(count)  // so that a name beside another one is not the longer of the two
+            hasher.combine(count)  // delimits names that are hashed in sequence
         }
     }
 
@@ -133,7 +133,7 @@ enum NameBytes {
             right.utf8.withContiguousStorageIfAvailable { right in body(left, right) }
         }
         if case .some(.some(let result)) = result { return result }
-        // Text of another system's library.
+        // Bridged strings may lack contiguous UTF-8 storage.
         return Array(left.utf8).withUnsafeBufferPointer { left in
             Array(right.utf8).withUnsafeBufferPointer { right in body(left, right) }
         }
@@ -143,7 +143,7 @@ enum NameBytes {
 extension String {
     /// Whether the text can be shown in a terminal and written to a log as it is.
     var hasNoControlCharacters: Bool {
-        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return true }  // as nearly all
+        if utf8.allSatisfy({ $0 >= 0x20 && $0 < 0x7F }) { return true }  // fast path: printable ASCII
         return !unicodeScalars.contains { $0.properties.generalCategory == .control }
     }
 }

@@ -10,7 +10,7 @@ package struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConverti
         self.port = port
     }
 
-    /// Reads `host:port`; a literal IPv6 address stands in brackets, `[::1]:7946`.
+    /// Parses `host:port`. An IPv6 literal needs brackets: `[::1]:7946`.
     ///
     /// - Throws: ``HubError`` with the code ``HubError/Code/invalidConfiguration``; nothing was done.
     package init(parsing text: String) throws(HubError) {
@@ -37,10 +37,10 @@ package struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConverti
         return parts.count == 4 && parts[0] == "127" && parts.allSatisfy { UInt8($0) != nil }
     }
 
-    /// Whether it stands for all addresses of a machine: good to listen on, and nothing to dial.
+    /// Whether this is a wildcard address, which can be bound but not dialed.
     package var isEveryAddress: Bool { host == "0.0.0.0" || host == "::" }
 
-    /// The host without brackets, or `nil` if it cannot be one.
+    /// The host without brackets, or `nil` if it is invalid.
     private static func host(_ text: String) -> String? {
         let bracketed = text.hasPrefix("[") && text.hasSuffix("]")
         let host = bracketed ? String(text.dropFirst().dropLast()) : text

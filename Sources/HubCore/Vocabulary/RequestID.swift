@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Names one call for as long as anyone may ask about it: the caller's incarnation and a number that only grows.
+/// Identifies one call across retries: the caller's incarnation and an increasing sequence number.
 package struct RequestID: Hashable, Comparable, Sendable, CustomStringConvertible {
     package let caller: Incarnation
     package let sequence: UInt64
@@ -45,15 +45,15 @@ package struct Route: Hashable, Sendable, CustomStringConvertible {
     package var description: String { "\(node)@\(epoch)" }
 }
 
-/// How a call is sent: for the first time as far as its effect can tell, or again after a sending whose fate is unknown.
+/// Whether an attempt is effectively the first, or a retry after an attempt with an unknown outcome.
 package enum CallMode: Hashable, Sendable {
-    /// Every earlier sending was itself answered *not executed*. `hint` is the epoch the caller expects.
+    /// Every earlier attempt was answered *not executed*. `hint` is the epoch the caller expects.
     case first(hint: Epoch)
-    /// An earlier sending may have been executed. `first` is the hint of the first such sending, `hint` the epoch the
-    /// caller expects now.
+    /// An earlier attempt may have been executed. `first` is the hint of the first such attempt, and `hint` is the
+    /// epoch the caller expects now.
     case again(first: Epoch, hint: Epoch)
 
-    /// The epoch of the route this sending took.
+    /// The epoch of the route that this attempt used.
     package var hint: Epoch {
         switch self {
         case .first(let hint), .again(_, let hint): hint
@@ -61,7 +61,7 @@ package enum CallMode: Hashable, Sendable {
     }
 }
 
-/// Why a process, or the node that should host it, did not execute a sending (or cannot say whether it did).
+/// Why a process or its expected host did not execute an attempt, or cannot tell whether it did.
 package enum Refusal: Hashable, Sendable {
     /// The activation is elsewhere, or here under another epoch. To a `first`: not executed.
     case redirect(Route)
@@ -69,19 +69,19 @@ package enum Refusal: Hashable, Sendable {
     case notHere
     /// The caller expects a higher epoch than this activation has. To a `first`: not executed.
     case stale(own: Epoch)
-    /// The mailbox, the park or the node's memory for waiting arguments is full. To a `first`: not executed.
+    /// The mailbox, the parked-call queue or the node's memory for arguments is full. To a `first`: not executed.
     case overloaded
     /// The process was stopped. To a `first`: not executed.
     case stopped
-    /// The sending's deadline passed while it waited. To a `first`: not executed.
+    /// The deadline passed while the attempt was queued. To a `first`: not executed.
     case deadlinePassed
-    /// The sending was cancelled while it waited. To a `first`: not executed.
+    /// The attempt was cancelled while it was queued. To a `first`: not executed.
     case cancelled
     /// The node has no quorum and starts nothing. To a `first`: not executed.
     case partitioned
-    /// The window no longer knows the request, and it may have been executed.
+    /// The request is no longer in the deduplication window and may have been executed.
     case expired
-    /// The request may have been executed in a line of state that this activation does not continue.
+    /// The request may have been executed by an activation whose state this one did not inherit.
     case unknown
     /// Executed; the reply was dropped to keep memory bounded.
     case replyGone

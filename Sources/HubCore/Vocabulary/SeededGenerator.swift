@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The only source of chance in the core: the same seed gives the same numbers on every machine.
+/// The only source of randomness in the core. The same seed gives the same numbers on every machine.
 ///
 /// SplitMix64, after Steele, Lea and Flood, *Fast Splittable Pseudorandom Number Generators* (2014).
 package struct SeededGenerator: RandomNumberGenerator, Hashable, Sendable {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Names one life of a node: new at every boot, and taken anew by a living node that was declared dead.
+/// Identifies one run of a node. It changes at every boot, and when a running node is declared dead.
 public struct Incarnation: RawRepresentable, Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     public let rawValue: UInt64
     public init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -8,10 +8,10 @@ public struct Incarnation: RawRepresentable, Hashable, Comparable, Codable, Send
     public var description: String { String(rawValue, radix: 16) }
 }
 
-/// The one order behind every *which is newer*: hybrid clock time, then the incarnation that minted it.
+/// A totally ordered timestamp: hybrid clock time, with ties broken by the incarnation that created it.
 ///
-/// Stamps are compared with stamps only, never with a clock. A node never mints one time twice and an incarnation never
-/// returns, so a stamp is unique without asking anyone. After Kulkarni et al., *Logical Physical Clocks* (2014).
+/// Compare stamps only with other stamps, never with a clock. A node never reuses a time or an incarnation, so stamps
+/// are unique without coordination. After Kulkarni et al., *Logical Physical Clocks* (2014).
 public struct Stamp: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     /// Wall-clock milliseconds × 65 536, or one more than the highest time the minting node had seen.
     public let time: UInt64
@@ -38,7 +38,7 @@ package struct StampClock: Hashable, Sendable {
 
     package init(incarnation: Incarnation) { self.incarnation = incarnation }
 
-    /// The living node goes on under a new incarnation: so do its stamps, above all of the old one.
+    /// Switches to a new incarnation. New stamps stay above all earlier ones.
     package mutating func become(_ incarnation: Incarnation) { self.incarnation = incarnation }
 
     /// A stamp above everything seen, and not below the wall clock.
@@ -48,14 +48,14 @@ package struct StampClock: Hashable, Sendable {
         return Stamp(time: highest, incarnation: incarnation)
     }
 
-    /// Whether what would be minted now is late for a request of this stamp.
+    /// Whether a stamp minted now would be more than ``Limits/lateRequest`` after `request`.
     package func isLate(for request: Stamp, at now: Instant) -> Bool {
         let wall = now.wallMilliseconds.multipliedReportingOverflow(by: Self.ticksPerMillisecond)
         let present = max(highest, wall.overflow ? 0 : wall.partialValue)
         return Stamp(time: present, incarnation: incarnation).isLate(for: request)
     }
 
-    /// Takes note of a stamp of another node; one further ahead than a year is refused.
+    /// Advances the clock to another node's stamp. Refuses a stamp more than a year ahead.
     ///
     /// - Returns: `false` if the stamp was refused, which the caller counts.
     package mutating func observe(_ stamp: Stamp, at now: Instant) -> Bool {
@@ -71,7 +71,7 @@ package struct StampClock: Hashable, Sendable {
 }
 
 extension Stamp {
-    /// Whether a decision of this stamp came more than ``Limits/lateRequest`` after the request: it counts from the request.
+    /// Whether this is more than ``Limits/lateRequest`` after `request`. A late decision is ordered by its request.
     package func isLate(for request: Stamp) -> Bool {
         guard time > request.time else { return false }
         let lag = (time - request.time) / StampClock.ticksPerMillisecond
@@ -79,16 +79,16 @@ extension Stamp {
     }
 }
 
-/// The stamp of one activation of a child: unique, also across splits and restarts; the higher wins everywhere.
+/// The stamp of one activation of a child, unique even across splits and restarts. The higher epoch always wins.
 ///
-/// User code reads its own with ``ProcessContext`` and hands it to stores that fence: a store that has seen a higher
-/// epoch refuses the write of a lower one.
+/// A process can read its epoch from ``ProcessContext`` and use it as a fencing token: a store that has seen a higher
+/// epoch rejects writes with a lower one.
 public struct Epoch: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     public let stamp: Stamp
 
     public init(_ stamp: Stamp) { self.stamp = stamp }
 
-    /// Below every epoch of an activation.
+    /// An epoch lower than that of any activation.
     public static let none = Epoch(.zero)
 
     public static func < (left: Self, right: Self) -> Bool { left.stamp < right.stamp }
@@ -100,7 +100,7 @@ public struct Epoch: Hashable, Comparable, Codable, Sendable, CustomStringConver
         }
     }
 
-    /// The epoch that ``bytes`` gave, or `nil` if there are not exactly sixteen bytes.
+    /// Creates an epoch from its ``bytes``. Returns `nil` unless there are exactly sixteen bytes.
     public init?(bytes: some Collection<UInt8>) {
         guard bytes.count == 16 else { return nil }
         func word(_ part: some Sequence<UInt8>) -> UInt64 { part.reduce(0) { $0 << 8 | UInt64($1) } }
