@@ -3,31 +3,31 @@
 /// What the driver of a call does next.
 package enum CallAction: Hashable, Sendable {
     case none
-    /// Hand it to the connection to this node; if there is none or it is full, say `notSent`.
+    /// Send the call to this node. Call `notSent` if the connection is missing or full.
     case send(to: NodeName, mode: CallMode, sending: UInt32)
-    /// Say `routeChanged` when the registry has an entry above this epoch.
+    /// Call `routeChanged` when the registry has an entry above this epoch.
     case waitForRoute(above: Epoch)
-    /// Say `linkUp` when there is a connection to this node, and see that one is dialled.
+    /// Dial this node if needed, and call `linkUp` once connected.
     case waitForLink(NodeName)
-    /// Mint a new request id and say `repeated`: the old request is in doubt and the method may be executed twice.
+    /// Call `repeated` with a new request id. The old request is in doubt, and the method is idempotent.
     case repeatRequest
-    /// The call is over: the reply that came is its result.
+    /// Complete the call with the received reply.
     case deliver
-    /// The call is over: the error that came is its result, with this outcome.
+    /// Fail the call with the received error and this outcome.
     case deliverFailure(Outcome)
-    /// The call is over. `cancel` names the node that still has it and is told not to bother.
+    /// Fail the call. `cancel` is the node that still has the request and should be sent a cancellation.
     case fail(HubError.Code, Outcome, cancel: NodeName?)
 }
 
-/// What the registry says about where a process is.
+/// The location of a process according to the registry.
 package enum Routing: Hashable, Sendable {
     /// No child of this id is desired.
     case unknownProcess
-    /// It is desired and runs nowhere yet, as far as is known.
+    /// The child is desired but has no known host.
     case noHost
-    /// It is on its way there: whoever had it said so. Its new host has yet to say that it runs.
+    /// The previous host reports a move to this route. The target has not confirmed it yet.
     case coming(Route)
-    /// It runs there.
+    /// The process runs at this route.
     case route(Route)
 }
 
@@ -40,11 +40,11 @@ extension Routing {
     }
 }
 
-/// Why a sending was never written to a connection.
+/// Why an attempt was never written to a connection.
 package enum NotSent: Hashable, Sendable {
     case noLink
-    /// Too many bytes wait for the peer.
+    /// Too many bytes are queued for the peer.
     case overloaded
-    /// It does not fit a frame; an again is a little longer than a first.
+    /// The call does not fit in a frame. An `again` attempt is slightly longer than a `first`.
     case tooLarge
 }

@@ -1,26 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The caller's half of a call to another node: where it goes, when it is sent again, and what may be said about it when
-/// it ends.
+/// The caller's state machine for one remote call: routing, retries and the final outcome.
 ///
-/// One value for each call under way. The driver tells what happened, does what the action says, and tells `timePassed`
-/// at `wakeAt`. Each sending has a number: what an earlier one is answered with is recognised.
+/// The driver reports events, performs the returned actions, and calls `timePassed` at `wakeAt`. Each attempt (a
+/// *sending*) is numbered, so that responses to earlier attempts are recognized.
 package struct OutgoingCall: Hashable, Sendable {
     package private(set) var request: RequestID
     package let deadline: Instant
-    /// The number of the newest sending; 0 before the first.
+    /// The number of the latest attempt; 0 before the first.
     package private(set) var sending: UInt32 = 0
     private let isIdempotent: Bool
     private let grace: Duration
     private var phase: Phase = .idle
     private var registry: Routing = .noHost
-    /// Where a process said it is; outranks every lower epoch of the registry.
+    /// The route from the last redirect. It overrides registry entries with a lower epoch.
     private var hint: Route?
-    /// The highest epoch of the process this call has seen; it never goes back below.
+    /// The highest epoch of the process that this call has seen. The call never returns to a lower one.
     private var seen: Epoch
-    /// When the newest sending went out, the registry said that the activation runs for which it was.
+    /// Whether the registry showed the target activation as running when the latest attempt was sent.
     private var wasShown = false
-    /// An activation that was asked before anybody said that it runs, and was not there: it may be about to begin.
+    /// An activation that refused the call before the registry showed it as running. It may be about to start.
     private var early: Epoch?
     private var redirects = 0
     private var doubt: Doubt?
@@ -34,25 +33,25 @@ package struct OutgoingCall: Hashable, Sendable {
         case sent(to: NodeName, mode: CallMode, at: Instant)
         /// No connection to the host. → sent, repeating, ended
         case awaitingLink(Route)
-        /// Nobody says where the process is above an epoch. → sent, repeating, ended
+        /// Waiting for a route above this epoch. → sent, repeating, ended
         case awaitingRoute(above: Epoch)
         /// The request ended in doubt and is followed by a new one. → sent, awaitingRoute, ended
         case repeating(above: Epoch)
         case ended
     }
 
-    /// There is a sending that may have been executed: from now on the request is only sent *again*.
+    /// Set once an attempt may have been executed. All further attempts use the mode `again`.
     private struct Doubt: Hashable, Sendable {
-        /// The epoch that the first such sending expected.
+        /// The epoch that the first such attempt expected.
         var first: Epoch
-        /// When the process may have forgotten it.
+        /// When the process may have evicted the request from its reply window.
         var until: Instant
     }
 
     /// - Parameters:
-    ///   - isIdempotent: the method may be executed twice, so a doubtful request may be followed by a new one.
+    ///   - isIdempotent: the method may run twice, so a request in doubt may be retried under a new id.
     ///   - seen: the highest epoch of the process that this node has seen.
-    ///   - grace: how long after its deadline a sending may still be answered.
+    ///   - grace: how long after the deadline a response is still accepted.
     package init(
         request: RequestID, deadline: Instant, isIdempotent: Bool = false, seen: Epoch = .none,
         grace: Duration = Limits.answerGrace
@@ -66,12 +65,12 @@ package struct OutgoingCall: Hashable, Sendable {
 
     package var isEnded: Bool { phase == .ended }
 
-    /// The node that has the newest sending and has not answered it.
+    /// The node that has yet to answer the latest attempt.
     package var sentTo: NodeName? {
         if case .sent(let node, _, _) = phase { node } else { nil }
     }
 
-    /// When the driver tells `timePassed`.
+    /// When the driver must call `timePassed`.
     package var wakeAt: Instant {
         switch phase {
         case .sent: deadline.advanced(by: grace)
@@ -90,13 +89,13 @@ extension OutgoingCall {
         return seek(above: .none, at: now)
     }
 
-    /// The registry says something else about where the process is. Told until the call ends.
+    /// Handles a changed route in the registry. The driver reports changes until the call ends.
     package mutating func routeChanged(_ routing: Routing, at now: Instant) -> CallAction {
         learn(routing)
         switch phase {
         case .awaitingRoute(let above):
             let action = seek(above: above, at: now)
-            // Nothing new: the driver waits already, and would ask for ever if it were told to wait again.
+            // The driver is already waiting. Repeating the action would make it loop forever.
             return action == .waitForRoute(above: above) ? .none : action
         case .awaitingLink(let route):
             return registry == .unknownProcess || best(route) != route ? seek(above: route.epoch, at: now) : .none
@@ -105,7 +104,7 @@ extension OutgoingCall {
         }
     }
 
-    /// The newest sending was not written to a connection after all.
+    /// Handles an attempt that could not be written to a connection.
     package mutating func notSent(_ reason: NotSent, sending number: UInt32) -> CallAction {
         guard case .sent(let node, let mode, _) = phase, number == sending else { return .none }
         switch reason {
@@ -119,13 +118,12 @@ extension OutgoingCall {
         }
     }
 
-    /// There is a connection to a node.
     package mutating func linkUp(_ node: NodeName, at now: Instant) -> CallAction {
         guard case .awaitingLink(let route) = phase, route.node == node else { return .none }
         return send(to: route, at: now)
     }
 
-    /// The connection that carried a sending is lost, and with it the answer.
+    /// Handles the loss of the connection that carried an attempt, and so of its response.
     package mutating func connectionLost(sending number: UInt32, at now: Instant) -> CallAction {
         guard case .sent(let node, let mode, _) = phase, number == sending else { return .none }
         takeIntoDoubt()
@@ -150,7 +148,7 @@ extension OutgoingCall {
         return .deliverFailure(weighed(outcome))
     }
 
-    /// The node that got the newest sending did not execute it, or cannot say.
+    /// Handles a refusal: the receiver did not execute the latest attempt, or does not know the outcome.
     package mutating func refused(_ refusal: Refusal, sending number: UInt32, at now: Instant) -> CallAction {
         guard case .sent(_, let mode, _) = phase, number == sending else { return .none }
         switch refusal {
@@ -170,13 +168,12 @@ extension OutgoingCall {
     /// The caller's task was cancelled.
     package mutating func cancelled() -> CallAction { giveUp(.cancelled) }
 
-    /// `wakeAt` has come.
     package mutating func timePassed(at now: Instant) -> CallAction {
         guard isUnderWay, now >= wakeAt else { return .none }
         return now >= deadline ? giveUp(.deadlineExceeded) : endInDoubt(.connectionLost, .unknown)
     }
 
-    /// Goes on after `.repeatRequest`, under the new id that the driver minted.
+    /// Continues after `.repeatRequest` with the new request id.
     package mutating func repeated(as request: RequestID, at now: Instant) -> CallAction {
         guard case .repeating(let above) = phase else { return .none }
         self.request = request
@@ -186,7 +183,7 @@ extension OutgoingCall {
     }
 }
 
-// MARK: - Where to
+// MARK: - Routing
 
 extension OutgoingCall {
     private mutating func learn(_ routing: Routing) {
@@ -197,11 +194,11 @@ extension OutgoingCall {
         if let old = registry.route, old.epoch > route.epoch { return }
         if case .coming = routing, isShown(route.epoch) { return }
         registry = routing
-        // While the next activation is only on its way, the last turns of the one before still answer.
+        // While a move is in progress, replies from the source's last turns are still valid.
         if case .route = routing { seen = max(seen, route.epoch) }
     }
 
-    /// Whether the registry says that the activation of this epoch runs, and not only that it is to.
+    /// Whether the registry shows the activation with this epoch as running, not just as a move target.
     private func isShown(_ epoch: Epoch) -> Bool {
         if case .route(let route) = registry { route.epoch == epoch } else { false }
     }
@@ -214,7 +211,7 @@ extension OutgoingCall {
         return best
     }
 
-    /// A redirect is followed a few times and never downwards; after that only the registry can say more.
+    /// Follows a limited number of redirects, never to a lower epoch, then falls back to the registry.
     private mutating func follow(_ route: Route, from tried: Epoch, at now: Instant) -> CallAction {
         redirects += 1
         guard redirects <= Limits.redirectsBeforeWaiting, route.epoch >= seen else {
@@ -225,14 +222,14 @@ extension OutgoingCall {
         return send(to: best(route), at: now)
     }
 
-    /// The activation of this epoch did not take the call: it has ended, unless the call came before it began. Then the
-    /// call goes there again as soon as the registry says that it runs.
+    /// Finds a new route after this epoch refused the call. That activation has ended, or had not started yet. In the
+    /// second case the call retries it once the registry shows it as running.
     private mutating func seek(after tried: Epoch, at now: Instant) -> CallAction {
         early = wasShown ? nil : tried
         return seek(above: tried, at: now)
     }
 
-    /// Goes where the registry says, if that is above `epoch`, and waits for such an entry otherwise.
+    /// Sends to the registry's route if it is above `epoch`, and otherwise waits for such a route.
     private mutating func seek(above epoch: Epoch, at now: Instant) -> CallAction {
         if registry == .unknownProcess { return end(.unknownProcess, .notExecuted) }
         if let route = registry.route, route.epoch >= seen,
@@ -261,7 +258,7 @@ extension OutgoingCall {
         return .send(to: route.node, mode: mode, sending: sending)
     }
 
-    /// A reply of an activation below one that was seen says nothing about the state that goes on.
+    /// Discards a reply from a superseded activation, because its effect may be missing from the surviving state.
     private mutating func ignoreReply(sending number: UInt32, at now: Instant) -> CallAction {
         guard case .sent(let node, let mode, _) = phase, number == sending else { return .none }
         takeIntoDoubt()
@@ -269,7 +266,7 @@ extension OutgoingCall {
     }
 }
 
-// MARK: - How it ends
+// MARK: - Completion
 
 extension OutgoingCall {
     private var isUnderWay: Bool {
@@ -279,13 +276,13 @@ extension OutgoingCall {
         }
     }
 
-    /// The newest sending may have been executed, or may be yet. An older doubt stays: it began with that one.
+    /// Records that the latest attempt may have been executed, or may still be. An earlier doubt is kept.
     private mutating func takeIntoDoubt() {
         guard doubt == nil, case .sent(_, .first(let hint), let time) = phase else { return }
         doubt = Doubt(first: hint, until: time.advanced(by: Limits.callDeadline))
     }
 
-    /// What may be said about the whole call if its newest sending ended like this.
+    /// The outcome of the whole call, given the outcome of its latest attempt.
     private func weighed(_ outcome: Outcome) -> Outcome {
         outcome == .notExecuted && (doubt != nil || repeats > 0) ? .unknown : outcome
     }

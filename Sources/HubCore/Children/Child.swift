@@ -1,29 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a user asks to run: an id, a kind, its arguments and what is known about it. The wish, kept until it is stopped.
+/// Describes a process to run: its id, kind, arguments and metadata. The hub keeps it until it is stopped.
 ///
-/// A child is made from a process type, `Child(Counter.self, id: "c-1", .init(start: 5))`.
+/// Create a child from a process type: `Child(Counter.self, id: "c-1", .init(start: 5))`.
 public struct Child: Hashable, Sendable {
-    /// Unique in its hub.
+    /// The child's id, unique within its hub.
     public let id: ChildID
     public let kind: ProcessKind
     /// The encoded arguments of the kind.
     package var arguments: [UInt8]
-    /// At most 4 KiB encoded.
+    /// User-defined values, at most 4 KiB when encoded.
     public var metadata: [String: MetadataValue]
-    /// At most 16 of at most 64 bytes each.
+    /// Up to 16 tags of at most 64 bytes each.
     public var tags: Set<String>
-    /// Whether it is started again after an end that nobody asked for.
+    /// Whether the child restarts after a failure.
     public var restart: RestartPolicy
-    /// How long an instance may take to end.
+    /// How long an instance may take to terminate.
     public var shutdown: Duration
-    /// Where it is to run, by preference, for a distribution that looks at it; of one that was placed before, where.
+    /// The preferred nodes, for distributions that use them. For a child that was placed before, its recorded nodes.
     public var nodes: [NodeName] = []
-    /// Of a child that configurations declare: the highest that a member names takes the place of what runs.
+    /// The revision of a declared child. The highest revision that any member declares replaces the running one.
     public var revision = 0
-    /// It ends when nobody has called it for so long, and begins again at its next call; `nil` if it runs until it is stopped.
+    /// How long the child may go without a call before it sleeps. The next call wakes it. If `nil`, the child runs
+    /// until it is stopped.
     public var idle: Duration?
-    /// Why the arguments could not be encoded, in words. A child that has a flaw never leaves the shell.
+    /// Why the arguments could not be encoded. A child with a flaw never leaves the shell.
     package var flaw: String?
 
     package init(
@@ -40,24 +41,24 @@ public struct Child: Hashable, Sendable {
     }
 }
 
-/// Whether a child goes on after an end that nobody asked for: its body threw, or its node was lost. A stop is no such
-/// end, whoever asks for it, the process itself included; nor is a move.
+/// Whether a child restarts after its body throws or its node is lost. The policy does not apply to moves or stops,
+/// including a stop that the process requests itself.
 public enum RestartPolicy: UInt8, Hashable, Codable, Sendable, CaseIterable {
-    /// It is started again.
+    /// The child restarts after every failure.
     case permanent = 0
-    /// It is started again, as a permanent one is: an instance that does not fail ends only where that is asked for.
+    /// Behaves like `permanent`, because an instance that does not fail ends only on request.
     case transient = 1
-    /// Never: after its first end, and also when its node is lost, the child is stopped everywhere.
+    /// The child never restarts. It is stopped cluster-wide when its instance ends or its node is lost.
     case temporary = 2
 }
 
 /// How an instance ended.
 public enum ExitReason: Hashable, Sendable {
-    /// It asked to be stopped, and its child is.
+    /// The instance asked to stop, so its child is stopped.
     case normal
-    /// Its body threw; the text describes the error.
+    /// The instance's body threw. The text describes the error.
     case failed(String)
-    /// It was stopped: by an operator, because its node leaves, or because another instance took its place.
+    /// The instance was stopped by an operator, because its node is leaving, or because another instance replaced it.
     case stopped
 }
 
@@ -69,29 +70,29 @@ package enum StartFault: Hashable, Sendable {
     case undecodableArguments(String)
     /// The initializer threw; the text describes the error.
     case initializerThrew(String)
-    /// The initializer did not return within the deadline; should it do so later, its instance is ended.
+    /// The initializer missed its deadline. If it returns later, the instance is terminated.
     case timedOut
-    /// The node leaves, or its hub does.
+    /// The node or its hub is shutting down.
     case nodeLeaves
 }
 
 /// Why an instance is activated.
 public enum ActivationCause: UInt8, Hashable, Sendable, CaseIterable {
-    /// A user asked for the child.
+    /// A user started the child.
     case start = 0
-    /// It moved here.
+    /// The child moved to this node.
     case move = 1
-    /// Its host was lost.
+    /// The child's previous host was lost.
     case failover = 2
-    /// Its instance ended and is started again in place.
+    /// The previous instance ended, and the child restarts on the same node.
     case restart = 3
 }
 
-/// Names one activation: a child and the epoch that no other activation shares (S2).
+/// Identifies an activation by its child and its unique epoch (S2).
 package struct InstanceID: Hashable, Sendable {
     package var child: ChildID
     package var epoch: Epoch
-    /// Where the machine that ordered it expects to find it: a hint, which takes no part in equality.
+    /// A lookup hint: the index of the machine's record for this instance. Not part of equality.
     package var place = UInt32.none
 
     package init(child: ChildID, epoch: Epoch) {

@@ -2,12 +2,12 @@
 
 /// The state of a child on one node, as that node's slice shows it.
 package struct Copy: Hashable, Sendable {
-    /// Of the state: a prepared target carries the epoch of its source, not the one it will have.
+    /// The epoch of the state. A prepared target carries its source's epoch, not its own future one.
     package var epoch: Epoch
     package var status: Status
-    /// Finished turns in the state; while an instance is being made, or is to be made again, how often that failed in a row.
+    /// The finished turns in the state. While the child is starting or waiting to restart, the number of consecutive
+    /// failures instead.
     package var version: UInt64
-    /// Whether the state is all there.
     package var isComplete: Bool
 
     package init(epoch: Epoch, status: Status, version: UInt64 = 0, isComplete: Bool = true) {
@@ -18,24 +18,23 @@ package struct Copy: Hashable, Sendable {
     }
 
     package enum Status: Hashable, Sendable {
-        /// Its instance is being made; nobody else starts one. → active, idle, or gone
+        /// The instance is being created; no other node starts one. → active, idle, or gone
         case starting
-        /// It executes calls. → moving, idle, passive, or gone
+        /// The instance executes calls. → moving, idle, passive, or gone
         case active
-        /// Its instance ended or is ending, and is started again here or not at all; nobody else starts one. → starting,
-        /// or gone
+        /// The instance ended or is ending. Only this node may restart it. → starting, or gone
         case idle
-        /// Still the one to call; another node was offered the child under this epoch. → active, moved, or gone
+        /// Offered to another node under this epoch; calls still come here. → active, moved, or gone
         case moving(to: NodeName, Epoch)
-        /// Given up for good: the child is there, under this epoch. → gone
+        /// The move is committed: the child belongs to that node under this epoch. → gone
         case moved(to: NodeName, Epoch)
         /// Hidden, waiting for proof that the move of this epoch was committed. → active, or gone
         case prepared(Epoch)
-        /// It holds state and waits to be promoted. → active, or gone
+        /// A replica that holds state until it is promoted. → active, or gone
         case passive
     }
 
-    /// Where this copy sends callers, if it lies on `node`.
+    /// The route that this copy gives callers, if `node` holds it.
     package func route(on node: NodeName) -> Route? {
         switch status {
         case .active, .moving: Route(node: node, epoch: epoch)
@@ -45,7 +44,7 @@ package struct Copy: Hashable, Sendable {
     }
 }
 
-/// A copy, and who holds it.
+/// A copy and the node that holds it.
 package struct KnownCopy: Hashable, Sendable {
     package var node: NodeName
     package var incarnation: Incarnation
@@ -59,6 +58,6 @@ package struct KnownCopy: Hashable, Sendable {
 }
 
 extension Copy {
-    /// Whether the activation of this epoch ran here and does so no more, and none came after it.
+    /// Whether the activation with this epoch has ended here and has no successor here.
     package func hasEnded(_ epoch: Epoch) -> Bool { self.epoch == epoch && status == .idle }
 }

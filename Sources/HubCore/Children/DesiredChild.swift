@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What users want of one child, as every node holds it: the higher ``version`` wins.
+/// The desired state of one child, replicated to every node. The higher ``version`` wins.
 package struct DesiredChild: Hashable, Sendable {
     package var id: ChildID
     package var stamp: Stamp
-    /// Of a change the stamp of the start that it goes back to, so a stop that came after the start is the last word, also
-    /// where it was not known when the change was decided. Of a start or a stop that was decided late the stamp of the
-    /// request: what was asked after it is the last word.
+    /// The primary sort key. For a change it is the stamp of the original start, so a later stop wins even if it was
+    /// unknown when the change was decided. For a start or stop that was decided late it is the stamp of the request,
+    /// so later requests win.
     package var since: Stamp
-    /// The operation that asked for it, or a number 0 of the node that wrote it of its own accord: whoever is asked
-    /// again, also a later owner, sees that it was done.
+    /// The operation that wrote this record; the sequence is 0 if a node wrote it on its own. Lets any owner, including
+    /// a later one, recognize a retry.
     package var origin: RequestID
     package var content: Content
 
-    /// - Parameter since: the stamp of the start, if this is a change, or of a request that was decided late; else the wish
-    ///   begins with its own stamp.
+    /// - Parameter since: the stamp of the original start (for a change) or of a request that was decided late.
+    ///   Defaults to `stamp`.
     package init(id: ChildID, stamp: Stamp, since: Stamp? = nil, origin: RequestID, content: Content) {
         self.id = id
         self.stamp = stamp
@@ -24,14 +24,14 @@ package struct DesiredChild: Hashable, Sendable {
     }
 
     package enum Content: Hashable, Sendable {
-        /// It shall run. `placedOn` is the recorded answer of a strategy that one node decides; empty for the others.
-        /// → running (changed), stopped
+        /// The child should run. `placedOn` is the recorded placement if the strategy decides on a single node, and
+        /// empty otherwise. → running (changed), stopped
         case running(Child, placedOn: [NodeName])
-        /// It shall not run: a tombstone. → running (a new start), or forgotten once its horizon covers it
+        /// A tombstone. → running (a new start), or removed once the horizon covers it
         case stopped
     }
 
-    /// The origin of a stop that nobody asked for: the child sleeps, what is stored of it stays, and a call wakes it.
+    /// The origin of a stop that puts an idle child to sleep. Its stored state is kept, and a call wakes it.
     package static let sleep = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
 
     package var isRunning: Bool {
@@ -40,7 +40,7 @@ package struct DesiredChild: Hashable, Sendable {
 
     package var version: Version { Version(since: since, stamp: stamp) }
 
-    /// The order of wishes for one child: the later start or stop, and of changes since one start the later.
+    /// Orders the records of one child: the later start or stop wins, then the later change.
     package struct Version: Hashable, Comparable, Sendable {
         package var since: Stamp
         package var stamp: Stamp
@@ -56,7 +56,7 @@ package struct DesiredChild: Hashable, Sendable {
     }
 }
 
-/// What is wanted of a child, without the rest.
+/// Whether a child should run.
 package enum Desired: UInt8, Hashable, Sendable, CaseIterable {
     case stopped = 0
     case running = 1

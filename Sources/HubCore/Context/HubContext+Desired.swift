@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What should run.
+// Reading and writing desired state.
 
 extension HubContext {
     mutating func desiredFact(_ slot: Slot) -> DesiredFact {
@@ -9,26 +9,26 @@ extension HubContext {
         return .running(registry.restart(of: slot), isNew: isNew)
     }
 
-    /// The one life of a temporary child is over. Nobody asked for that, so it ends only the start that it goes back to: a
-    /// later one that this node has yet to hear of stands.
+    /// Stops a child without a user's request, such as a temporary child that ended. The tombstone covers only the
+    /// current start, so a later start that has not reached this node still wins.
     mutating func stopDesiring(of slot: Slot, sleeps: Bool = false) {
         let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
         _ = registry.wish(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
     }
 
-    /// The start of a child failed. One that may sleep goes on sleeping, for a stop would erase what is stored of it.
+    /// Rolls back a failed start. An on-demand child goes back to sleep, because a stop would erase its stored state.
     mutating func takeBackStart(of slot: Slot) {
         stopDesiring(of: slot, sleeps: registry.child(of: slot)?.idle != nil)
     }
 
-    /// Whether a user stopped the child. What a node ended of its own accord, because it had done its work or could not be
-    /// made, may be started by whoever names it.
+    /// Whether a user stopped the child. If a node stopped it, because it finished or failed to start, any member that
+    /// declares it may start it again.
     func isStoppedOnPurpose(_ slot: Slot) -> Bool {
         registry.desired(of: slot) == .stopped && registry.origin(of: slot).sequence != 0
     }
 
-    /// Whether this is a child of a configuration that somebody stopped.
+    /// Whether this is a declared child that a user has stopped.
     mutating func isDeclaredInVain(_ work: AskedOperation.Work, _ index: Int) -> Bool {
         guard work.isDeclared, let slot = registry.slot(of: work.id(at: index)) else { return false }
         return isStoppedOnPurpose(slot)
@@ -36,8 +36,8 @@ extension HubContext {
 
     func renewStopsLater() -> Instant { now.advanced(by: settings.registry.tombstoneLife / 4) }
 
-    /// A tombstone is written anew before its time is over. It counts from a while ago, so that a start which this node has
-    /// yet to hear of stands.
+    /// Rewrites the tombstones of declared children before they expire. They are backdated, so a start that has not
+    /// reached this node still wins.
     mutating func renewStops() {
         due.add(.declared, at: renewStopsLater())
         guard acts else { return }
@@ -54,6 +54,6 @@ extension HubContext {
         }
     }
 
-    /// How much stamps grow in a time.
+    /// Converts a duration to stamp time.
     private static func stampTime(_ time: Duration) -> UInt64 { UInt64(time.wholeNanoseconds / 1_000_000) << 16 }
 }

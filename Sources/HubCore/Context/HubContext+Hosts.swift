@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Where a child runs, as the registry has it, and what readers are shown of that.
+// Finds a child's hosts in the registry and publishes them to readers.
 
 extension HubContext {
     mutating func publish(_ slot: Slot) {
@@ -23,7 +23,7 @@ extension HubContext {
                 child: id, content: content, isComing: isComing, failures: hosts.isEmpty ? failures(of: slot) : 0))
     }
 
-    /// How often in a row a child failed that nobody runs, as the member says that is to make its next instance.
+    /// The consecutive failures of a child that is not running, as reported by the member that will restart it.
     private mutating func failures(of slot: Slot) -> Int {
         var most: UInt64 = 0
         var walk = registry.walk(slot)
@@ -36,10 +36,9 @@ extension HubContext {
 
     mutating func hosts(of slot: Slot) -> [Route] { whereabouts(of: slot).hosts }
 
-    /// Where callers go: the activations or, while there is none, where a source says that it moved. What is told of nodes
-    /// that are in no view, which may be about to join or be gone, counts only where no member runs the child, and only if
-    /// it came after all that members say: one may have ended its activation for that of a node which this one has yet
-    /// to see.
+    /// The routes for callers: the active instances or, if there are none, the target of the latest move. A copy on a
+    /// node outside the view (joining or gone) counts only if no member runs the child and its epoch is above those of
+    /// all members. A member may have ended its instance in favor of a node that this one does not see yet.
     private mutating func whereabouts(of slot: Slot) -> (hosts: [Route], isComing: Bool) {
         if let only = registry.onlyCopy(of: slot) { return soleHost(only) }
         var active: [Route] = []
@@ -65,15 +64,15 @@ extension HubContext {
         return (active.sorted { $0.epoch > $1.epoch }, false)
     }
 
-    /// The same where one copy is all that is known, as of nearly every child.
+    /// The fast path for the usual case of a single known copy.
     private mutating func soleHost(_ known: KnownCopy) -> (hosts: [Route], isComing: Bool) {
         guard let route = known.copy.route(on: known.node) else { return ([], false) }
         if case .moved = known.copy.status { return ([route], true) }
-        // Nothing that members say came after it.
+        // No member has a newer copy.
         return (route.epoch > .none || known.node == node || isMember(known) ? [route] : [], false)
     }
 
-    /// Where it runs, of several the highest epoch.
+    /// The active instance with the highest epoch among the members.
     mutating func activation(of slot: Slot) -> Route? {
         var highest: Route?
         var walk = registry.walk(slot)
@@ -86,7 +85,7 @@ extension HubContext {
         return highest
     }
 
-    /// The highest epoch under which another member runs the child, or is about to go on with it after `own` began.
+    /// The highest epoch under which another member runs the child, or is about to run it if that is above `own`.
     mutating func rival(of slot: Slot, against own: Epoch) -> Epoch? {
         var highest: Epoch?
         var walk = registry.walk(slot)
@@ -104,7 +103,7 @@ extension HubContext {
 
     mutating func isMember(_ known: KnownCopy) -> Bool { memberLives.contains(known.incarnation) }
 
-    /// The members that run the child or may yet: those whose slices show it, and those a move of it names.
+    /// The nodes that run the child or may soon: those with a copy, and the targets of its moves.
     func possibleHosts(of slot: Slot) -> [NodeName] {
         var hosts: [NodeName] = []
         for known in registry.copies(of: slot) {
@@ -117,7 +116,7 @@ extension HubContext {
         return Array(Set(hosts)).sorted()
     }
 
-    /// Whether a node that shows the child is about to join: members see each other at different times.
+    /// Whether a node with a copy of the child is about to join. Members see a join at different times.
     mutating func awaitsStranger(with slot: Slot) -> Bool {
         guard let until = registry.strangerComes(with: slot, at: now) else { return false }
         due.add(.child(registry.reference(to: slot)), at: until)

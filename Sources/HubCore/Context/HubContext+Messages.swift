@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What this node tells other members, and itself.
+// Messages to other members and to this node.
 
 extension HubContext {
     mutating func enqueue(_ message: HubMessage, from node: NodeName, _ incarnation: Incarnation?) {
@@ -8,7 +8,7 @@ extension HubContext {
         intake.append(Intake(message: message, node: node, incarnation: incarnation))
     }
 
-    /// To another node, or to this one, which hears of it in its turn.
+    /// Sends a message to another node, or queues it if it is for this node.
     mutating func send(_ message: OperationMessage, to node: NodeName) {
         if node == self.node {
             enqueue(.operation(message), from: node, nil)
@@ -17,7 +17,7 @@ extension HubContext {
         }
     }
 
-    /// Whom each member tells what changes, where not everybody tells everybody.
+    /// Computes the recipients of each member's changes, for strategies that do not broadcast.
     mutating func chooseRecipients() {
         guard registry.needsChoice, let view else { return }
         let members = view.members.filter { registry.mayPassOn($0) }
@@ -25,7 +25,7 @@ extension HubContext {
         registry.choose(recipients, among: members, at: now)
     }
 
-    /// Tells all members what this node cannot run, and again after a while: a message may be lost, or come before its
+    /// Broadcasts the kinds that this node cannot run. It repeats, because a message may be lost or arrive before its
     /// receiver sees this node.
     mutating func announceLacking(_ repeats: Int) {
         let lacked = candidates.lackedKinds(of: incarnation)
@@ -40,12 +40,12 @@ extension HubContext {
         if !lacked.isEmpty { step.send(.lacking(lacked), to: node) }
     }
 
-    /// Who joins, or was away, hears what this side knows of the cluster.
+    /// Sends this side's quorum information to a node that joins or reconnects.
     mutating func tellCluster(to node: NodeName) {
         if !quorum.isIdle { step.send(.cluster(quorum.news(at: now)), to: node) }
     }
 
-    /// Whoever names too many for one message says nothing: then the others never take a child for undeclared.
+    /// Sends nothing if the list is too long for one message. The peers then never treat a child as undeclared.
     mutating func tellDeclared(to node: NodeName) {
         if settings.declared.count <= Limits.peerRows { step.send(.declares(settings.declared), to: node) }
     }

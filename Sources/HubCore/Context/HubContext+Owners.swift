@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Which node a child belongs to, and which one decides about it.
+// Which node owns a child, and which node decides its operations.
 
 extension HubContext {
-    /// Whom the strategy names for the child.
     mutating func owner(of slot: Slot) -> NodeName? {
         if candidates.isPlain, !registry.isPlaced(slot) { return candidates.owner(ofHash: registry.hash(of: slot)) }
         return candidates.owner(
@@ -14,7 +13,6 @@ extension HubContext {
     /// Whether another node's slice says that the child moved here.
     mutating func isGivenToThisNode(_ slot: Slot) -> Bool { registry.isMoved(slot, to: node) }
 
-    /// Whom the strategy names for a child that was just looked up.
     mutating func owner(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
         if candidates.isPlain, found.slot.map({ !registry.isPlaced($0) }) ?? true {
             return candidates.owner(ofHash: found.hash)
@@ -25,40 +23,40 @@ extension HubContext {
         return candidates.owner(of: id, hash: found.hash, kind: known, on: nodes)
     }
 
-    /// Who says that no member can run the kind of a child: its owner if every member had the kind. `nil` if no member takes
-    /// anything.
+    /// The node that rejects a child whose kind no member can run: its owner if every member had the kind. `nil` if no
+    /// member accepts children.
     mutating func refuser(hash: UInt64) -> NodeName? {
         candidates.owner(ofHash: hash)
     }
 
-    /// Who decides about a child. A stop or a change needs no member that can run it.
+    /// The node that decides operations on a child. A stop or a change needs no member that can run it.
     mutating func ownerOrRefuser(of id: ChildID, _ found: Registry.Found, kind: ProcessKind?) -> NodeName? {
         owner(of: id, found, kind: kind) ?? refuser(hash: found.hash)
     }
 
-    /// The nodes that may run a child: as recorded or, where nothing is, whom the strategy named last.
+    /// The nodes that may run a child: the recorded ones, or else the strategy's cached answer.
     mutating func nodes(of slot: Slot) -> [NodeName] {
         if !candidates.isAsked || registry.isPlaced(slot) { return registry.placedOn(slot) }
         return namedOwners.name(of: registry.reference(to: slot), in: candidates.changes).map { [$0] } ?? []
     }
 
-    /// Whether the strategy is to say anew where the child goes.
+    /// Whether the child's recorded nodes are lost, so the strategy must place it again.
     mutating func isUnplaced(_ slot: Slot) -> Bool {
         registry.isPlaced(slot) && registry.desired(of: slot) == .running && candidates.areLost(registry.placedOn(slot))
     }
 
-    /// Whether the strategy has yet to say where the child goes.
+    /// Whether the child is waiting for the strategy to place it.
     mutating func isPlacedLater(_ slot: Slot) -> Bool {
         guard candidates.isAsked else { return false }
         if registry.isPlaced(slot) { return isUnplaced(slot) }
         return !namedOwners.isKnown(registry.reference(to: slot), in: candidates.changes)
     }
 
-    /// Whether somebody said where it is to run, and the strategy does not.
+    /// Whether a user chose the child's node, rather than the strategy.
     func isPlacedByHand(_ slot: Slot) -> Bool { registry.isPlaced(slot) && !candidates.places }
 
-    /// Whom to ask about a new child that a strategy placed. Where its answer is recorded it may be another one each time: so
-    /// the owner by hashing is asked, which lets one of two starts come first.
+    /// The node to ask to start a new child that a strategy placed. A recorded placement may differ on each call, so
+    /// such starts go to the hash owner, which serializes them.
     ///
     /// - Returns: `nil` if the nodes have left.
     mutating func ownerOfPlaced(
@@ -71,19 +69,19 @@ extension HubContext {
 
     func isRunning(_ found: Registry.Found) -> Bool { found.slot.map { registry.desired(of: $0) == .running } ?? false }
 
-    /// Where a new child is to run: on this node if nothing else was said, for whoever asks it has asked the strategy.
+    /// The nodes for a new child. Defaults to this node, because the requester has already consulted the strategy.
     private func candidateNodes(of item: StartItem) -> [NodeName] {
         item.placedOn.isEmpty && candidates.isAsked ? [node] : item.placedOn
     }
 
-    /// Who decides about the start of a child.
+    /// The node that decides the start of a child.
     mutating func decider(of item: StartItem, _ found: Registry.Found) -> NodeName? {
         let nodes = candidateNodes(of: item)
         if nodes.isEmpty || isRunning(found) { return owner(of: item.child.id, found, kind: item.child.kind) }
         return candidates.owner(of: item.child.id, hash: found.hash, kind: item.child.kind, on: nodes)
     }
 
-    /// Whether no member is there yet that may run the child, whatever its kind.
+    /// Whether none of the nodes that may run the child is a member yet, regardless of its kind.
     mutating func isAway(_ item: StartItem, _ found: Registry.Found) -> Bool {
         guard candidates.places else { return false }
         var nodes = candidateNodes(of: item)

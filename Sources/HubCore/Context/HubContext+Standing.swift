@@ -1,32 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What this node may do just now. Questions are `mutating` so that the context is not copied to answer them.
+// What this node may currently do. The queries are `mutating` to avoid copying the context.
 
 extension HubContext {
-    /// Whether this node acts at all: a joining node waits, an unsure one as well.
+    /// Whether this node is in service. A joining or unsure node is not.
     @inline(__always)
     var serves: Bool {
         mutating get { view?.standing == .serving && (registry.isReady) && !isHalted }
     }
 
-    /// Whether it asks others for something: also while it leaves.
+    /// Whether this node may send requests, which it also does while leaving.
     @inline(__always)
     var acts: Bool {
         mutating get { registry.isReady && (view?.standing == .serving || view?.standing == .leaving) }
     }
 
-    /// Whether it runs what it agreed to take before it began to leave: who gave it counts on that.
+    /// Whether this node completes the moves it accepted, even while leaving. Their sources rely on that.
     var takesIn: Bool {
         mutating get { acts && !isHalted && !(drain?.isStopping ?? false) }
     }
 
-    /// Whether what nobody seems to have may be started: the others have told what they have, or had the time to.
+    /// Whether children without a known host may start: all members have reported their copies, or timed out.
     @inline(__always)
     mutating func mayStart() -> Bool {
         serves && isConfirmed() && isPastMargin() && formerMembers.areBack(at: now)
     }
 
-    /// Whether what a life of this node ran that was declared dead, and nobody seems to have taken, may go on.
+    /// Whether instances of this node's dead incarnation may resume if no other node took them over.
     @inline(__always)
     mutating func mayGoOn() -> Bool {
         acts && !isHalted && isConfirmed() && isPastMargin()
@@ -37,35 +37,34 @@ extension HubContext {
         view != nil && (now >= confirmedAnyway || registry.exchangedMembers == otherMembers)
     }
 
-    /// Whether some member has told what it has, if there are any, or had the time to.
+    /// Whether a member has reported its copies, there are no other members, or the wait timed out.
     mutating func hasHeard() -> Bool {
         registry.isReady && (registry.exchangedMembers > 0 || isConfirmed())
     }
 
-    /// How many nodes are to hold a wish before it is acknowledged: a majority, so at least two where there are two. Where a
-    /// node tells only a few, as many as these: so one of them may be slow.
+    /// How many nodes must hold a desired record before it is acknowledged: a majority, so at least two if there are
+    /// two. With a limited fanout it is capped at the fanout, which tolerates one slow recipient.
     @inline(__always)
     var neededHolders: Int {
         let majority = (view?.members.count ?? 1) / 2 + 1
         return registry.fanout.map { min(majority, max($0, min(2, $0 + 1))) } ?? majority
     }
 
-    /// Whether this node's side of the cluster may run nothing.
     var isPartitioned: Bool { !quorum.hasQuorum }
 
-    /// Whether this node may run nothing, whoever says so.
+    /// Whether this node may run nothing, because it lost its authority or quorum.
     var isHalted: Bool { isAuthorityLost || isPartitioned }
 
-    /// Whether what members fell silent with may be taken over: by now they know that they lack quorum.
+    /// Whether children of unreachable members may be taken over: those members now know that they lack quorum.
     func isPastMargin() -> Bool { now >= takeoverFrom }
 
-    /// Whether this node, which leaves, runs a child no longer: nobody takes it, or there is no more time.
+    /// Whether this leaving node must stop a child, because it has no new owner or the deadline has passed.
     func isLeft(owner: NodeName?, isMoving: Bool = false) -> Bool {
         guard let drain, drain.leaves else { return false }
         return drain.isStopping || (owner == nil && !isMoving && drain.stopsAt == nil)
     }
 
-    /// Notes whether a node that stays has to keep a child.
+    /// Records whether a node that is drained but not leaving must keep a child.
     mutating func keep(_ slot: Slot, _ isKept: Bool) {
         if isKept { drain?.kept.insert(slot) } else if drain?.kept.isEmpty == false { drain?.kept.remove(slot) }
     }

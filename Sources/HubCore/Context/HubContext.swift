@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the parts of a hub's machine share: what this node knows, what waits to be done, and the step that they add to.
+/// The state shared by the parts of a hub's machine: cluster state, pending work and the current step.
 struct HubContext: Hashable, Sendable {
     let node: NodeName
     let settings: HubSettings
     var incarnation: Incarnation
     var random: SeededGenerator
 
-    // What is known.
+    // Cluster state.
     var registry: Registry
     var view: MemberView?
-    /// Of the members in the view.
+    /// The incarnations of the members in the view.
     var memberLives: Set<Incarnation> = []
     var otherMembers = 0
     var candidates: Candidates
-    /// Whom a user's strategy named for children of which no place is recorded.
+    /// The cached answers of a custom strategy for children without a recorded placement.
     var namedOwners = NamedOwners()
-    /// What this node decided as an owner, and who waits for it.
+    /// The operations that this node decided as an owner.
     var decided = DecidedChunks()
 
     // What this node may do.
@@ -24,19 +24,19 @@ struct HubContext: Hashable, Sendable {
     var isAuthorityLost = false
     var drain: Drain?
     var formerMembers = FormerMembers()
-    /// Activations of before belong to a life that was declared dead.
+    /// Activations older than this belong to an incarnation that was declared dead.
     var lifeBegan = Stamp.zero
-    /// When members that have not compared their copies stop keeping this node from starting what was lost.
+    /// When failover stops waiting for members that have not reported their copies.
     var confirmedAnyway = Instant(nanoseconds: .min)
-    /// Until then the children of members that fell silent are left to them.
+    /// The earliest time to take over the children of unreachable members.
     var takeoverFrom = Instant(nanoseconds: .min)
 
-    // What is to be done.
-    /// Rows that this batch may still look at.
+    // Pending work.
+    /// The rows that this batch may still process.
     var budget = Limits.batchWork
     var intake = PiecedQueue<Intake>()
     var due = DueQueue<Due>()
-    /// A move came a step further in this batch: its other side is to hear of it at once.
+    /// A move advanced in this batch, so changes are flushed without delay.
     var hasUrgentNews = false
 
     // The event that is being handled.
@@ -54,14 +54,14 @@ struct HubContext: Hashable, Sendable {
     }
 }
 
-/// A message that waits for its turn.
+/// A queued incoming message.
 struct Intake: Hashable, Sendable {
     var message: HubMessage
     var node: NodeName
     /// `nil` for a message of this node to itself.
     var incarnation: Incarnation?
 
-    /// What it costs to handle, in rows.
+    /// The processing cost, in rows.
     var weight: Int {
         switch message {
         case .registry(let message): message.rows
@@ -72,47 +72,47 @@ struct Intake: Hashable, Sendable {
     }
 }
 
-/// What is to be looked at when its time has come.
+/// A scheduled task.
 enum Due: Hashable, Sendable {
     case child(SlotReference)
     case operation(UInt64)
     case arrivals
     case confirmation
     case drain
-    /// Stops of declared children may have to be renewed.
+    /// Renew the tombstones of declared children.
     case declared
-    /// Children may have been declared by nobody for long enough.
+    /// Check for children that are no longer declared.
     case undeclared
-    /// The others are told again what this node cannot run, and so often after that.
+    /// Announce the kinds that this node cannot run, with the number of repeats left.
     case lacking(Int)
 }
 
-/// Everything goes off this node.
+/// The progress of moving all children off this node.
 struct Drain: Hashable, Sendable {
     var deadline: Instant
     var moved = 0
     var failed: [ChildID] = []
-    /// The deadline passed, or there is nobody to take anything: what is left is stopped.
+    /// The remaining children are being stopped, because the deadline passed or no member accepts them.
     var isStopping = false
-    /// Nobody can take anything. If that is so until then, it counts: a member may be about to say that it does again.
+    /// When to give up if still no member accepts children. The delay allows for a member's return to service.
     var stopsAt: Instant?
     var isTold = false
-    /// The node goes when this is over. If not, what could not be moved goes on.
+    /// Whether the node leaves afterwards. If not, children that could not move keep running.
     var leaves = true
-    /// What a node that stays keeps, because no member can take it or its strategy says so.
+    /// Children kept by a node that is not leaving, because no member can take them or the strategy says so.
     var kept: Set<Slot> = []
 
-    /// Whether the node is about to go. Until then its callers and what still runs here start, change and stop children as ever:
-    /// others own them.
+    /// Whether the node is about to exit and rejects new operations. Until then, local callers and instances can start,
+    /// change and stop children, which other nodes own.
     var asksNoMore: Bool { leaves && (isStopping || isTold) }
 }
 
-/// Members that this node knew in an earlier life, and that may have later states of what it is to begin.
+/// Members that an earlier incarnation of this node knew. They may hold newer state for its children.
 struct FormerMembers: Hashable, Sendable {
     var missing: Set<NodeName> = []
-    /// Nobody waits for them any longer.
+    /// When to stop waiting for them.
     var until = Instant.distantFuture
 
-    /// Whether all are there, or had the time to come.
+    /// Whether all have rejoined, or the wait timed out.
     func areBack(at now: Instant) -> Bool { missing.isEmpty || now >= until }
 }

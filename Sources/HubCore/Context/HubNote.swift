@@ -1,42 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How far a node is with what follows from a member that came or went.
+/// A node's progress in handling a member's join or leave.
 package enum MemberMoment: Hashable, Sendable {
     case noticed
-    /// Children begin to find their places.
+    /// Redistribution has started.
     case acting
-    /// They have, as far as that is up to this node.
+    /// This node has finished its part of the redistribution.
     case settled
 }
 
-/// What a hub tells operators, hooks and counters, in order.
+/// An event for operators, hooks and metrics, delivered in order.
 package enum HubNote: Hashable, Sendable {
-    /// Readers see what the members have; or no longer all of it, because members came of whom none has told yet.
+    /// Whether readers see the members' children. Turns `false` if members joined and none has reported yet.
     case informed(Bool)
     case activated(InstanceID, Activation, ActivationCause)
     case deactivated(InstanceID, ExitReason)
-    /// It failed so often in a row that somebody should know; it is started again all the same.
+    /// The child reached the threshold of consecutive failures. It is still restarted.
     case quarantined(ChildID, failures: Int)
-    /// No member's configuration names this child of this node any more.
+    /// No member declares this local child any more.
     case undeclared(ChildID)
-    /// Two activations met; the one under `kept` goes on.
+    /// Two activations conflicted, and the one under `kept` continues.
     case conflictResolved(ChildID, kept: Epoch, ended: Epoch)
-    /// A wish that a collected tombstone covers came back with a member and was dropped.
+    /// A returning member brought a record that a collected tombstone covers, and it was dropped.
     case droppedAsStopped(ChildID)
     /// A stamp more than a year ahead was refused.
     case refusedStamp(Stamp, from: NodeName)
     case childMoved(ChildID, from: NodeName, to: NodeName)
-    /// It goes on where it is.
+    /// The child keeps running on this node.
     case moveFailed(ChildID, to: NodeName, SealFault)
-    /// A member came or went. Told three times, before anything is done about it and as that goes on.
+    /// A member joined or left. Emitted once for each `MemberMoment`.
     indirect case memberChanged(NodesRedistribution, MemberMoment)
-    /// Whether children change places.
+    /// Whether children are being redistributed.
     case locked(Bool)
-    /// This side of the cluster may run children from now on, or no longer. So many members are there, and so many there
-    /// should be.
+    /// This side of the cluster gained or lost quorum. Carries the present and the expected number of members.
     case quorumChanged(Bool, members: Int, of: Int)
-    /// It is about to run there: it leaves this node, or is taken over by it.
+    /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
-    /// A member measured how busy it is, 0 to 1, and what it had said before.
+    /// A member's load from 0 to 1, and its previous value.
     case loadSeen(NodeName, Double, before: Double?)
 }

@@ -4,39 +4,37 @@
 package struct HubSettings: Sendable {
     /// Which node owns which child.
     package var distribution: any DistributionStrategy = RendezvousHashing()
-    /// The kinds this node can run; `nil` if that shows only when one is asked for.
+    /// The kinds this node can run; `nil` if that is only discovered when a child starts.
     package var kinds: Set<ProcessKind>?
-    /// How quickly and how often an instance that ended is started again.
     package var restarts = RestartSettings()
-    /// Who grants ownership.
+    /// The authority that grants ownership.
     package var authority = AuthorityKind.local
-    /// How many initializers of this node may be under way at a time.
+    /// The maximum number of concurrent initializers on this node.
     package var parallelStarts = Limits.parallelStarts
-    /// How many children may be leaving, and how many arriving, at a time.
+    /// The maximum number of concurrent moves in each direction.
     package var parallelMoves = Limits.parallelMoves
-    /// How long an initializer may take where its kind says nothing else.
+    /// The timeout for initializers, unless their kind overrides it.
     package var startDeadline = Limits.operationDeadline
     package var startDeadlines: [ProcessKind: Duration] = [:]
-    /// The children that this node's configuration names, in order.
+    /// The children that this node's configuration declares, in order.
     package var declared: [ChildID] = []
-    /// What becomes of those that nobody names any more.
     package var undeclared = UndeclaredChildren.keep
     /// The kinds that hand their state over when they move.
     package var handovers: Set<ProcessKind> = []
     /// When and how children move.
     package var migration: any MigrationStrategy = HotSwap()
-    /// Whether a side of a split goes on.
+    /// Which side of a partition keeps running.
     package var partition: any PartitionStrategy = Divergence()
-    /// How many times as long as usual membership waits, where nodes are far apart.
+    /// A multiplier for membership timeouts, for nodes that are far apart.
     package var distance = 1.0
-    /// Nothing is started before so many members have met.
+    /// Nothing starts until this many members have joined.
     package var minimumMembers = 1
-    /// Until when a member that has not compared its copies with this node can keep it from starting what was lost.
+    /// How long failover waits for a member that has not reported its copies.
     package var confirmation = Limits.confirmation
-    /// How long what was recorded waits, after a restart of the whole cluster, for members that were there before.
+    /// How long restored children wait for the previous members after a full restart.
     package var reunion = Limits.reunion
     package var registry = RegistrySettings()
-    /// Whom members tell what changes.
+    /// How changes spread between members.
     package var synchronization: any SynchronizationStrategy = PubSub() {
         didSet {
             registry.passesOn = !(synchronization is PubSub)
@@ -51,7 +49,7 @@ package struct HubSettings: Sendable {
     package func startDeadline(of kind: ProcessKind) -> Duration { startDeadlines[kind] ?? startDeadline }
 }
 
-/// A strategy is a value without identity: settings are equal when everything else is.
+/// Strategies cannot be compared, so equality ignores them.
 extension HubSettings: Hashable {
     package static func == (left: Self, right: Self) -> Bool {
         left.kinds == right.kinds && left.restarts == right.restarts && left.authority == right.authority

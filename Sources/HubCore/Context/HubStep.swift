@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the parts of the machine ask for while one event is handled. The machine turns it into effects at the end.
+/// The output collected while one event is handled. The machine turns it into effects at the end.
 struct HubStep: Sendable {
     var actions: [RegistryAction] = []
     var rows: [ReadRow] = []
     var sends: [(message: HubMessage, node: NodeName)] = []
-    /// Turns that wait for what is being decided.
+    /// The turns that wait for the operation being decided.
     var waitingTurns: [TurnID] = []
-    /// What most events lead to nothing of: apart, so that one look tells.
+    /// Output that most events do not produce, grouped so that one check skips it.
     var rest: Rest?
 
     struct Rest {
@@ -23,7 +23,7 @@ struct HubStep: Sendable {
         var resumed: [InstanceID] = []
         var answers: [(id: UInt64, answers: [ChildAnswer])] = []
         var finished: [(id: UInt64, isRolledBack: Bool)] = []
-        /// What is told before anything is done, and after.
+        /// `first` is emitted before the step's other effects, `notes` after them.
         var first: [HubNote] = []
         var notes: [HubNote] = []
         var questions: [AuthorityAction] = []
@@ -34,10 +34,10 @@ struct HubStep: Sendable {
 
     mutating func publish(_ row: ReadRow) { rows.append(row) }
     mutating func send(_ message: HubMessage, to node: NodeName) { sends.append((message, node)) }
-    /// To whom something goes that is not the registry's.
+    /// The recipients of non-registry messages.
     var receivers: [NodeName] { sends.map(\.node) }
 
-    // Changed where it lies: taken out and put back, each of its arrays would be copied.
+    // These mutate `rest` in place to avoid copying its arrays.
     mutating func start(_ order: StartOrder) { openRest(); rest?.starts.append(order) }
     mutating func stop(_ order: StopOrder) { openRest(); rest?.stops.append(order) }
     mutating func open(_ order: OpenOrder) { openRest(); rest?.opened.append(order) }
@@ -49,7 +49,7 @@ struct HubStep: Sendable {
     mutating func suspend(_ instance: InstanceID) { openRest(); rest?.suspended.append(instance) }
     mutating func resume(_ instance: InstanceID) { openRest(); rest?.resumed.append(instance) }
     mutating func tell(_ note: HubNote) { openRest(); rest?.notes.append(note) }
-    /// Tells what everything else in this step follows from.
+    /// Emits a note before the other effects of this step.
     mutating func announce(_ note: HubNote) { openRest(); rest?.first.append(note) }
     mutating func ask(_ action: AuthorityAction) { openRest(); rest?.questions.append(action) }
     mutating func place(_ question: PlacementQuestion) { openRest(); rest?.placements.append(question) }

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One activation to begin on this node.
+/// An order to start an instance on this node.
 package struct StartOrder: Hashable, Sendable {
     package var child: Child
     package var epoch: Epoch
     package var activation: Activation
     package var cause: ActivationCause
-    /// How long its initializer may take.
+    /// The timeout for the initializer.
     package var deadline: Duration
-    /// Where the machine keeps it.
+    /// The index of the machine's record for the child.
     package var place = UInt32.none
-    /// Nobody is to reach it before it is opened.
+    /// The instance is unreachable until it is opened.
     package var isHidden = false
-    /// What it begins with, beside its arguments.
+    /// The state to restore, if any.
     package var state: HandedState?
-    /// When the start came that the child goes back to: copies of before are of another life.
+    /// The stamp of the child's start. Older copies belong to an earlier child with the same id.
     package var since = Stamp.zero
     package var role = Role.active
 
-    /// What is begun, as it is to be reported.
+    /// The id under which to report the instance.
     package var instance: InstanceID {
         var instance = InstanceID(child: child.id, epoch: epoch)
         instance.place = place
@@ -34,7 +34,7 @@ package struct StartOrder: Hashable, Sendable {
     }
 }
 
-/// One activation of this node that goes on under another epoch, because two had met or its node was declared dead.
+/// An order to continue an instance under a new epoch, after a conflict or after its node was declared dead.
 package struct RenewOrder: Hashable, Sendable {
     package var instance: InstanceID
     package var epoch: Epoch
@@ -45,10 +45,10 @@ package struct RenewOrder: Hashable, Sendable {
     }
 }
 
-/// A hidden instance that goes into service.
+/// An order to put a hidden instance into service.
 package struct OpenOrder: Hashable, Sendable {
     package var instance: InstanceID
-    /// Under which it serves: mostly the one that it was made under.
+    /// The epoch to serve under, usually the one that the instance was created with.
     package var epoch: Epoch
     package var activation: Activation
 
@@ -59,7 +59,7 @@ package struct OpenOrder: Hashable, Sendable {
     }
 }
 
-/// A hidden instance that takes over from another one.
+/// An order to give an instance the state of another.
 package struct HandoverOrder: Hashable, Sendable {
     package var instance: InstanceID
     package var state: HandedState
@@ -70,10 +70,10 @@ package struct HandoverOrder: Hashable, Sendable {
     }
 }
 
-/// An instance that is to give its state away.
+/// An order to seal an instance and capture its state.
 package struct SealOrder: Hashable, Sendable {
     package var instance: InstanceID
-    /// How long the turns that run may take to end.
+    /// How long running turns may take to finish.
     package var retention: Duration
 
     package init(instance: InstanceID, retention: Duration) {
@@ -82,7 +82,7 @@ package struct SealOrder: Hashable, Sendable {
     }
 }
 
-/// Why an instance stays where it is.
+/// Why an instance could not be sealed for a move.
 package enum SealFault: Error, Hashable, Sendable {
     /// A turn ran for longer than the retention.
     case busy
@@ -90,18 +90,18 @@ package enum SealFault: Error, Hashable, Sendable {
     case bodyRuns
     /// The process gave no state; the text describes the error.
     case noState(String)
-    /// So many bytes, more than a process may take along.
+    /// The state exceeds the size limit. Carries its size in bytes.
     case tooLarge(Int)
 }
 
-/// One activation to end on this node.
+/// An order to stop an instance on this node.
 package struct StopOrder: Hashable, Sendable {
     package var instance: InstanceID
     package var shutdown: Duration
     package var cause: Cause
     /// Turns that wait for the stop.
     package var chain: [TurnID] = []
-    /// It met another instance, which may merge its state: told by `instanceSealed` before it has ended.
+    /// The instance lost a conflict. Its state is reported by `instanceSealed` before it ends, for merging.
     package var leavesState = false
 
     package init(instance: InstanceID, shutdown: Duration, cause: Cause) {
@@ -111,11 +111,11 @@ package struct StopOrder: Hashable, Sendable {
     }
 
     package enum Cause: Hashable, Sendable {
-        /// Somebody asked for it.
+        /// A stop was requested.
         case stopped
-        /// The node or its hub leaves.
+        /// The node or its hub is shutting down.
         case shutdown
-        /// It moves, or runs elsewhere under a higher epoch: callers are sent there.
+        /// The child is moving, or runs elsewhere under a higher epoch. Callers are redirected.
         case superseded(Route?)
     }
 }

@@ -4,11 +4,11 @@
 package struct ReadRow: Hashable, Sendable {
     package var child: ChildID
     package var content: Content
-    /// How often in a row the child failed, while nobody runs it.
+    /// The number of consecutive failures, while the child is not running.
     package var failures: Int
-    /// Its host is where it is on its way to: nobody says yet that it runs there.
+    /// The host is a move target that has not yet reported the child as running.
     package var isComing: Bool
-    /// Why it is gone; `nil` also for a child of which only copies are known yet.
+    /// Why the child is gone; also `nil` if only its copies are known so far.
     package var end: End?
 
     package init(child: ChildID, content: Content, isComing: Bool = false, failures: Int = 0) {
@@ -25,14 +25,14 @@ package struct ReadRow: Hashable, Sendable {
     }
 
     package enum End: Hashable, Sendable {
-        /// Under this stamp: whatever began after it is another life.
+        /// Stopped at this stamp. Anything started later is a new child with the same id.
         case stopped(Stamp)
-        /// Nobody called it; the next call wakes it.
+        /// The child was idle. The next call wakes it.
         case sleeps
     }
 
     package enum Content: Hashable, Sendable {
-        /// Wished for; `hosts` are its activations, the one to call first.
+        /// The child is desired. `hosts` are its activations; calls go to the first.
         case wished(ProcessKind, metadata: [String: MetadataValue], tags: Set<String>, hosts: [Route])
         /// No longer desired: calls fail at once.
         case gone

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What becomes of children that no configuration names any more.
+/// What happens to declared children once no member's configuration declares them.
 public struct UndeclaredChildren: Hashable, Sendable {
     let stops: Bool
     let time: Duration
 
-    /// They run on; the hook ``HookKey/childUndeclared`` tells of each.
+    /// Keeps the children running, and reports each through the hook ``HookKey/childUndeclared``.
     public static let keep = Self(stops: false, time: .seconds(60))
 
-    /// They are stopped.
+    /// Stops the children after a delay.
     ///
-    /// - Parameter time: how long no member may have named the child; longer than a node that names it takes to restart.
+    /// - Parameter time: how long a child must stay undeclared. Make it longer than a node takes to restart.
     public static func stop(after time: Duration = .seconds(60)) -> Self { Self(stops: true, time: time) }
 }
 
-/// Which members declare which children, as they say themselves. What the last one named that is gone now is declared nowhere.
+/// Tracks which members declare which children. A child becomes undeclared when the last of them leaves.
 package struct Declarations: Hashable, Sendable {
     private var told: [Incarnation: Set<ChildID>] = [:]
-    /// Named by nobody who is left, and since when.
+    /// The undeclared children, and when each became so.
     private var left: [ChildID: Instant] = [:]
 
     package init() {}
@@ -27,9 +27,9 @@ package struct Declarations: Hashable, Sendable {
         for child in children { left[child] = nil }
     }
 
-    /// The other members are these.
+    /// Updates the set of other members.
     ///
-    /// - Returns: whether somebody went who named children.
+    /// - Returns: whether any child became undeclared.
     package mutating func see(_ others: Set<Incarnation>, besides own: Set<ChildID>, at now: Instant) -> Bool {
         let gone = told.filter { !others.contains($0.key) }
         guard !gone.isEmpty else { return false }
@@ -40,9 +40,9 @@ package struct Declarations: Hashable, Sendable {
         return !news.isEmpty
     }
 
-    /// Takes out the children that were named by nobody for so long.
+    /// Removes and returns the children that have been undeclared for `time`.
     ///
-    /// - Parameter others: who of them said nothing may name any, and keeps all.
+    /// - Parameter others: the other members. Nothing is returned until all have sent their declarations.
     package mutating func take(after time: Duration, others: Set<Incarnation>, at now: Instant) -> [ChildID] {
         guard others.allSatisfy({ told[$0] != nil }) else { return [] }
         let due = left.filter { $0.value.advanced(by: time) <= now }.keys.sorted()

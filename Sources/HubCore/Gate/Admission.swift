@@ -2,52 +2,52 @@
 
 /// Where a call comes from.
 package enum CallSource: Hashable, Sendable {
-    /// A caller on this node: it hears the answer for sure, so it needs no request id.
+    /// A caller on this node. Its reply cannot be lost, so it needs no request id.
     case local(hint: Epoch)
-    /// A connection, also one that leads back to the caller's own node.
+    /// A connection, including a loopback to the caller's own node.
     case wire(RequestID, CallMode)
 }
 
-/// What a gate says to a call from this node that it has not taken in yet.
+/// The gate's decision on the fast path for local calls.
 package enum LocalAdmission: Hashable, Sendable {
-    /// The turn has begun. The caller runs it and says `finish`.
+    /// The turn has started. The caller runs it and then calls `finish`.
     case run
-    /// It must wait: it is to be brought with `arrive`.
+    /// The call cannot run yet. Submit it with `arrive`.
     case wait
-    /// It was not executed and never will be.
+    /// The call was not executed and never will be.
     case refuse(Refusal)
 }
 
-/// What a gate says to an arrival.
+/// The gate's decision about an arriving call.
 package enum Admission: Hashable, Sendable {
-    /// The turn has begun. The driver runs it and says `finish`.
+    /// The turn has started. The driver runs it and then calls `finish`.
     case run
-    /// It waits for its turn, in the mailbox or in the park.
+    /// The call is queued in the mailbox or parked.
     case waiting
-    /// An earlier sending of the same request waits or runs; it gets the same answer.
+    /// An earlier attempt of the same request is queued or running. Both get the same reply.
     case joined
-    /// It was executed before; this is its answer.
+    /// The request was already executed. This is the cached reply.
     case answer(StoredReply)
-    /// Not executed: the caller must send it to this very instance once more, expecting the instance's own epoch.
+    /// Not executed. The caller must resend the call to this instance with the instance's current epoch.
     case redirectHere
-    /// Not executed now; what that says about the request depends on the refusal and on the mode of the sending.
+    /// This attempt was not executed. The request's outcome depends on the refusal and the attempt's mode.
     case refuse(Refusal)
 }
 
-/// What follows from the end of a turn.
+/// The result of finishing a turn.
 package struct Ended: Hashable, Sendable {
-    /// Later sendings of the same request: each gets the reply too.
+    /// Later attempts of the same request, which also get the reply.
     package var answered: [TurnID] = []
-    /// The turns that begin now.
+    /// The turns to start now.
     package var starts: [Turn] = []
     /// This was the last turn that a seal waited for.
     package var isSealed = false
 }
 
-/// What follows when the caller of a sending no longer waits for it.
+/// The result of withdrawing an attempt whose caller stopped waiting.
 package struct Withdrawn: Hashable, Sendable {
-    /// Sendings that leave the gate: each is to be refused with the reason of the withdrawal.
+    /// The removed attempts. Refuse each with the reason for the withdrawal.
     package var refused: [TurnID] = []
-    /// The turn that now runs for nobody: its task is to be cancelled.
+    /// A running turn that has no caller left. Cancel its task.
     package var cancelled: TurnID?
 }

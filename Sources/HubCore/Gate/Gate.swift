@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The gate of a process, its half of a call: which calls run now, which wait, which were executed before.
+/// Admission control for a process: decides which calls run, which wait, and which are duplicates.
 ///
-/// One for each activation, a value: whoever owns it asks it under a lock and does what it says after the lock. It knows no
-/// clock and no connection, and names each sending of a call by the turn that it will be if it runs; its owner keeps who
-/// waits for which, arms a timer for each call that waits, and withdraws it when the time comes.
+/// Each activation has one gate. Its owner calls it under a lock and acts on the result after unlocking. The gate has
+/// no clock or connection, and identifies each attempt of a call by its turn id. The owner tracks the callers, sets a
+/// timer for each waiting call, and withdraws the call on timeout.
 package struct Gate: Hashable, Sendable {
     /// The epoch of this activation; calls that expect a higher one are refused.
     package private(set) var epoch: Epoch
-    /// Where the unbroken line of states began: what was sent to an earlier activation may be executed in another line.
+    /// The first epoch of the unbroken state history. Calls sent to earlier epochs may have run in another history.
     package private(set) var since: Epoch
     /// Turns finished since the process was first activated.
     package private(set) var version: UInt64
     private var phase: Phase
     private let isConcurrent: Bool
     private var running = RunningTurns()
-    /// Empty until it is needed, then with one element: an array is a box that is copied only when it is shared.
+    /// A lazily allocated copy-on-write box with at most one element.
     private var box: [Traffic] = []
 
-    /// What a process needs only once a call of it waited or came over the wire: an idle one pays a word for it.
+    /// State that is needed only once a call waits or arrives remotely. It costs an idle process one word.
     private struct Traffic: Hashable, Sendable {
         var waiting = WaitingCalls()
         var window = ReplyWindow()
@@ -28,22 +28,22 @@ package struct Gate: Hashable, Sendable {
     }
 
     private enum Phase: Hashable, Sendable {
-        /// Turns begin. → sealed, stopped
+        /// Turns may start. → sealed, stopped
         case open
         /// Not in service yet: calls wait. → open, sealed, moved, stopped
         case held
-        /// No turn begins but those of a running turn's own chain. → open, moved (once none runs), stopped
+        /// Only calls in a running turn's own chain may start. → open, moved (once none runs), stopped
         case sealed
-        /// The same, and whoever comes is refused: the node's side of the cluster lacks quorum. → open, moved (once none
-        /// runs), stopped
+        /// Like `sealed`, but new calls are refused because this side of the cluster lacks quorum. → open, moved (once
+        /// none runs), stopped
         case suspended
-        /// The process goes on elsewhere; this gate lets nothing in for ever.
+        /// The process has moved. Every call is redirected.
         indirect case moved(Route)
-        /// The process ended. What runs may finish, what was executed is still answered.
+        /// The process ended. Running turns may finish, and cached replies are still returned.
         case stopped
     }
 
-    /// The gate of an activation that begins with a copy; it is held until ``open()``.
+    /// Creates the gate of an activation that starts from a copy. It is held until ``open()``.
     package init(
         continuing copy: GateCopy, under epoch: Epoch, as continuation: Continuation, concurrent: Bool = false,
         limits: GateLimits = .standard
@@ -57,7 +57,7 @@ package struct Gate: Hashable, Sendable {
         if traffic != .none { box = [traffic] }
     }
 
-    /// The gate of an activation that begins with its arguments alone.
+    /// Creates the gate of an activation that starts without state.
     ///
     /// - Parameter held: calls wait until ``open()``.
     package init(epoch: Epoch, concurrent: Bool = false, held: Bool = false, limits: GateLimits = .standard) {
@@ -79,9 +79,8 @@ package struct Gate: Hashable, Sendable {
 
     private var limits: GateLimits { box.isEmpty ? .standard : box[0].limits }
     private var hasWaiting: Bool { !box.isEmpty && !box[0].waiting.isEmpty }
-    /// Calls that wait for their turns.
     package var waitingCount: Int { box.isEmpty ? 0 : box[0].waiting.count }
-    /// Requests whose replies are remembered.
+    /// The number of requests in the reply window.
     package var windowCount: Int { box.isEmpty ? 0 : box[0].window.count }
 
     package var runningCount: Int { running.count }
@@ -94,7 +93,6 @@ package struct Gate: Hashable, Sendable {
     /// Sealed, and no turn runs.
     package var isSealed: Bool { if case .sealed = phase { running.isEmpty } else { false } }
     package var isStopped: Bool { if case .stopped = phase { true } else { false } }
-    /// Where the process went.
     package var movedTo: Route? {
         if case .moved(let route) = phase { route } else { nil }
     }
@@ -103,7 +101,7 @@ package struct Gate: Hashable, Sendable {
 // MARK: - Arrivals
 
 extension Gate {
-    /// The quick way for a call from this node: it runs at once, or is brought with `arrive`.
+    /// The fast path for a local call. If the call must wait, submit it with `arrive`.
     ///
     /// - Parameter chain: the turns that wait for this call, at most `Limits.chainTurns`.
     package mutating func admitLocal(turn: TurnID, chain: [TurnID], hint: Epoch = .none) -> LocalAdmission {
@@ -112,7 +110,7 @@ extension Gate {
             return .run
         }
         if hint > epoch { return .refuse(.stale(own: epoch)) }
-        // It may come from a turn that runs here, and is brought again with its chain.
+        // The call may come from a running turn, so have it resubmitted with its chain.
         if phase == .suspended, chain.isEmpty, !running.isEmpty { return .wait }
         if let refusal = refusalOfPhase(for: chain) { return .refuse(refusal) }
         guard mayRun(chain) else { return .wait }
@@ -121,9 +119,9 @@ extension Gate {
         return .run
     }
 
-    /// A call that comes over a connection, or one from this node that has to wait.
+    /// Admits a remote call, or a local call that has to wait.
     ///
-    /// - Parameter turn: minted anew for each arrival, so it also names this sending.
+    /// - Parameter turn: unique for each arrival, so it also identifies the attempt.
     package mutating func arrive(
         _ turn: TurnID, from source: CallSource, chain: [TurnID], deadline: Instant, at now: Instant
     ) -> Admission {
@@ -138,10 +136,9 @@ extension Gate {
         return admit(Turn(id: turn, request: source.request), mayRun: mayRun(chain))
     }
 
-    /// What is said to a sending that must not be executed by itself; `nil` if it may.
+    /// The response to an attempt that must not be executed; `nil` if it may be.
     ///
-    /// The order matters: what is known about the request is told before anything that the caller may take as *not
-    /// executed*.
+    /// The order matters: duplicates are detected before any refusal that the caller may read as *not executed*.
     private mutating func refusal(of request: RequestID, _ mode: CallMode, as turn: TurnID) -> Admission? {
         if case .moved(let route) = phase { return .refuse(.redirect(route)) }
         if mode.hint > epoch { return .refuse(.stale(own: epoch)) }
@@ -185,21 +182,21 @@ extension Gate {
         }
     }
 
-    /// Whether a call may begin its turn now. One whose chain contains a turn that runs here passes everything: that
-    /// turn cannot end before it.
+    /// Whether a call may start now. A call whose chain contains a running turn always may, because that turn is
+    /// waiting for it.
     private func mayRun(_ chain: [TurnID]) -> Bool {
         if isOpen, running.isEmpty || isConcurrent { return true }
         return running.contains(anyOf: chain)
     }
 }
 
-// MARK: - Ends
+// MARK: - Completion
 
 extension Gate {
-    /// A turn ended, in whatever way: it counts, and the reply of one that came over a connection is remembered.
+    /// Counts a finished turn, whatever its result, and caches the reply of a remote call.
     ///
-    /// - Parameter reply: what goes out to the caller; `nil` for a turn of this node, and for a reply too large to keep.
-    /// - Returns: `nil` if nobody waits for it.
+    /// - Parameter reply: the reply sent to the caller; `nil` for a local call, or if it is too large to cache.
+    /// - Returns: `nil` if nothing waits for the turn.
     package mutating func finish(_ turn: TurnID, reply: StoredReply? = nil) -> Ended? {
         guard let ended = running.remove(turn) else { return nil }
         version &+= 1
@@ -222,9 +219,9 @@ extension Gate {
         return starts
     }
 
-    /// The deadline of a sending passed, or its caller cancelled it.
+    /// Withdraws an attempt that timed out or was cancelled.
     ///
-    /// - Parameter request: of a call that came over a connection.
+    /// - Parameter request: the request id, for a remote call.
     package mutating func withdraw(_ turn: TurnID, of request: RequestID? = nil) -> Withdrawn {
         if box.isEmpty { return Withdrawn() }
         guard let request else { return traffic.waiting.withdraw(turn) }
@@ -235,48 +232,48 @@ extension Gate {
 // MARK: - Moves, stops, new epochs
 
 extension Gate {
-    /// Lets no more turns begin; what arrives waits.
+    /// Stops starting turns. New calls are parked.
     ///
-    /// - Returns: whether no turn runs any more; if not, a `finish` will say so.
+    /// - Returns: whether no turn is running. Otherwise a later `finish` reports the seal.
     package mutating func seal() -> Bool {
         if phase == .open || phase == .held { phase = .sealed }
         return isSealed
     }
 
-    /// Lets no more turns begin, and refuses whoever comes.
+    /// Stops starting turns and refuses new calls.
     ///
-    /// - Returns: the sendings that wait: they were not executed and never will be.
+    /// - Returns: the queued attempts, which will never be executed.
     package mutating func suspend() -> [TurnID] {
         guard phase == .open || phase == .held || phase == .sealed else { return [] }
         phase = .suspended
         return removeWaiting()
     }
 
-    /// Lets turns begin: after an aborted move, once a held activation goes into service, or its side has quorum again.
+    /// Opens the gate after an aborted move, when a held activation enters service, or when quorum returns.
     ///
-    /// - Returns: the turns that begin now.
+    /// - Returns: the turns to start now.
     package mutating func open() -> [Turn] {
         guard phase == .sealed || phase == .held || phase == .suspended else { return [] }
         phase = .open
         return startNext()
     }
 
-    /// The same after a seal alone: what was suspended meanwhile stays so.
+    /// Opens a sealed gate. A gate that was suspended in the meantime stays suspended.
     package mutating func unseal() -> [Turn] { phase == .sealed ? open() : [] }
 
-    /// The process goes on elsewhere: everyone who waits is redirected, and everyone who comes.
+    /// Redirects all queued and future calls to the new host.
     ///
-    /// - Returns: the sendings to redirect; `nil` while a turn runs or the gate is open, and then nothing changed.
+    /// - Returns: the attempts to redirect. While a turn runs or the gate is open, returns `nil` and changes nothing.
     package mutating func redirect(to route: Route) -> [TurnID]? {
         guard running.isEmpty, phase == .sealed || phase == .held || phase == .suspended else { return nil }
         phase = .moved(route)
         return removeWaiting()
     }
 
-    /// Ends the process: nothing begins any more.
+    /// Closes the gate permanently.
     ///
-    /// - Returns: sendings that were not executed and never will be, and turns whose tasks are to be cancelled; each of
-    ///   these still says `finish`.
+    /// - Returns: the attempts that will never be executed, and the turns to cancel. Each cancelled turn must still
+    ///   call `finish`.
     package mutating func stop() -> (refused: [TurnID], cancelled: [TurnID]) {
         if movedTo == nil { phase = .stopped }
         return (removeWaiting(), running.turns)
@@ -284,7 +281,7 @@ extension Gate {
 
     private mutating func removeWaiting() -> [TurnID] { box.isEmpty ? [] : traffic.waiting.removeAll() }
 
-    /// Goes on under a higher epoch; a lower one is ignored.
+    /// Adopts a higher epoch; a lower one is ignored.
     ///
     /// - Parameter continuation: `newLine` if another activation may have executed calls in between.
     package mutating func take(_ newer: Epoch, as continuation: Continuation) {
@@ -297,28 +294,28 @@ extension Gate {
 // MARK: - The window
 
 extension Gate {
-    /// What a copy of the process's state must carry.
+    /// A snapshot of the gate, to go with a copy of the process's state.
     ///
-    /// - Returns: `nil` while a turn runs: the state would be neither before nor after it.
+    /// - Returns: `nil` while a turn runs, because the state is inconsistent then.
     package func copy() -> GateCopy? {
         running.isEmpty ? traffic.window.copy(epoch: epoch, version: version, since: since) : nil
     }
 
-    /// The time of a request is over, or the node needs the room.
+    /// Evicts a request because it expired or the node needs memory.
     ///
-    /// - Returns: whether the window knew it.
+    /// - Returns: whether it was in the window.
     package mutating func forget(_ request: RequestID) -> Bool {
         box.isEmpty ? false : traffic.window.forget(request, within: limits)
     }
 
-    /// The node needs the room of a reply: only *executed* is kept.
+    /// Drops a cached reply to free memory, but remembers that the request was executed.
     ///
     /// - Returns: the bytes that were freed.
     package mutating func dropReply(to request: RequestID) -> Int {
         box.isEmpty ? 0 : traffic.window.dropReply(to: request)
     }
 
-    /// A caller's incarnation left the settled view: what the window has forgotten of it needs no telling apart any more.
+    /// Makes a caller's watermark reclaimable after its incarnation has left the settled view.
     package mutating func callerLeft(_ caller: Incarnation) {
         if !box.isEmpty { traffic.window.callerLeft(caller) }
     }
@@ -342,7 +339,7 @@ extension KeptReply {
 // MARK: - Equality
 
 extension Gate {
-    /// Whether anything ever waited makes no difference.
+    /// Equality ignores whether `box` has been allocated.
     package static func == (left: Self, right: Self) -> Bool {
         left.epoch == right.epoch && left.since == right.since && left.version == right.version
             && left.phase == right.phase && left.isConcurrent == right.isConcurrent && left.running == right.running

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a gate knows about the past: part of every copy of a process's state, taken between the same two turns.
+/// A gate's history. It is part of every copy of a process's state, and is taken between the same two turns.
 ///
-/// A copy without it would execute again what its state already holds.
+/// Without it, a copy would re-execute requests that its state already includes.
 package struct GateCopy: Hashable, Sendable {
     package var epoch: Epoch
     /// Turns finished since the process was first activated.
     package var version: UInt64
-    /// Where the unbroken line of states began.
+    /// The first epoch of the unbroken state history.
     package var since: Epoch
     /// Oldest first.
     package var replies: [RememberedReply]
-    /// In the order of the callers.
+    /// Sorted by caller.
     package var watermarks: [Watermark]
-    /// Callers without a watermark may have been forgotten too.
+    /// Requests of callers without a watermark may also have been evicted.
     package var forgotOthers: Bool
 
     package init(
@@ -29,7 +29,7 @@ package struct GateCopy: Hashable, Sendable {
     }
 }
 
-/// A request that was executed, and what is left of its reply.
+/// An executed request and its cached reply.
 package struct RememberedReply: Hashable, Sendable {
     package var request: RequestID
     package var reply: KeptReply
@@ -46,7 +46,7 @@ package enum KeptReply: Hashable, Sendable {
     case gone
 }
 
-/// The answer of an executed request, in the bytes that went out.
+/// The encoded reply of an executed request, as it was sent.
 package struct StoredReply: Hashable, Sendable {
     package var bytes: [UInt8]
     /// The bytes describe an error.
@@ -58,7 +58,7 @@ package struct StoredReply: Hashable, Sendable {
     }
 }
 
-/// The highest sequence of one caller that the window has forgotten: nothing at or below it can be told apart any more.
+/// The highest evicted sequence of one caller. An unknown request at or below it may have been executed.
 package struct Watermark: Hashable, Sendable {
     package var caller: Incarnation
     package var sequence: UInt64
@@ -69,10 +69,10 @@ package struct Watermark: Hashable, Sendable {
     }
 }
 
-/// How an activation relates to the copy it begins with.
+/// How an activation relates to the copy it starts from.
 package enum Continuation: Hashable, Sendable {
-    /// The copy holds every acknowledged effect (a move, a promotion of a synchronous copy): the line goes on.
+    /// The copy includes every acknowledged effect, as after a move or the promotion of a synchronous replica.
     case unbroken
-    /// Effects after the copy may be lost: a new line begins with this activation.
+    /// Effects after the copy may be lost, so this activation starts a new history.
     case newLine
 }

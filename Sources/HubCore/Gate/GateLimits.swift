@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The bounds of one gate. A node has a gate for each of its processes, so they are kept small.
+/// The limits of one gate. The fields are small because a node has a gate for every process.
 package struct GateLimits: Hashable, Sendable {
     /// Calls that run or wait while the gate is open.
     package var mailbox: UInt32
     /// Calls that wait while it is held or sealed.
     package var parked: UInt32
-    /// Requests whose replies are remembered.
+    /// Requests in the reply window.
     package var windowEntries: UInt32
     package var windowReplyBytes: UInt32
-    /// Callers whose forgotten requests are told apart.
+    /// Callers with a watermark.
     package var windowCallers: UInt32
 
     package init(

@@ -2,15 +2,15 @@
 
 internal import DequeModule
 
-/// What a process remembers of the requests it executed for callers that might send them again.
+/// A cache of executed requests and their replies, used to deduplicate retries.
 ///
-/// Bounded three ways: requests, bytes of their replies, callers with a watermark. What it forgets it marks, so that
-/// *never seen* and *forgotten* are not confused.
+/// It limits the requests, the reply bytes and the callers with a watermark. Watermarks record evictions, so that an
+/// evicted request is not mistaken for a new one.
 struct ReplyWindow: Hashable, Sendable {
     private var replies: [RequestID: KeptReply] = [:]
     /// Oldest first.
     private var order: Deque<RequestID> = []
-    /// Those whose replies are whole, oldest first.
+    /// The requests whose replies are still cached, oldest first.
     private var whole: Deque<RequestID> = []
     private var watermarks: [Incarnation: UInt64] = [:]
     private var forgotOthers = false
@@ -22,7 +22,7 @@ struct ReplyWindow: Hashable, Sendable {
         replies.isEmpty ? nil : replies[request]
     }
 
-    /// Whether the window may have known the request once.
+    /// Whether the request may have been evicted.
     func mayHaveForgotten(_ request: RequestID) -> Bool {
         guard let highest = watermarks[request.caller] else { return forgotOthers }
         return request.sequence <= highest
@@ -34,9 +34,9 @@ struct ReplyWindow: Hashable, Sendable {
         evict(to: limits)
     }
 
-    /// Forgets a request, because its time is over or its node needs the room.
+    /// Evicts a request because it expired or the node needs memory.
     ///
-    /// - Returns: whether it was known.
+    /// - Returns: whether it was in the window.
     mutating func forget(_ request: RequestID, within limits: GateLimits) -> Bool {
         guard let kept = replies.removeValue(forKey: request) else { return false }
         order.removeFirst(request)
@@ -57,7 +57,7 @@ struct ReplyWindow: Hashable, Sendable {
         return kept.byteCount
     }
 
-    /// The caller's life is over: what the window still holds is answered from it, everything else of it is forgotten.
+    /// Handles the end of a caller's incarnation. Its cached requests are still answered; others count as evicted.
     mutating func callerLeft(_ caller: Incarnation) {
         guard watermarks[caller] != nil else { return }
         watermarks[caller] = .max
@@ -91,8 +91,8 @@ struct ReplyWindow: Hashable, Sendable {
         }
     }
 
-    /// Gives up the marks of callers whose lives are over if there is no room for another one; if that isn't enough, the
-    /// new caller goes without. Whoever has no mark from then on counts as forgotten.
+    /// Makes room for a watermark by dropping those of departed callers. If that is not enough, the new caller gets
+    /// none. From then on, unknown requests of callers without a watermark count as evicted.
     private mutating func makeRoom(within limits: GateLimits) -> Bool {
         if watermarks.count < Int(limits.windowCallers) { return true }
         forgotOthers = true
@@ -102,7 +102,7 @@ struct ReplyWindow: Hashable, Sendable {
 }
 
 extension Deque where Element: Equatable {
-    /// Removes the first element that equals `element`; quick where it is among the first.
+    /// Removes the first element that equals `element`; fast if it is near the front.
     mutating func removeFirst(_ element: Element) {
         if first == element {
             removeFirst()
@@ -113,7 +113,6 @@ extension Deque where Element: Equatable {
 }
 
 extension ReplyWindow {
-    /// The window of an activation that begins with a copy.
     init(_ copy: GateCopy, within limits: GateLimits) {
         forgotOthers = copy.forgotOthers
         for watermark in copy.watermarks { mark(watermark.caller, watermark.sequence, within: limits) }

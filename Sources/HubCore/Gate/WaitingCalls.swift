@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// The calls that wait for their turns, and the further sendings of requests that wait or run.
+/// The queued calls, and the retries of requests that are queued or running.
 struct WaitingCalls: Hashable, Sendable {
     /// In the order they arrived.
     private var queue: Deque<Turn> = []
@@ -20,12 +20,11 @@ struct WaitingCalls: Hashable, Sendable {
         if let request = call.request { begin(request, as: call.id) }
     }
 
-    /// Notes that a request is under way.
     mutating func begin(_ request: RequestID, as turn: TurnID) {
         underWay.set(request, RequestUnderWay(turn: turn))
     }
 
-    /// - Returns: `false` if too many sendings of the request wait already.
+    /// - Returns: `false` if too many attempts of the request are already waiting.
     mutating func join(_ request: RequestID, _ turn: TurnID) -> Bool {
         guard let count = underWay[request]?.joined.count, count < Limits.joinedSendings else { return false }
         underWay[request]?.joined.append(turn)
@@ -36,14 +35,14 @@ struct WaitingCalls: Hashable, Sendable {
 
     /// Ends a request that ran.
     ///
-    /// - Returns: the sendings that joined it.
+    /// - Returns: the attempts that joined it.
     mutating func end(_ request: RequestID) -> [TurnID] {
         underWay.remove(request)?.joined ?? []
     }
 
     /// Empties the queue.
     ///
-    /// - Returns: every sending that waited for a turn.
+    /// - Returns: every attempt that waited for a turn.
     mutating func removeAll() -> [TurnID] {
         var sendings: [TurnID] = []
         while let call = popFirst() {
@@ -55,15 +54,15 @@ struct WaitingCalls: Hashable, Sendable {
 }
 
 extension WaitingCalls {
-    /// Takes out a call from this node that waits.
+    /// Removes a queued local call.
     mutating func withdraw(_ turn: TurnID) -> Withdrawn {
         Withdrawn(refused: removeQueued(turn) ? [turn] : [])
     }
 
-    /// Takes out one sending of a request.
+    /// Removes one attempt of a request.
     ///
-    /// A caller has at most one sending whose answer can still reach it, the newest; so the newest decides about the
-    /// request, and an older one that goes leaves it to the others.
+    /// Only the reply to the newest attempt can still reach the caller. Withdrawing that attempt abandons the request;
+    /// withdrawing an older one does not.
     mutating func withdraw(_ turn: TurnID, of request: RequestID) -> Withdrawn {
         guard let entry = underWay[request] else { return Withdrawn() }
         if turn == entry.newest { return abandon(request, entry) }
@@ -73,7 +72,7 @@ extension WaitingCalls {
         return Withdrawn(refused: [turn])
     }
 
-    /// The caller gave up on the request: one that waits leaves; one that runs is cancelled and still ends by itself.
+    /// Removes the request if it is queued. A running request is cancelled and finishes on its own.
     private mutating func abandon(_ request: RequestID, _ entry: RequestUnderWay) -> Withdrawn {
         guard removeQueued(entry.turn) else {
             underWay[request]?.joined = []
@@ -83,7 +82,7 @@ extension WaitingCalls {
         return Withdrawn(refused: [entry.turn] + entry.joined)
     }
 
-    /// The sending that waits in the queue goes; the next one of the request takes its place.
+    /// Replaces the queued attempt with the request's next attempt.
     private mutating func replaceFirst(of request: RequestID, _ entry: RequestUnderWay) -> Withdrawn {
         guard let index = queue.firstIndex(where: { $0.id == entry.turn }), let next = entry.joined.first else {
             return Withdrawn()
@@ -102,9 +101,9 @@ extension WaitingCalls {
 
 /// A request that waits or runs.
 private struct RequestUnderWay: Hashable, Sendable {
-    /// The sending that waits in the queue or runs.
+    /// The attempt that is queued or running.
     var turn: TurnID
-    /// Those that came later, in order.
+    /// Later attempts, in order.
     var joined: [TurnID] = []
 
     var newest: TurnID { joined.last ?? turn }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A closure that a hub runs when something happens: told by ``on(_:id:priority:_:)``, or asked to change a child before
-/// it is activated by ``alter(id:priority:_:)``.
+/// A closure that a hub runs on an event. Use ``on(_:id:priority:_:)`` to observe events, or ``alter(id:priority:_:)``
+/// to change a child before it is activated.
 ///
-/// Hooks of a key run one after another, those of higher priority first, then in the order of registration. Each has five
-/// seconds; one that throws or takes longer is logged and counted, and never breaks what it was told of. Until one that took
-/// longer returns, it is told nothing else. None is waited for, but for ``HookKey/preChildrenStart`` and those made by
-/// ``alter(id:priority:_:)``, which delay only the children they concern.
+/// The hooks of a key run one at a time, highest priority first, then in order of registration. Each has five seconds.
+/// A hook that throws or times out is logged and counted, and never fails the operation that triggered it. A hook that
+/// timed out receives no more events until it returns. The hub waits only for ``HookKey/preChildrenStart`` and
+/// ``alter(id:priority:_:)`` hooks, and these delay only the affected children.
 public struct Hook: Sendable {
-    /// Unique among the hooks of its key.
+    /// An identifier that is unique among the hooks of the same key.
     public let id: String
     public let priority: Int
     /// The name of the key it is registered for.
@@ -21,7 +21,7 @@ public struct Hook: Sendable {
         case altering(@Sendable (inout Child, ActivationCause) async throws -> Void)
     }
 
-    /// A closure that is told what happened.
+    /// Creates a hook that observes the events of a key.
     public static func on<Payload: Sendable>(
         _ key: HookKey<Payload>, id: String, priority: Int = 0,
         _ body: @escaping @Sendable (Payload) async throws -> Void
@@ -33,11 +33,11 @@ public struct Hook: Sendable {
         return Hook(id: id, priority: priority, key: key.name, body: .told(told))
     }
 
-    /// A closure that may change a child on its host before each activation: its arguments, metadata and tags.
+    /// Creates a hook that can change a child's arguments, metadata and tags on its host before each activation.
     ///
-    /// It runs before a start, a restart, a move to this node and a takeover from a lost one. What it changes counts for that
-    /// activation: the process sees it in its `context`, while lookups go on showing what the child was started with, and
-    /// the next activation begins with that again. Whatever else it changes is ignored.
+    /// The hook runs before a start, a restart, a move to this node and a failover. Changes apply to that activation
+    /// only, and the process sees them in its `context`. Lookups and the next activation use the original values.
+    /// Changes to other properties are ignored.
     public static func alter(
         id: String, priority: Int = 0,
         _ body: @escaping @Sendable (inout Child, ActivationCause) async throws -> Void
@@ -48,9 +48,9 @@ public struct Hook: Sendable {
     package static let alterKey = "childDataAlter"
 }
 
-/// What hooks are registered for, and what they are told.
+/// Identifies an event that hooks can observe, and the type of its payload.
 ///
-/// A key of your own is a name and a type: `HookKey<Invoice>("invoicePaid")`.
+/// To define your own key, give it a name and a payload type: `HookKey<Invoice>("invoicePaid")`.
 public struct HookKey<Payload: Sendable>: Hashable, Sendable {
     public let name: String
     public init(_ name: String) { self.name = name }

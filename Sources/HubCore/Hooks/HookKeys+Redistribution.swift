@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What is told while children find their places after a member came or went.
+// Hooks for the redistribution of children after a member joins or leaves.
 
 extension HookKey where Payload == NodesRedistribution {
-    /// A member came or went, and this node begins to give children away or to take some over.
+    /// A member joined or left, and this node is about to move children away or take some over.
     public static var preNodesRedistribution: Self { Self("preNodesRedistribution") }
-    /// This node has done so. What could not be moved is tried again later.
+    /// This node finished redistributing children. Failed moves are retried later.
     public static var postNodesRedistribution: Self { Self("postNodesRedistribution") }
 }
 
-/// Why children change places.
+/// The membership change that caused a redistribution.
 public struct NodesRedistribution: Hashable, Sendable {
     public var member: Member
     public var change: Change
@@ -26,14 +26,14 @@ public struct NodesRedistribution: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ChildrenRedistribution {
-    /// Children are about to leave this node for another, or to be taken over by it from one that is lost.
+    /// Children are about to move off this node, or this node is about to take them over from a lost node.
     public static var preChildrenRedistribution: Self { Self("preChildrenRedistribution") }
 }
 
-/// Children that change places.
+/// Children that are about to change nodes.
 public struct ChildrenRedistribution: Hashable, Sendable {
     public var children: [ChildID]
-    /// Where they shall run.
+    /// The destination node.
     public var to: NodeName
 
     public init(children: [ChildID], to: NodeName) {
@@ -43,11 +43,11 @@ public struct ChildrenRedistribution: Hashable, Sendable {
 }
 
 extension HookKey where Payload == LockState {
-    /// Children of this node begin to change places, or all have found theirs. Starts, stops and calls go on meanwhile.
+    /// This node started or finished redistributing children. Starts, stops and calls are not blocked meanwhile.
     public static var lockChanged: Self { Self("lockChanged") }
 }
 
-/// Whether children change places.
+/// Whether children are being redistributed.
 public struct LockState: Hashable, Sendable {
     public var isLocked: Bool
 
@@ -55,14 +55,14 @@ public struct LockState: Hashable, Sendable {
 }
 
 extension HookKey where Payload == PartitionState {
-    /// This node's side of the cluster lost its quorum and seals its children, or has it again.
+    /// This node's side of the cluster lost or regained quorum. Without quorum, its children are sealed.
     public static var partitionChanged: Self { Self("partitionChanged") }
 }
 
 /// Whether a side of the cluster may run children.
 public struct PartitionState: Hashable, Sendable {
     public var isPartitioned: Bool
-    /// How many members this node sees, and how many there were at most, less those that left.
+    /// The number of members that this node sees. `size` is the peak number, minus the members that left.
     public var members: Int
     public var size: Int
 
@@ -74,16 +74,16 @@ public struct PartitionState: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ScoreboardUpdate {
-    /// A member told how busy it is, for a distribution that looks at load, as `.loadBalancer()` does.
+    /// A member reported its load. Only fires with a load-aware distribution, such as `.loadBalancer()`.
     public static var scoreboardUpdated: Self { Self("scoreboardUpdated") }
 }
 
-/// How busy a member is.
+/// A member's load report.
 public struct ScoreboardUpdate: Hashable, Sendable {
     public var node: NodeName
-    /// 0 to 1, with what it measured before.
+    /// The load from 0 to 1, as a weighted average of recent measurements.
     public var load: Double
-    /// What was known of it until now; `nil` if that was nothing.
+    /// The previous load, or `nil` if none was known.
     public var before: Double?
 
     public init(node: NodeName, load: Double, before: Double? = nil) {
@@ -94,6 +94,6 @@ public struct ScoreboardUpdate: Hashable, Sendable {
 }
 
 extension HookKey where Payload == HubID {
-    /// The hub begins to end on this node: its children move to other members or are stopped.
+    /// The hub is shutting down on this node. Its children move to other members or are stopped.
     public static var hubShutdown: Self { Self("hubShutdown") }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What is told when lookups of this node show something new about where a child runs. A row that stays as it is tells nothing.
+// Hooks for changes to a child's location, as this node's lookups show it. An unchanged row fires no hook.
 
 extension HookKey where Payload == RegisteredChild {
-    /// A child runs on a node, of which lookups did not say so before.
+    /// Lookups now show a child on a node where they did not before.
     public static var registryInserted: Self { Self("registryInserted") }
-    /// A child runs on a node no longer: it was stopped, moved, or its node was lost.
+    /// A child no longer runs on a node, because it was stopped, it moved, or the node was lost.
     public static var registryRemoved: Self { Self("registryRemoved") }
-    /// A child has a new instance on the node where it ran: it was started again, or goes on under another epoch.
+    /// A child restarted on the same node, or continues there under a new epoch.
     public static var registryUpdated: Self { Self("registryUpdated") }
 }
 

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What is told while children start, beside `preChildrenStart` and `activated`.
+// Hooks for starts, in addition to `preChildrenStart` and `activated`.
 
 extension HookKey where Payload == Child {
-    /// What a child is made from on this node, after all hooks of ``Hook/alter(id:priority:_:)`` changed it. They are listed
-    /// and removed by this key.
+    /// Reports a child on this node after all ``Hook/alter(id:priority:_:)`` hooks have changed it. Also use this key
+    /// to list and remove those hooks.
     public static var childDataAlter: Self { Self(Hook.alterKey) }
 }
 
 extension HookKey where Payload == ChildrenStarted {
-    /// Children were started on this node, or could not be; lookups do not show them yet.
+    /// Children started or failed to start on this node. Lookups do not show them yet.
     public static var postChildrenStart: Self { Self("postChildrenStart") }
 }
 
-/// Children whose instances were ordered on this node, and what became of them.
+/// The results of starting children on this node.
 public struct ChildrenStarted: Hashable, Sendable {
     public var started: [ChildID]
     public var failed: [Failure]
@@ -23,7 +23,7 @@ public struct ChildrenStarted: Hashable, Sendable {
         self.failed = failed
     }
 
-    /// A child of which no instance could be made. Unless its start falls with that, it is tried again.
+    /// A child whose instance could not be created. The hub retries, unless the failure rolls back the start.
     public struct Failure: Hashable, Sendable {
         public var child: ChildID
         public var why: String
@@ -41,11 +41,11 @@ extension HookKey where Payload == [ActivatedChild] {
 }
 
 extension HookKey where Payload == ForwardedStart {
-    /// This node was asked to start children that belong elsewhere, and passed the request on.
+    /// This node forwarded a start request for children that another node owns.
     public static var forwardedMigration: Self { Self("forwardedMigration") }
 }
 
-/// Children whose start was passed on.
+/// Children whose start was forwarded.
 public struct ForwardedStart: Hashable, Sendable {
     public var children: [ChildID]
     public var to: NodeName

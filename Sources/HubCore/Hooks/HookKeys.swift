@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What hooks can be registered for, and what they are told.
+// Hook keys and their payloads.
 
 extension HookKey where Payload == Member {
-    /// A node joins the hub; nothing was done about it yet.
+    /// A node joined the hub, and redistribution has not started yet.
     public static var preClusterJoin: Self { Self("preClusterJoin") }
     /// The node that joined is in the settled view, and children move to it.
     public static var postClusterJoin: Self { Self("postClusterJoin") }
-    /// A node left the settled view; nothing was done about it yet.
+    /// A node left the settled view, and redistribution has not started yet.
     public static var preClusterLeave: Self { Self("preClusterLeave") }
-    /// What the node that left had run was placed elsewhere.
+    /// The children of the node that left have been placed elsewhere.
     public static var postClusterLeave: Self { Self("postClusterLeave") }
 }
 
@@ -48,7 +48,7 @@ public struct ChildrenMigrated: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ActivatedChild {
-    /// An instance of this node executes calls from now on (S13: once per activation).
+    /// An instance on this node started serving calls (S13: once per activation).
     public static var activated: Self { Self("activated") }
 }
 
@@ -84,13 +84,13 @@ public struct DeactivatedChild: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ResolvedConflict {
-    /// Two activations of a child met, as after a split, and one of them goes on.
+    /// Two activations of a child conflicted, for example after a partition, and one of them was kept.
     public static var conflictResolved: Self { Self("conflictResolved") }
 }
 
 public struct ResolvedConflict: Hashable, Sendable {
     public var child: ChildID
-    /// The epoch of the activation that goes on, and of the one that ended.
+    /// The epoch of the activation that continues. `ended` is the epoch of the other one.
     public var kept: Epoch
     public var ended: Epoch
 
@@ -102,7 +102,7 @@ public struct ResolvedConflict: Hashable, Sendable {
 }
 
 extension HookKey where Payload == QuarantinedChild {
-    /// A child failed too often and is not restarted for a while.
+    /// A child failed ``RestartSettings/failingAfter`` times in a row. The hub keeps restarting it with backoff.
     public static var childQuarantined: Self { Self("childQuarantined") }
 }
 
@@ -117,8 +117,8 @@ public struct QuarantinedChild: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ChildID {
-    /// A child of this node was declared, and no member's configuration names it any more.
+    /// A declared child on this node is no longer in any member's configuration.
     public static var childUndeclared: Self { Self("childUndeclared") }
-    /// A child that was stopped long ago came back with a member that was away, and was dropped again.
+    /// A returning member still had a child that was stopped long ago, and the hub dropped that child.
     public static var droppedAsStopped: Self { Self("droppedAsStopped") }
 }

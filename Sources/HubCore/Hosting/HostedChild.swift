@@ -1,45 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What this node does with one child that is its own to run: how far its instance is, and apart from that a move.
+/// The record of a child on this node: the phase of its instance, and its move if there is one.
 ///
-/// Only ``HostedChildren/change(_:_:)`` changes one, for others count what they do.
+/// Mutate it only through ``HostedChildren/change(_:_:)``, which keeps the counters in sync.
 package struct HostedChild: Hashable, Sendable {
     package let slot: SlotReference
     package var epoch: Epoch
     package var phase = Phase.queued
-    /// Hooks were told that it is activated, and are to be told when it no longer is.
+    /// Hooks were notified of the activation, so they must be notified of the deactivation.
     package var isActivated = false
-    /// It stands in the line of those that wait for a place among the leaving ones.
+    /// The child is in the queue of outgoing moves.
     package var waitsToLeave = false
-    /// Its instance was told to serve nobody: this side of the cluster lacks quorum, or did and is not sure of the child yet.
+    /// The instance refuses calls: this side lacks quorum, or regained it and has not ruled out a takeover yet.
     package var isSuspended = false
     package var cause: ActivationCause
-    /// Empty, or one element; behind what is small, so that no room is left between.
+    /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []
 
-    /// Whether the child has an instance, and what it does.
     package enum Phase: UInt8, Hashable, Sendable, CaseIterable {
-        /// It waits for a place among the parallel starts. → claiming, or gone
+        /// Held back by the limit on parallel starts. → claiming, or gone
         case queued
-        /// The authority was asked. → starting, queued, waiting, or gone
+        /// Waiting for the authority. → starting, queued, waiting, or gone
         case claiming
-        /// Its initializer runs. → hidden, active, ending, waiting, or gone
+        /// The initializer is running. → hidden, active, ending, waiting, or gone
         case starting
-        /// Its instance is made, and waits for the commit of its move. → opening, ending, or gone
+        /// The instance exists and waits for the commit of its move. → opening, ending, or gone
         case hidden
-        /// Its instance goes into service. → active, ending, or waiting
+        /// The instance is entering service. → active, ending, or waiting
         case opening
         /// → ending, waiting, or gone
         case active
-        /// Its instance ended; it is started again. → queued, or gone
+        /// Waiting to restart. → queued, or gone
         case waiting
-        /// Its instance is being stopped. → given, or gone
+        /// The instance is being stopped. → given, or gone
         case ending
-        /// It is another node's; what is left here is the record of its move. → waiting, queued, or gone
+        /// The child has moved; only the record of the move remains. → waiting, queued, or gone
         case given
     }
 
-    /// What few children have: an idle one pays a word for it.
+    /// Rarely used fields, boxed so that they cost an idle child one word.
     private struct Rare: Hashable, Sendable {
         var move: HostedMove?
         var history = RestartHistory()
@@ -83,7 +82,7 @@ package enum HostedMove: Hashable, Sendable {
     case arriving(MoveTarget)
 }
 
-/// A state that waits for an instance, since nobody runs the child.
+/// State that is kept for the next instance while the child is not running.
 package struct KeptState: Hashable, Sendable {
     package var state: HandedState
     package var since: Instant
@@ -94,7 +93,7 @@ package struct KeptState: Hashable, Sendable {
     }
 }
 
-// MARK: - What few have
+// MARK: - Rarely used fields
 
 extension HostedChild {
     package var move: HostedMove? {
@@ -115,7 +114,7 @@ extension HostedChild {
         set { note { $0.history = newValue } }
     }
 
-    /// When it is started again, while it waits.
+    /// When a waiting child restarts.
     package var restartAt: Instant {
         get { known.restartAt }
         set { note { $0.restartAt = newValue } }
@@ -127,80 +126,80 @@ extension HostedChild {
         set { note { $0.met = newValue } }
     }
 
-    /// The epoch under which its instance was made, if it was renewed since; else none. Word of its end may come under any
-    /// from there on: the instance may have ended before it was to go on under a later one.
+    /// The instance's original epoch if it was renewed, else `.none`. Its end may be reported under any epoch from this
+    /// one on, because it may have ended before a renewal reached it.
     package var begun: Epoch {
         get { known.begun }
         set { note { $0.begun = newValue } }
     }
 
-    /// The epoch under which an instance that was made in secret asked to own the child; else none.
+    /// The epoch under which a hidden instance claimed ownership, else `.none`.
     package var claimed: Epoch {
         get { rare.isEmpty ? .none : rare[0].claimed }
         set { note { $0.claimed = newValue } }
     }
 
-    /// Moves of it that failed in a row.
+    /// The number of consecutive failed moves.
     package var failedMoves: UInt8 {
         get { known.failedMoves }
         set { note { $0.failedMoves = newValue } }
     }
 
-    /// It does not leave before.
+    /// The earliest time for the next move.
     package var staysUntil: Instant {
         get { known.staysUntil }
         set { note { $0.staysUntil = newValue } }
     }
 
-    /// One more than the turns that its instance had finished when it was last asked; 0 if it never was.
+    /// The instance's finished turns plus one, as last counted; 0 if not counted.
     package var turns: UInt64 {
         get { known.turns }
         set { note { $0.turns = newValue } }
     }
 
-    /// Until when the instance that this one met may say how far it came; `nil` if it met none.
+    /// The deadline for a conflicting instance to report its turn count; `nil` if there is no conflict.
     package var countedUntil: Instant? {
         get { rare.isEmpty ? nil : rare[0].countedUntil }
         set { note { $0.countedUntil = newValue } }
     }
 
-    /// The epoch of that instance.
+    /// The epoch of the conflicting instance.
     package var rival: Epoch {
         get { known.rival }
         set { note { $0.rival = newValue } }
     }
 
-    /// What its next instance begins with, instead of its arguments alone.
+    /// The state to restore into the next instance.
     package var state: KeptState? {
         get { rare.isEmpty ? nil : rare[0].state }
         set { note { $0.state = newValue } }
     }
 
-    /// How long its turns may take to end once it is to move.
+    /// How long running turns may take to finish before a move.
     package var retention: Duration {
         get { known.retention }
         set { note { $0.retention = newValue } }
     }
 
-    /// Its initializer waits for the hub, and so keeps no place among the starts.
+    /// The initializer is waiting for the hub, so it does not count toward the limit on parallel starts.
     package var waitsForHub: Bool {
         get { known.waitsForHub }
         set { note { $0.waitsForHub = newValue } }
     }
 
-    /// Somebody asked for another instance: one is made when this one has ended.
+    /// A restart was requested. The next instance starts after this one ends.
     package var isToRestart: Bool {
         get { known.isToRestart }
         set { note { $0.isToRestart = newValue } }
     }
 
-    /// It ends when a turn has that waits for its stop: for that it has ended.
+    /// One of the instance's own turns awaits its stop, so the stop is acknowledged before the instance ends.
     package var isLetGo: Bool {
         get { known.isLetGo }
         set { note { $0.isLetGo = newValue } }
     }
 
-    /// It takes in what another instance left: it does not move meanwhile.
+    /// The instance is merging a rival's state and must not move.
     package var isMerging: Bool {
         get { known.isMerging }
         set { note { $0.isMerging = newValue } }
@@ -212,19 +211,18 @@ extension HostedChild {
         set { note { $0.revision = newValue } }
     }
 
-    /// How often in a row it failed, as others are told while it does not run.
+    /// The consecutive failures, published while the child is not running.
     private var failures: UInt64 { rare.isEmpty ? 0 : UInt64(rare[0].history.failures) }
 }
 
-// MARK: - What follows
+// MARK: - Derived values
 
 extension HostedChild {
-    /// Whether an instance that is told of under this epoch is the one that it runs.
+    /// Whether an event with this epoch refers to the current instance.
     package func runs(_ epoch: Epoch) -> Bool {
         epoch == self.epoch || (begun != .none && begun <= epoch && epoch < self.epoch)
     }
 
-    /// There is no instance to stop.
     package var hasNoInstance: Bool {
         switch phase {
         case .queued, .claiming, .waiting, .given: true
@@ -232,7 +230,7 @@ extension HostedChild {
         }
     }
 
-    /// What the slice shows of it; `nil` while it is made in secret.
+    /// The copy to publish in the slice; `nil` for a hidden instance that is not prepared.
     package var copy: Copy? {
         switch move {
         case .leaving(let move):
@@ -254,11 +252,11 @@ extension HostedChild {
         }
     }
 
-    /// What the reconciler looks at.
+    /// The child's state for the reconciler.
     ///
     /// - Parameters:
-    ///   - lifeBegan: what was activated before ran for a life of this node that was declared dead.
-    ///   - lives: those of the members.
+    ///   - lifeBegan: older activations belong to an incarnation of this node that was declared dead.
+    ///   - lives: the incarnations of the members.
     package func fact(lifeBegan: Stamp, lives: Set<Incarnation>) -> OwnFact {
         switch move {
         case .leaving(let move):

@@ -2,13 +2,13 @@
 
 /// The records of the children that this node hosts.
 ///
-/// What a child does here changes in one place, ``change(_:_:)``, and everything that is counted follows from it.
+/// Records are mutated only through ``change(_:_:)``, which keeps the counters in sync.
 package struct HostedChildren: Hashable, Sendable {
-    /// By the slot of a child, the place of what this node does with it.
+    /// Maps a child's slot to the index of its record.
     private var places = Column<UInt32>()
     private var children = Pool<HostedChild?>(blank: nil)
     private var counts = Counts()
-    /// Of all activations whose records are gone.
+    /// The highest epoch of any removed record.
     package private(set) var highestEnded = Epoch.none
 
     package init() {}
@@ -23,28 +23,28 @@ package struct HostedChildren: Hashable, Sendable {
         var retried = 0
     }
 
-    /// Initializers under way, and claims to begin some; not those that wait for the hub themselves.
+    /// Running initializers and pending claims, except initializers that wait for the hub.
     package var starting: Int { counts.starting }
     /// Initializers that wait for the hub.
     package var waitingForHub: Int { counts.waiting }
-    /// Moves away that are under way.
+    /// Outgoing moves in progress.
     package var leaving: Int { counts.leaving }
-    /// Children that are made here in secret.
+    /// Incoming moves with a hidden instance.
     package var arriving: Int { counts.arriving }
-    /// Children of lost nodes of which no instance was made here yet.
+    /// Children of lost nodes that have not finished starting here.
     package var takenOver: Int { counts.takenOver }
-    /// Children whose move was put off, and is soon tried again.
+    /// Children whose move failed and will be retried soon.
     package var retried: Int { counts.retried }
     package var count: Int { children.count }
     package var capacity: Int { children.capacity }
-    /// Children that are here: without the records of those that have arrived elsewhere.
+    /// The number of records, except those of completed moves.
     package var present: Int { children.count - counts.arrived }
 }
 
 // MARK: - Reading
 
 extension HostedChildren {
-    /// What this node does with a child, read where it lies.
+    /// Borrows a record without copying it.
     @inline(__always)
     package subscript(place: UInt32) -> HostedChild? {
         _read { yield children[place] }
@@ -61,7 +61,7 @@ extension HostedChildren {
 // MARK: - Changing
 
 extension HostedChildren {
-    /// The one way in which what a child does here changes.
+    /// Mutates a record and updates the counters.
     @inline(__always)
     package mutating func change(_ place: UInt32, _ body: (inout HostedChild) -> Void) {
         var (before, after) = (Share.none, Share.none)
@@ -73,7 +73,6 @@ extension HostedChildren {
         if before != after { counts.move(before, after) }
     }
 
-    /// Takes a child in.
     package mutating func insert(_ child: HostedChild, slots: Int) -> UInt32 {
         places.extend(to: slots, with: .none)
         let place = children.insert(child)
@@ -82,7 +81,6 @@ extension HostedChildren {
         return place
     }
 
-    /// Forgets what this node did with a child.
     package mutating func remove(_ place: UInt32) -> HostedChild? {
         guard let child = children.remove(place) else { return nil }
         places[child.slot.slot.index] = .none
@@ -100,7 +98,7 @@ extension HostedChild {
     fileprivate mutating func change(_ body: (inout HostedChild) -> Void) { body(&self) }
 }
 
-/// In which counts a child takes part.
+/// The counters that a child contributes to.
 private struct Share: OptionSet {
     let rawValue: UInt8
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The target of a move. ``MoveTarget`` decides what comes next; here it is done.
+// The target side of a move: performs the actions of ``MoveTarget``.
 
 extension Hosting {
-    /// Somebody offers a child.
+    /// Handles a move offer.
     ///
-    /// - Returns: what is said to that; `nil` while its instance is being made.
+    /// - Returns: the response; `nil` if there is none yet, for example while the instance is being created.
     mutating func answer(to offer: WaitingOffer, _ hub: inout HubContext) -> MoveMessage? {
         let (child, epoch, makesFirst) = (offer.child, offer.epoch, offer.makesFirst)
-        // Who is not seen yet asks again in a moment.
+        // The source is not in the view yet and will retry.
         if makesFirst, !hub.memberLives.contains(offer.life) { return nil }
         if let slot = hub.registry.slot(of: child), let place = children.place(of: slot),
             let arriving = children[place]?.arriving
@@ -16,11 +16,12 @@ extension Hosting {
             if arriving.id == epoch {
                 return arriving.offered() == .accept ? .accepted(child, epoch, isMade: true) : nil
             }
-            // Its source gave it up and asks anew. Another source has another instance, and says nothing of this one.
+            // A newer offer replaces the old one only if it is from the same source. Another source has its own
+            // instance.
             if arriving.id < epoch, arriving.source == offer.source { discard(place, &hub) }
             return .declined(child, epoch)
         }
-        if isElsewhere(child, above: epoch, &hub) { return nil }  // its source is about to hear of that
+        if isElsewhere(child, above: epoch, &hub) { return nil }  // the source will learn this soon
         switch takes(child, epoch, &hub) {
         case .yes: break
         case .later where !waitingMoves.contains(epoch) && waitingMoves.count < Limits.waitingOffers:
@@ -45,10 +46,10 @@ extension Hosting {
 
     private var canArrive: Bool { arrivals.count + children.arriving < parallelMoves }
 
-    /// Whether there is a place for a child whose offer waits for one.
+    /// Whether a queued offer can be handled now.
     var canTakeMore: Bool { waitingOffers.count > 0 && canArrive }
 
-    /// The next offer that waited for a place, while there is one.
+    /// Dequeues the next offer if there is capacity for it.
     mutating func nextOffer(_ hub: inout HubContext) -> WaitingOffer? {
         guard hub.budget > 0, canArrive, let offer = waitingOffers.popFirst() else { return nil }
         hub.budget -= 1
@@ -56,7 +57,7 @@ extension Hosting {
         return offer
     }
 
-    /// Whether this node takes the child: it serves and knows the wish and the kind. Later, if it only has no place yet.
+    /// Accepts a desired child if this node is serving and knows its kind. Returns `later` if at capacity.
     private mutating func takes(_ child: ChildID, _ epoch: Epoch, _ hub: inout HubContext) -> Taking {
         guard hub.serves, hub.drain == nil, let slot = hub.registry.slot(of: child),
             hub.registry.desired(of: slot) == .running,
@@ -67,10 +68,10 @@ extension Hosting {
             guard let move = children[place]?.leaving, move.stage == .arrived, phase(place) == .given else {
                 return (children[place]?.epoch ?? .none) >= epoch && isCommitted(epoch, slot, &hub) ? .yes : .no
             }
-            drop(place, &hub)  // it comes back
+            drop(place, &hub)  // the child is moving back
         }
         if arrivals.contains(where: { $0.epoch == epoch }) { return .yes }
-        if isCommitted(epoch, slot, &hub) { return .no }  // a late copy of an offer that was taken, and perhaps used up
+        if isCommitted(epoch, slot, &hub) { return .no }  // a late duplicate; its epoch may be used already
         dropArrivals(&hub)
         guard canArrive else { return .later }
         let until = hub.now.advanced(by: Limits.arrival)
@@ -79,7 +80,7 @@ extension Hosting {
         return .yes
     }
 
-    /// Whether another node runs the child since.
+    /// Whether another node runs the child under a higher epoch.
     private mutating func isElsewhere(_ child: ChildID, above epoch: Epoch, _ hub: inout HubContext) -> Bool {
         guard let slot = hub.registry.slot(of: child) else { return false }
         var isElsewhere = false
@@ -97,7 +98,7 @@ extension Hosting {
         return isCommitted
     }
 
-    /// The hidden instance is there.
+    /// Handles the creation of a hidden instance.
     mutating func made(_ instance: InstanceID, _ hub: inout HubContext) {
         hub.budget -= 1
         guard let (place, _) = find(instance, &hub), var move = children[place]?.arriving, phase(place) == .starting
@@ -116,7 +117,7 @@ extension Hosting {
         }
     }
 
-    /// A hidden instance whose source says nothing asks in a while whether it is still wanted.
+    /// Schedules a check with the source that the hidden instance is still needed.
     private mutating func askSource(_ place: UInt32, _ hub: inout HubContext) {
         wake(place, at: hub.now.advanced(by: Limits.hiddenAsks), &hub)
     }
@@ -137,7 +138,7 @@ extension Hosting {
         if case .take(let state) = action { hub.step.hand(HandoverOrder(instance: instance, state: state)) }
     }
 
-    /// The hidden instance took the state in: that is shown, and the source commits when it sees it.
+    /// Publishes that the hidden instance has applied the state. The source commits when it sees that.
     mutating func took(_ instance: InstanceID, _ hub: inout HubContext) {
         guard let (place, _) = find(instance, &hub), var move = children[place]?.arriving, move.took() else { return }
         children.change(place) { $0.move = .arriving(move) }
@@ -146,7 +147,7 @@ extension Hosting {
         show(place, &hub)
     }
 
-    /// It is this node's now.
+    /// Opens the hidden instance, after claiming ownership if there is an authority.
     mutating func activate(_ slot: Slot, isRestored: Bool, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), phase(place) == .hidden, var move = children[place]?.arriving,
             let instance = instance(place, &hub)
@@ -161,7 +162,7 @@ extension Hosting {
         claimOpening(place, slot, under: epoch, &hub)
     }
 
-    /// The hidden instance goes into service.
+    /// Puts the hidden instance into service.
     mutating func open(_ place: UInt32, _ hub: inout HubContext) {
         guard let old = instance(place, &hub), let child = children[place] else { return }
         let own = isAboveAllEnded(old.epoch, &hub) ? old.epoch : hub.registry.mintEpoch(at: hub.now)
@@ -173,7 +174,7 @@ extension Hosting {
         hub.step.open(OpenOrder(instance: old, epoch: epoch, activation: child.activation(at: hub.now)))
     }
 
-    /// The hidden instance could not be made, or could not take the state in: its source is told, and goes on.
+    /// Declines the move after the hidden instance failed to start or to apply the state. The source keeps the child.
     mutating func failedInSecret(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {
         if let instance = instance(place, &hub), let move = child.arriving {
             hub.step.send(.move(.declined(instance.child, move.id)), to: move.source)
@@ -181,7 +182,7 @@ extension Hosting {
         drop(place, &hub)
     }
 
-    /// A hidden instance is not needed.
+    /// Discards a hidden instance that is no longer needed.
     mutating func discard(_ place: UInt32, _ hub: inout HubContext) {
         switch phase(place) {
         case .queued, .claiming: drop(place, &hub)
@@ -190,8 +191,8 @@ extension Hosting {
         }
     }
 
-    /// The epoch of a move is used once, by the life that took the offer: another one, or a second activation, mints its
-    /// own. So does this one, if it ran the child under another epoch since it took the offer (S2).
+    /// Consumes the epoch of an accepted move. Only the incarnation that accepted the offer may use it, only once, and
+    /// only if it has not run the child under another epoch since. Other activations mint their own (S2).
     mutating func takeArrival(of slot: Slot, under epoch: Epoch?, _ hub: inout HubContext) -> Epoch? {
         guard !arrivals.isEmpty else { return nil }
         let child = hub.registry.id(of: slot)
@@ -204,6 +205,6 @@ extension Hosting {
         return taken
     }
 
-    /// Places kept for children that never came are free again.
+    /// Releases expired reservations.
     mutating func dropArrivals(_ hub: inout HubContext) { arrivals.removeAll { $0.until <= hub.now } }
 }

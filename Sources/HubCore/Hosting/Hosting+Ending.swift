@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Instances that end: by order, or by themselves.
+// Stopping instances and handling their exits.
 
 extension Hosting {
     mutating func end(_ slot: Slot, _ cause: ReconcileOrder.StopCause, _ hub: inout HubContext) {
@@ -17,9 +17,9 @@ extension Hosting {
         }
     }
 
-    /// Orders the end of an instance. What comes after it is up to the child's move.
+    /// Orders an instance to stop. The child's move, if any, determines what happens next.
     ///
-    /// - Parameter leavesState: whether it met another instance that may merge its state.
+    /// - Parameter leavesState: whether a conflicting instance may merge its state.
     mutating func order(_ place: UInt32, _ cause: StopOrder.Cause, leavesState: Bool = false, _ hub: inout HubContext) {
         guard let instance = instance(place, &hub), let slot = children[place]?.slot.slot else { return }
         set(.ending, place)
@@ -30,7 +30,7 @@ extension Hosting {
         hub.step.stop(order)
     }
 
-    /// Whoever stops it is not to wait for its end, which waits for the stop.
+    /// Lets a stop complete before the instance ends, because one of the instance's turns is waiting for the stop.
     ///
     /// - Returns: the child whose stop may be acknowledged now.
     mutating func letGo(_ instance: InstanceID, _ hub: inout HubContext) -> Slot? {
@@ -39,7 +39,7 @@ extension Hosting {
         return slot
     }
 
-    /// What had not begun, was made in secret or is only a record goes.
+    /// Removes a pending start, a hidden instance or the record of a move.
     mutating func withdraw(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let child = children[place] else { return }
         switch child.phase {
@@ -52,7 +52,7 @@ extension Hosting {
         drop(place, &hub)
     }
 
-    /// Forgets what this node did with the child.
+    /// Removes the child's record and copy, and releases its ownership.
     mutating func drop(_ place: UInt32, _ hub: inout HubContext) {
         guard let child = children.remove(place) else { return }
         let slot = child.slot.slot
@@ -61,20 +61,20 @@ extension Hosting {
         release(hub.registry.id(of: slot), under: child.epoch, &hub)
     }
 
-    /// - Parameter sleeps: whether the child ended because nobody called it.
+    /// - Parameter sleeps: whether the instance ended because it was idle.
     mutating func ended(_ instance: InstanceID, _ reason: ExitReason, sleeps: Bool = false, _ hub: inout HubContext) {
         hub.budget -= 1
         guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
             let child = children[place], child.runs(instance.epoch)
         else { return }
         if child.isActivated {
-            // Before what follows it is begun.
+            // Report the deactivation before a successor starts.
             hub.step.announce(.deactivated(InstanceID(child: instance.child, epoch: child.epoch), reason))
             children.change(place) { $0.isActivated = false }
         }
         switch child.phase {
         case .ending where reason == .normal && hub.registry.desired(of: slot) == .running:
-            // It asked to be stopped while it was to move, or its node to leave.
+            // The instance asked to stop during a move or a shutdown.
             abandonMove(of: place, child, &hub)
             drop(place, &hub)
             hub.stopDesiring(of: slot, sleeps: sleeps)
@@ -102,9 +102,9 @@ extension Hosting {
         }
     }
 
-    /// While draining: stops a child that nobody takes, or for which there is no more time.
+    /// Stops a child during a drain if no member accepts it or the deadline has passed.
     ///
-    /// - Parameter owner: whom the strategy names for it.
+    /// - Parameter owner: the child's owner according to the strategy.
     mutating func stopLeft(_ slot: Slot, owner: NodeName?, _ hub: inout HubContext) -> Bool {
         guard let drain = hub.drain, let place = children.place(of: slot), let child = children[place] else {
             return false

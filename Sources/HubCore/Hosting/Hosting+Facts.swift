@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What the reconciler is told about a child, and what is left to do when it orders nothing.
+// Builds the reconciler's input, and resumes deferred work when it orders nothing.
 
 extension Hosting {
-    /// Its instance is being made, or runs where it belongs, and nobody else has a copy: there is nothing to do, and the
-    /// facts that say so need not be put together. What nearly every look finds.
+    /// The usual fast path, which skips building the facts: the instance is starting or runs on its owner, and no other
+    /// node has a copy.
     ///
-    /// - Parameter owner: of the child, once somebody asked: a strategy may take long.
+    /// - Parameter owner: caches the child's owner, because a strategy may be slow.
     mutating func isAtRest(_ slot: Slot, _ owner: inout NodeName??, _ hub: inout HubContext) -> Bool {
         guard hub.drain == nil, let place = children.place(of: slot), hub.registry.desired(of: slot) == .running,
             !hub.registry.hasForeignCopy(slot), children[place]?.move == nil
@@ -39,7 +39,7 @@ extension Hosting {
         if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
         let hosted = children.place(of: slot).flatMap { children[$0] }
         let own = hosted?.fact(lifeBegan: hub.lifeBegan, lives: hub.memberLives) ?? .nothing
-        // A cordoned node keeps also what was placed there.
+        // A cordoned node also keeps the children that were placed on it.
         let isCordoned = hub.view?[hub.node]?.service == .damped
         let isAtHome = hub.drain == nil && (isCordoned || !hub.candidates.movesOnJoin)
         let isPlaced = hub.registry.isPlaced(slot) && !(isCordoned && hub.registry.placedOn(slot).contains(hub.node))
@@ -54,7 +54,7 @@ extension Hosting {
         return facts
     }
 
-    /// Begins what this node owes the child and had put off: a restart whose time has come, or the end of a record.
+    /// Resumes deferred work: a restart that is due, or the next step of a move.
     mutating func resume(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let child = children[place] else { return }
         switch child.move {

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The source of a move: where a child goes from running to moving. ``MoveSource`` decides what comes next; here it is done.
-// What stands in the slices counts; messages only ask, and carry the state.
+// The source side of a move: performs the actions of ``MoveSource``. The slices are authoritative; messages only carry
+// requests and state.
 
 extension Hosting {
     private var canLeave: Bool { children.leaving < movesAtOnce }
 
-    /// A state did not reach its target in time: on a busy machine fewer at once arrive sooner.
+    /// Halves the concurrency after a transfer timed out. On a busy machine, fewer transfers finish sooner.
     private mutating func moveFewer() { movesAtOnce = max(1, movesAtOnce / 2) }
 
-    /// While there is room among the leaving ones: whether somebody waits for it.
+    /// Whether a queued move can start now.
     var canMoveMore: Bool { canLeave && moveQueue.count > 0 }
 
-    /// The next child that waited for a place among the leaving ones, while there is one.
+    /// Dequeues the next child to move if there is capacity for it.
     mutating func nextToLeave(_ hub: inout HubContext) -> Slot? {
         while hub.budget > 0, canLeave, let reference = moveQueue.popFirst() {
             hub.budget -= 1
@@ -23,7 +23,6 @@ extension Hosting {
         return nil
     }
 
-    /// Changes the source's half of a child's move.
     private mutating func change<R>(_ place: UInt32, _ body: (inout MoveSource) -> R) -> R? {
         guard var move = children[place]?.leaving else { return nil }
         let result = body(&move)
@@ -31,7 +30,7 @@ extension Hosting {
         return result
     }
 
-    /// The child belongs elsewhere, and is here.
+    /// Starts, queues or retries the move of a local child that belongs on another node.
     mutating func considerMove(_ slot: Slot, to owner: NodeName, _ hub: inout HubContext) {
         mergeWaiting(slot, &hub)
         guard let place = children.place(of: slot), let child = children[place] else { return }
@@ -40,7 +39,7 @@ extension Hosting {
             return
         }
         guard child.phase == .active || child.phase == .waiting, !child.isSuspended, !child.isMerging else { return }
-        // A node that is to be empty asks the strategy anew.
+        // A draining node consults the strategy again without waiting.
         if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0 { return resumeWaiting(place, &hub) }
         guard canLeave else {
             if !child.waitsToLeave {
@@ -59,8 +58,8 @@ extension Hosting {
     }
 
     /// - Parameters:
-    ///   - tried: the targets that did not take it.
-    ///   - kept: its state, if it has no instance.
+    ///   - tried: the targets that did not take the child.
+    ///   - kept: the child's state, if it has no instance.
     private mutating func offer(
         _ place: UInt32, to target: NodeName, tried: [NodeName] = [], kept: HandedState? = nil, _ hub: inout HubContext
     ) {
@@ -82,7 +81,6 @@ extension Hosting {
         hub.step.send(.move(.offered(id, epoch, makesFirst: manner != .cold)), to: target)
     }
 
-    /// What the hub's strategy says about a child that is to move.
     private mutating func plan(_ child: HostedChild, to target: NodeName, _ hub: inout HubContext) -> MovePlan {
         if let usual = hub.settings.migration as? HotSwap { return usual.plan }
         guard let wished = hub.registry.child(of: child.slot.slot), let member = hub.view?[target] else { return .stay }
@@ -96,14 +94,14 @@ extension Hosting {
     private func manner(of child: HostedChild, _ plan: MovePlan, _ hub: inout HubContext) -> MoveManner {
         guard plan.isHot, let kind = hub.registry.kind(of: child.slot.slot) else { return .cold }
         if plan.handsOver, hub.settings.handovers.contains(kind) {
-            // Without a state here its target has to look for one, in copies and stores, as after a crash.
+            // With no state here, the target must recover it from replicas or the store, as after a crash.
             return child.phase == .active || child.state != nil ? .handover : .cold
         }
-        // Otherwise the old instance goes on until the new one is there, and only one may own the child.
+        // With `makeFirst` the instances overlap, but an authority allows only one owner.
         return hub.settings.authority == .asked ? .cold : .makeFirst
     }
 
-    /// The strategy has it stay for a while.
+    /// Postpones a move as the strategy requested.
     private mutating func put(off place: UInt32, for wait: Duration, _ hub: inout HubContext) {
         let until = hub.now.advanced(by: wait)
         children.change(place) { child in
@@ -114,7 +112,7 @@ extension Hosting {
         resumeWaiting(place, &hub)
     }
 
-    /// No answer came: asked once more, and then somebody else.
+    /// Resends an unanswered offer, or treats it as declined once the retries run out.
     private mutating func offerAgain(_ place: UInt32, _ hub: inout HubContext) {
         guard let move = children[place]?.leaving, let child = children[place], let id = instance(place, &hub)?.child
         else {
@@ -130,11 +128,10 @@ extension Hosting {
         hub.step.send(.move(.offered(id, move.epoch, makesFirst: move.manner != .cold)), to: move.target)
     }
 
-    /// The target takes the child.
     mutating func accepted(_ child: ChildID, _ epoch: Epoch, by peer: NodeName, isMade: Bool, _ hub: inout HubContext) {
         guard let place = leaving(child, under: epoch, to: peer, &hub) else {
             rivalAccepted(epoch, by: peer)
-            if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // nobody will ever ask for it
+            if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // the instance is not needed
             return
         }
         let (isRunning, mustLeave) = (phase(place) == .active, hub.drain?.leaves ?? false)
@@ -142,7 +139,6 @@ extension Hosting {
             change(place) { $0.accepted(isMade: isMade, isRunning: isRunning, mustLeave: mustLeave) }, place, &hub)
     }
 
-    /// Does what the source's half of a move says.
     private mutating func perform(_ action: MoveSource.Action?, _ place: UInt32, _ hub: inout HubContext) {
         guard let move = children[place]?.leaving, let instance = instance(place, &hub) else { return }
         switch action {
@@ -152,7 +148,7 @@ extension Hosting {
             hub.step.seal(SealOrder(instance: instance, retention: children[place]?.retention ?? Limits.retention))
         case .end: order(place, .superseded(Route(node: move.target, epoch: move.epoch)), &hub)
         case .hand(let state):
-            // Large states travel one after the other.
+            // Large states are sent one at a time, so their timeouts add up.
             let time = Duration.milliseconds(state.bytes.count * 1_000 / Limits.stateBytesPerSecond)
             statesArrived = max(statesArrived, hub.now).advanced(by: time)
             let due = statesArrived.advanced(by: Limits.pauseLimit)
@@ -165,7 +161,7 @@ extension Hosting {
         }
     }
 
-    /// Shows that the child is the target's: from here on it is, whatever happens.
+    /// Publishes that the child belongs to the target. This cannot be undone.
     private mutating func commit(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
         guard let child = children[place], let id = instance(place, &hub)?.child else { return }
         if hub.registry.desired(of: child.slot.slot) != .running, child.hasNoInstance || child.phase == .ending {
@@ -186,7 +182,6 @@ extension Hosting {
         release(id, under: child.epoch, &hub)
     }
 
-    /// An instance that was to end for a move has ended.
     mutating func endedForMove(_ place: UInt32, _ hub: inout HubContext) {
         guard let child = children[place], let move = child.leaving else { return }
         guard hub.registry.desired(of: child.slot.slot) == .running else { return drop(place, &hub) }
@@ -195,7 +190,7 @@ extension Hosting {
         if isLost(move, child.slot.slot, &hub) { moveElsewhere(place, &hub) }
     }
 
-    /// Its state was taken: it goes to the target, if that still waits for it.
+    /// Sends the captured state to the target, unless the target is lost.
     mutating func sealed(_ instance: InstanceID, _ state: HandedState, _ hub: inout HubContext) {
         hub.budget -= 1
         if state.isRival { return left(instance.child, under: instance.epoch, state, &hub) }
@@ -207,7 +202,7 @@ extension Hosting {
         perform(change(place) { $0.sealed(state) }, place, &hub)
     }
 
-    /// It could not be sealed, or gave no state: it goes on here.
+    /// Aborts a move because the instance could not be sealed or returned no state.
     mutating func notSealed(_ instance: InstanceID, _ why: SealFault, _ hub: inout HubContext) {
         hub.budget -= 1
         guard let (place, _) = find(instance, &hub), let move = children[place]?.leaving, move.stage == .sealing else {
@@ -218,21 +213,21 @@ extension Hosting {
         declined(place, &hub)
     }
 
-    /// The target shows that it has the state.
+    /// Commits the move after the target has published that it holds the state.
     mutating func targetPrepared(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot) else { return }
         perform(change(place) { $0.prepared() }, place, &hub)
     }
 
-    /// This target does not take it: the next one is asked, or the child stays for a while.
+    /// Gives up on the current target, then tries the next one or backs off.
     ///
-    /// - Parameter rest: for how long at least, if no other target would take it either.
+    /// - Parameter rest: the minimum backoff, for a failure that would recur with any target.
     mutating func declined(_ place: UInt32, rest: Duration? = nil, _ hub: inout HubContext) {
         guard let child = children[place], let move = child.leaving else { return }
         if move.stage != .offered, child.phase == .active { hub.step.unseal(instance(place, &hub)) }
         if let id = instance(place, &hub)?.child { hub.step.send(.move(.declined(id, move.epoch)), to: move.target) }
         let slot = child.slot.slot
-        // Another node than its owner takes it only if it cannot stay: it would move twice for one change (L6).
+        // Try a non-owner only during a drain, because the child would move twice for one change (L6).
         if rest == nil, hub.drain != nil, let next = move.next(among: others(for: slot, &hub)) {
             let kept = child.phase == .active ? nil : move.kept
             return offer(place, to: next, tried: move.tried, kept: kept, &hub)
@@ -246,13 +241,13 @@ extension Hosting {
             hash: hub.registry.hash(of: slot), kind: hub.registry.kind(of: slot), on: hub.nodes(of: slot))
     }
 
-    /// The same, but for this one.
+    /// The ranked members other than this node.
     private mutating func others(for slot: Slot, _ hub: inout HubContext) -> [NodeName] {
         ranking(of: slot, &hub).filter { $0 != hub.node && hub.view?.contains($0) == true }
     }
 
-    /// Nobody takes it for now: it goes on here, unless this node is to run nothing more. What waited to be restarted still
-    /// does; what had been given away begins again at once, with its state.
+    /// Keeps the child here after a failed move and backs off. A pending restart keeps its time, and a child that was
+    /// given away restarts at once with its state. During a drain, both wait for the backoff.
     private mutating func stay(_ place: UInt32, atLeast rest: Duration = .zero, _ hub: inout HubContext) {
         guard let child = children[place] else { return }
         let failures = Int(child.failedMoves) + (rest > .zero ? Limits.retriedMoves + 1 : 1)
@@ -270,7 +265,7 @@ extension Hosting {
         self.rest(place, until: hub.drain == nil ? restartAt : until, &hub)
     }
 
-    /// The node to which it was given left before it ran there: it is begun on the next one, or here.
+    /// Handles a target that failed after the commit: offers the child to the next node, or restarts it here.
     private mutating func moveElsewhere(_ place: UInt32, _ hub: inout HubContext) {
         guard let child = children[place], let move = child.leaving, move.stage == .committed, child.phase == .given
         else {
@@ -290,13 +285,13 @@ extension Hosting {
         restart(place, because: .move, &hub)
     }
 
-    /// Whether the child will not run where it was given.
+    /// Whether the target has left or cannot run the child's kind.
     func isLost(_ move: MoveSource, _ slot: Slot, _ hub: inout HubContext) -> Bool {
         hub.view?.contains(move.target) != true
             || hub.registry.kind(of: slot).map { hub.candidates.lacks($0, move.target) } ?? false
     }
 
-    /// It runs where it went.
+    /// Completes a move once the child has arrived.
     mutating func arrived(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let child = instance(place, &hub)?.child,
             let move = children[place]?.leaving
@@ -311,17 +306,17 @@ extension Hosting {
         hub.step.tell(.childMoved(child, from: hub.node, to: move.target))
     }
 
-    /// The record of a move that is over goes when its time has come and its instance has ended.
+    /// Removes the record of a completed move once it has expired and the old instance has ended.
     private mutating func forgetMove(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
         guard phase(place) == .given, move.due <= hub.now || hub.view?.contains(move.target) != true else { return }
         drop(place, &hub)
     }
 
-    /// Goes on with a move whose time has come, or whose target is lost.
+    /// Continues a move whose timer fired or whose target is lost.
     mutating func resume(_ move: MoveSource, _ place: UInt32, _ slot: Slot, _ hub: inout HubContext) {
         switch move.stage {
-        case .offered: if let child = children[place] { abandonMove(of: place, child, &hub) }  // it stays after all
-        case .sealing, .ending: break  // the instance answers
+        case .offered: if let child = children[place] { abandonMove(of: place, child, &hub) }  // the move is not needed
+        case .sealing, .ending: break  // wait for the instance
         case .handing:
             guard move.due <= hub.now || isLost(move, slot, &hub) else { return }
             if move.due <= hub.now { moveFewer() }
@@ -329,7 +324,7 @@ extension Hosting {
         case .committed:
             if isLost(move, slot, &hub) { return moveElsewhere(place, &hub) }
             guard move.due <= hub.now, move.kept != nil, let child = instance(place, &hub)?.child else { return }
-            // Should the target have lost what it was given, it says so.
+            // Repeat the offer. A target that lost the state declines it.
             let due = hub.now.advanced(by: Limits.offerAnswer)
             _ = change(place) { $0.due = due }
             wake(place, at: due, &hub)
@@ -338,7 +333,7 @@ extension Hosting {
         }
     }
 
-    /// The child ends, begins anew or goes on otherwise: its move is over.
+    /// Cancels the child's outgoing move, if it has one.
     mutating func abandonMove(of place: UInt32, _ child: HostedChild, reopens: Bool = false, _ hub: inout HubContext) {
         guard let move = child.leaving, let instance = instance(place, &hub) else { return }
         if reopens, move.holdsCallers, child.phase == .active { hub.step.unseal(instance) }
@@ -361,14 +356,15 @@ extension Hosting {
         if let place = leaving(child, under: epoch, to: peer, &hub), let move = children[place]?.leaving {
             switch move.stage {
             case .offered, .handing: declined(place, &hub)
-            case .sealing: break  // seen once the state is here
+            case .sealing: break  // ignored; the transfer that follows times out
             case .committed: if move.kept != nil { moveElsewhere(place, &hub) }
             case .ending, .arrived: break
             }
         } else if let slot = hub.registry.slot(of: child), let place = children.place(of: slot),
             let arriving = children[place]?.arriving, arriving.id == epoch, arriving.life == life
         {
-            // A later life of the source would say so of everything, and may have left its only state here.
+            // The incarnation must match: a later one declines every old move, and this may be the only copy of the
+            // state.
             discard(place, &hub)
         }
     }

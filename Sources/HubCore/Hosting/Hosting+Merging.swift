@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Two instances of a child met, as after a split: the one that ends leaves its state to the one that goes on, which may
-// merge the two. What does not arrive within ``Limits/rivalWaits`` is lost.
+// Conflicts between two instances of a child, as after a partition. The loser sends its state to the survivor, which
+// may merge it. State that does not arrive within ``Limits/rivalWaits`` is lost.
 
 extension Hosting {
-    /// It goes on in place under a new epoch, which fences the old one.
+    /// Gives the running instance a new epoch, which fences the old one.
     mutating func renew(_ slot: Slot, met: Epoch?, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let old = instance(place, &hub), let child = children[place] else {
             return
@@ -28,7 +28,7 @@ extension Hosting {
         if let met { hub.step.tell(.conflictResolved(old.child, kept: epoch, ended: met)) }
     }
 
-    /// It met another instance: how far each came decides.
+    /// Requests the instance's turn count, which decides a conflict.
     mutating func count(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let instance = instance(place, &hub),
             children[place]?.countedUntil == nil
@@ -40,7 +40,7 @@ extension Hosting {
         hub.step.count(instance)
     }
 
-    /// So many turns an instance has finished.
+    /// Publishes the instance's turn count.
     mutating func counted(_ instance: InstanceID, _ turns: UInt64, _ hub: inout HubContext) {
         guard let (place, _) = find(instance, &hub), phase(place) == .active, children[place]?.countedUntil != nil
         else { return }
@@ -48,8 +48,8 @@ extension Hosting {
         show(place, &hub)
     }
 
-    /// The instance that this one met is gone. If it gave way before its count was seen here, its epoch has yet to be fenced;
-    /// and the next meeting is decided by a new count.
+    /// Ends a conflict once the rival is gone, and resets the count for the next one. If the rival yielded before its
+    /// count arrived here, its epoch still has to be fenced.
     mutating func endMeeting(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), children[place]?.countedUntil != nil, let child = children[place],
             child.phase == .active, hub.rival(of: slot, against: child.epoch) == nil, hub.mayGoOn()
@@ -59,14 +59,14 @@ extension Hosting {
         show(place, &hub)
     }
 
-    /// An instance left its state to the one that it met.
+    /// Delivers or queues the state of an instance that lost a conflict.
     mutating func left(_ child: ChildID, under epoch: Epoch, _ state: HandedState, _ hub: inout HubContext) {
         rivals.removeAll { $0.until <= hub.now || $0.epoch == epoch }
         var rival = RivalState(child: child, epoch: epoch, state: state, until: hub.now.advanced(by: Limits.rivalWaits))
         if !pass(on: &rival, &hub), rivals.count < Limits.waitingRivals { rivals.append(rival) }
     }
 
-    /// Another node sends such a state, and does so again until it is accepted.
+    /// Acknowledges and deduplicates a rival's state. The sender retries until it is acknowledged.
     mutating func received(
         rival state: HandedState, of child: ChildID, _ epoch: Epoch, from peer: NodeName, _ hub: inout HubContext
     ) {
@@ -78,14 +78,14 @@ extension Hosting {
         left(child, under: epoch, state, &hub)
     }
 
-    /// The state is that node's from now on. It is news if it comes back, after a child that moves.
+    /// Drops a state that the peer acknowledged. If it follows a moving child back here, it is not a duplicate.
     mutating func rivalAccepted(_ epoch: Epoch, by peer: NodeName) {
         guard let place = rivals.firstIndex(where: { $0.epoch == epoch && $0.receiver == peer }) else { return }
         rivals.remove(at: place)
         receivedRivals.removeAll { $0 == Route(node: peer, epoch: epoch) }
     }
 
-    /// Passes on what waits for an instance of the child.
+    /// Tries to deliver the child's queued rival states.
     mutating func mergeWaiting(_ slot: Slot, _ hub: inout HubContext) {
         if rivals.isEmpty { return }
         let child = hub.registry.id(of: slot)
@@ -95,7 +95,7 @@ extension Hosting {
         }
     }
 
-    /// - Returns: whether nothing is left to do about it here.
+    /// - Returns: whether this node is done with the state.
     private mutating func pass(on rival: inout RivalState, _ hub: inout HubContext) -> Bool {
         guard rival.until > hub.now, let slot = hub.registry.slot(of: rival.child),
             hub.registry.desired(of: slot) == .running
@@ -103,7 +103,7 @@ extension Hosting {
         if rival.receiver == nil, let place = children.place(of: slot), let child = children[place],
             child.phase == .active
         {
-            // What moves takes it in where it arrives.
+            // A moving child merges the state at its target.
             guard child.move == nil, !child.isMerging, !child.isSuspended, let instance = instance(place, &hub) else {
                 return false
             }
@@ -120,7 +120,7 @@ extension Hosting {
         return false
     }
 
-    /// - Returns: the child, if its instance was taking in what another one had left.
+    /// - Returns: the child's slot, if its instance was merging a rival's state.
     mutating func endMerging(_ child: ChildID, _ hub: inout HubContext) -> Slot? {
         guard let slot = hub.registry.slot(of: child), let place = children.place(of: slot),
             children[place].map(\.isMerging) ?? false
@@ -130,15 +130,15 @@ extension Hosting {
     }
 }
 
-/// The state of an instance that ended because it met another one.
+/// The state of an instance that lost a conflict.
 struct RivalState: Hashable, Sendable {
     let child: ChildID
-    /// Of the instance that left it.
+    /// The epoch of the losing instance.
     let epoch: Epoch
     let state: HandedState
-    /// How long it waits for an instance that can take it.
+    /// When the state is dropped if no instance has taken it.
     let until: Instant
-    /// Where it was sent. It goes nowhere else, for only that node knows whether it was merged.
+    /// The node that the state was sent to. Retries go only there, because no other node knows if it was merged.
     var receiver: NodeName?
     var resendAt = Instant(nanoseconds: .min)
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who owns a child, where somebody outside the machine grants that.
+// Ownership that is granted by an external authority.
 
 extension Hosting {
-    /// What is asked before an activation of this node begins.
+    /// The claim that must be granted before an activation starts.
     mutating func claim(_ slot: Slot, under epoch: Epoch, _ hub: inout HubContext) -> OwnershipClaim {
         var claim = OwnershipClaim(child: hub.registry.id(of: slot), epoch: epoch)
         guard hub.isGivenToThisNode(slot) else { return claim }
@@ -15,7 +15,6 @@ extension Hosting {
         return claim
     }
 
-    /// This node does nothing more for the child under this epoch.
     mutating func release(_ child: ChildID, under epoch: Epoch, _ hub: inout HubContext) {
         guard hub.settings.authority == .asked else { return }
         hub.step.ask(.release([OwnershipClaim(child: child, epoch: epoch)]))
@@ -30,8 +29,7 @@ extension Hosting {
         }
     }
 
-    /// The record of an instance whose claim is answered. One that was made in secret may have claimed its child under another
-    /// epoch than it was made under.
+    /// Finds the record for an answered claim. A hidden instance may have claimed a different epoch than its own.
     private mutating func findClaim(_ instance: InstanceID, _ hub: inout HubContext) -> (place: UInt32, slot: Slot)? {
         guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
             let child = children[place], instance.epoch == (child.claimed == .none ? child.epoch : child.claimed)
@@ -51,7 +49,7 @@ extension Hosting {
         guard let (place, slot) = find(instance, &hub), let child = children[place], child.phase != .ending else {
             return
         }
-        // It was granted, and somebody else owns the child since.
+        // The claim was granted earlier, but another node owns the child now.
         abandonMove(of: place, child, &hub)
         if child.hasNoInstance { return drop(place, &hub) }
         let hasState =
@@ -59,12 +57,12 @@ extension Hosting {
         order(place, .superseded(nil), leavesState: hasState, &hub)
     }
 
-    /// Lets a claim rest that was not granted, until a time that is not the same for all.
+    /// Schedules a retry, with jitter, for a claim that was not granted.
     ///
-    /// - Returns: whether it waited for its answer.
+    /// - Returns: whether the claim was pending.
     mutating func putOff(_ instance: InstanceID, _ wait: Duration, _ hub: inout HubContext) -> Bool {
         guard let (place, slot) = findClaim(instance, &hub) else { return false }
-        // Whoever gave it to this node is about to let go of it.
+        // The source of the move is about to release the child.
         let least = hub.isGivenToThisNode(slot) ? .zero : wait
         let until = hub.now.advanced(by: least + Limits.moveBackoffMinimum * Int(1 + hub.random.next() % 4))
         switch phase(place) {
@@ -77,7 +75,7 @@ extension Hosting {
         return true
     }
 
-    /// A node whose clock was ahead ran them, as an authority or a copy shows: the next epochs are above its own.
+    /// Retries above `epoch`, which an authority or a copy reported from a node whose clock was ahead.
     mutating func outdated(_ instances: [InstanceID], by epoch: Epoch, _ hub: inout HubContext) {
         guard hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions) else {
             for instance in instances { _ = putOff(instance, .zero, &hub) }
@@ -93,7 +91,7 @@ extension Hosting {
         }
     }
 
-    /// What was made in secret claims its child once it was given that.
+    /// Claims ownership for a hidden instance that is about to enter service.
     mutating func claimOpening(_ place: UInt32, _ slot: Slot, under epoch: Epoch, _ hub: inout HubContext) {
         children.change(place) { $0.claimed = epoch }
         hub.step.ask(.claim([claim(slot, under: epoch, &hub)]))

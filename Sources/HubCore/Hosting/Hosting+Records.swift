@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The record of a hosted child: found, shown to the other members, looked at again later.
+// Finding, publishing and scheduling the records of hosted children.
 
 extension Hosting {
-    /// Shows in this node's slice what it does with the child.
+    /// Publishes the child's copy in this node's slice.
     mutating func show(_ place: UInt32, _ hub: inout HubContext) {
         guard let child = children[place] else { return }
         if let copy = child.copy { hub.registry.set(copy, of: child.slot.slot) }
     }
 
-    /// Read in one piece: see ``Pool/update(_:_:)``.
+    /// Reads the phase in a single access; see ``Pool/update(_:_:)``.
     @inline(__always)
     mutating func phase(_ place: UInt32) -> HostedChild.Phase? { children[place]?.phase }
 
@@ -26,9 +26,9 @@ extension Hosting {
         }
     }
 
-    /// The record of an instance, unless it is of an earlier activation.
+    /// The record of an instance; `nil` for an earlier activation.
     mutating func find(_ instance: InstanceID, _ hub: inout HubContext) -> (place: UInt32, slot: Slot)? {
-        // No two activations have one epoch, so the hint is right or of no use.
+        // Epochs are unique, so a matching epoch validates the hint.
         if instance.place < children.capacity, let child = children[instance.place], child.epoch == instance.epoch {
             return (instance.place, child.slot.slot)
         }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Children that begin again. An initializer that succeeds after failures is a reason to try the others of its kind soon.
+// Restarts. When a failing initializer succeeds, other children of its kind are retried early.
 
 extension Hosting {
-    /// It is started again, for ever: after a while that grows with its failures, and that no other child pays for.
+    /// Restarts a failed child with its own backoff. Restarts are unlimited.
     mutating func supervise(_ place: UInt32, isMade: Bool, _ hub: inout HubContext) {
         guard let child = instance(place, &hub)?.child else { return }
         let limits = hub.settings.restarts
@@ -12,7 +12,7 @@ extension Hosting {
         if let failures = children[place]?.history.failures, failures == limits.failingAfter {
             hub.step.tell(.quarantined(child, failures: failures))
         }
-        // What failed together is not tried together.
+        // Jitter spreads out children that failed together.
         wait = wait - wait / 512 * Int(hub.random.next() % 256)
         if wait > .zero { rest(place, until: hub.now.advanced(by: wait), &hub) } else { restart(place, &hub) }
     }
@@ -35,9 +35,9 @@ extension Hosting {
         queue(place, &hub)
     }
 
-    /// Somebody asks for the child: it waits no longer.
+    /// Skips the restart backoff because an operation requested the child.
     ///
-    /// - Returns: whether it waited.
+    /// - Returns: whether the child was waiting.
     mutating func endWait(of slot: Slot, _ hub: inout HubContext) -> Bool {
         guard let place = children.place(of: slot), phase(place) == .waiting, children[place]?.move == nil else {
             return false
@@ -46,7 +46,7 @@ extension Hosting {
         return true
     }
 
-    /// Its instance ends, and the next one is made after it.
+    /// Stops the instance, and starts the next one after it has ended.
     mutating func endToRestart(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), phase(place) == .active, children[place]?.move == nil else {
             return
@@ -55,7 +55,7 @@ extension Hosting {
         order(place, .superseded(nil), &hub)
     }
 
-    /// Whether a newer revision of the child is declared than its instance was made from.
+    /// Whether the declared revision is newer than the instance's.
     mutating func isOutdated(_ slot: Slot, _ hub: inout HubContext) -> Bool {
         let revision = hub.registry.revision(of: slot)
         guard revision > 0, hub.drain == nil, let place = children.place(of: slot), let child = children[place] else {
@@ -64,7 +64,7 @@ extension Hosting {
         return child.phase == .active && child.move == nil && child.revision < revision
     }
 
-    /// A child of this kind runs whose initializer had failed.
+    /// Starts a scan to retry children of this kind early, because a failing initializer has succeeded.
     mutating func recover(_ kind: ProcessKind?, _ hub: inout HubContext) {
         guard let kind else { return }
         if let last = recovery.begun[kind], last.duration(to: hub.now) < Limits.recovery { return }
@@ -73,7 +73,7 @@ extension Hosting {
         recovery.left = children.capacity
     }
 
-    /// Looks through the next of the hosted children.
+    /// Continues the recovery scan.
     mutating func recoverMore(_ hub: inout HubContext) {
         let steps = min(recovery.left, hub.budget, Limits.operationChunk)
         for _ in 0..<steps {

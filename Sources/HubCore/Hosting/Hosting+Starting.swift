@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// From nothing to an instance that serves.
+// Starting instances.
 
 extension Hosting {
     mutating func begin(_ slot: Slot, _ cause: ActivationCause, epoch: Epoch?, _ hub: inout HubContext) {
@@ -12,20 +12,20 @@ extension Hosting {
         host(child, slot, &hub)
     }
 
-    /// Takes a child in, whose instance is to be made.
+    /// Adds a child's record and queues its start.
     mutating func host(_ child: HostedChild, _ slot: Slot, _ hub: inout HubContext) {
         let place = children.insert(child, slots: hub.registry.slotCapacity)
         hub.registry.pin(slot)
         queue(place, &hub)
     }
 
-    /// Whether no activation that ended here can have had a later epoch: a node that ran the child by itself, and ended it,
-    /// may be asked after that to take it under one that was minted before (S2).
+    /// Whether the epoch is above those of all activations that ended here. A node that ran and ended the child may
+    /// later be offered it under an older epoch (S2).
     func isAboveAllEnded(_ epoch: Epoch, _ hub: inout HubContext) -> Bool {
         epoch > children.highestEnded && epoch.stamp > hub.registry.life.birth
     }
 
-    /// Others hear of the wish when its instance runs, or soon.
+    /// Delays replicating the desired record until the instance runs or a short timeout passes.
     private mutating func withhold(_ slot: Slot, _ hub: inout HubContext) {
         guard hub.registry.withhold(slot) else { return }
         let until = hub.now.advanced(by: isStartingMany ? Limits.startsWithheld : Limits.startWithheld)
@@ -44,7 +44,7 @@ extension Hosting {
         startQueue.count > 0 && children.starting < hub.settings.parallelStarts && !hub.isHalted
     }
 
-    /// Begins as many activations as may be made at a time.
+    /// Starts queued children up to the limit on parallel starts.
     mutating func startMore(_ hub: inout HubContext) -> Bool {
         guard canStart(&hub), hub.budget > 0 else { return false }
         var claims: [OwnershipClaim] = []
@@ -54,7 +54,7 @@ extension Hosting {
                 let instance = instance(place, &hub)
             else { continue }
             hub.budget -= 1
-            // What is made in secret is claimed when it is to go into service.
+            // A hidden instance claims ownership only when it enters service.
             if hub.settings.authority == .local || children[place]?.arriving != nil {
                 orderStart(of: place, slot, instance, &hub)
             } else {
@@ -66,7 +66,6 @@ extension Hosting {
         return true
     }
 
-    /// It is made now.
     mutating func orderStart(of place: UInt32, _ slot: Slot, _ instance: InstanceID, _ hub: inout HubContext) {
         guard let child = hub.registry.child(of: slot), let hosted = children[place] else { return drop(place, &hub) }
         set(.starting, place)
@@ -82,14 +81,14 @@ extension Hosting {
         hub.step.start(order)
     }
 
-    /// How long the initializer may take: what its kind says, or what whoever asked for it has left, if that is more.
+    /// The initializer's timeout: that of its kind, or the requester's remaining time if that is longer.
     private mutating func startDeadline(of kind: ProcessKind, _ slot: Slot, _ hub: inout HubContext) -> Duration {
         let usual = hub.settings.startDeadline(of: kind)
         guard hub.decided.isWatched(slot) else { return usual }
         return max(usual, hub.decided.longestWait(for: slot, at: hub.now))
     }
 
-    /// Its next instance is made then.
+    /// Schedules the child's next start.
     mutating func rest(_ place: UInt32, until instant: Instant, _ hub: inout HubContext) {
         children.change(place) { child in
             child.phase = .waiting
@@ -104,7 +103,7 @@ extension Hosting {
     mutating func started(_ instance: InstanceID, _ hub: inout HubContext) {
         hub.budget -= 1
         guard let (place, _) = find(instance, &hub), let child = children[place] else {
-            // Nobody knows of it, so nobody would ever end it.
+            // The instance has no record, so nothing else would stop it.
             return hub.step.stop(StopOrder(instance: instance, shutdown: Limits.childShutdown, cause: .superseded(nil)))
         }
         switch child.phase {
@@ -112,7 +111,7 @@ extension Hosting {
             becameActive(place, child, &hub)
             forgetPlace(of: child.slot.slot, &hub)
         case .ending where !child.isActivated:
-            // It was being made when its end was ordered, which comes now.
+            // The stop was ordered during initialization and takes effect now.
             children.change(place) { $0.isActivated = true }
         default: return
         }
@@ -134,8 +133,8 @@ extension Hosting {
         show(place, &hub)
     }
 
-    /// A child whose callers waited long while it moved serves them for as long before it moves on: else whoever sends it from
-    /// node to node keeps them waiting for ever.
+    /// After a long pause for a move, keeps the child here for as long again. Otherwise repeated moves could starve its
+    /// callers.
     private mutating func serveFirst(_ place: UInt32, since began: Instant, _ hub: inout HubContext) {
         let pause = min(began.duration(to: hub.now), Limits.pauseLimit)
         guard pause >= Limits.longPause else { return }
@@ -144,7 +143,7 @@ extension Hosting {
         wake(place, at: until, &hub)
     }
 
-    /// Where it was placed by hand counts until that node leaves, and no longer when it comes back.
+    /// Clears a manual placement once its node has left, so it does not apply if that node returns.
     private mutating func forgetPlace(of slot: Slot, _ hub: inout HubContext) {
         guard hub.isPlacedByHand(slot), let host = hub.registry.placedOn(slot).first, host != hub.node,
             hub.view?.contains(host) == false,
@@ -157,7 +156,7 @@ extension Hosting {
             into: &hub.step.actions)
     }
 
-    /// Its initializer waits for the hub: whom it waits for may need the place.
+    /// Exempts an initializer that waits for the hub from the start limit, because it may depend on a queued child.
     mutating func startWaits(_ instance: InstanceID, _ hub: inout HubContext) {
         guard let (place, _) = find(instance, &hub), phase(place) == .starting,
             children.waitingForHub < Limits.waitingStarts
@@ -178,10 +177,10 @@ extension Hosting {
         return child.phase == .starting
     }
 
-    /// So many instances are being made that it pays to tell of each only when it runs.
+    /// Whether enough instances are starting that it is cheaper to publish each only once it runs.
     var isStartingMany: Bool { mutating get { children.starting > Limits.fewStarts } }
 
-    /// Shows what took too long to be made, and forgets what runs.
+    /// Publishes withheld children that timed out, and dequeues those already published.
     mutating func tellWithheld(_ hub: inout HubContext) {
         while let first = withheld.first {
             let slot = hub.registry.slot(of: first.slot)
@@ -196,7 +195,7 @@ extension Hosting {
 }
 
 extension HostedChild {
-    /// What its instance begins with.
+    /// Where the instance's initial state comes from.
     func activation(at now: Instant) -> Activation {
         if let state { return state.activation(at: now) }
         guard let arriving, arriving.stage == .prepared else { return .fresh }

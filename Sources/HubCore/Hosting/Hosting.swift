@@ -1,31 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What this node runs of one hub. The files beside this one follow a child's life: it starts, leaves or arrives, ends, restarts.
+/// The children of one hub that this node runs. The extensions cover their lifecycle: start, move, end and restart.
 struct Hosting: Hashable, Sendable {
     var children = HostedChildren()
 
-    /// Children that wait for a place among the parallel starts.
+    /// Children held back by the limit on parallel starts.
     var startQueue = PiecedQueue<SlotReference>()
-    /// Children that are being started and are not told to others yet, in the order of their starts.
+    /// Starting children that are not published yet, in start order.
     var withheld = PiecedQueue<Withheld>()
     var recovery = Recovery()
 
     let parallelMoves: Int
-    /// How many may be leaving at a time, for now.
+    /// The current, adaptive limit on outgoing moves.
     var movesAtOnce: Int
-    /// Children that wait for a place among those.
+    /// Children held back by `movesAtOnce`.
     var moveQueue = PiecedQueue<SlotReference>()
-    /// When the states that are on their way to other nodes should be there.
+    /// When all outgoing state transfers are expected to be complete.
     var statesArrived = Instant.zero
 
-    /// Children that a source was promised a place for, which begin here once they have ended there.
+    /// Reservations for children that start here after they have ended at their source.
     var arrivals: [ExpectedChild] = []
-    /// What is offered while as many children arrive as may at once, in the order in which it came.
+    /// Offers held back by the limit on incoming moves, oldest first.
     var waitingOffers = PiecedQueue<WaitingOffer>()
-    /// The moves of those.
+    /// The move ids of `waitingOffers`.
     var waitingMoves: Set<Epoch> = []
 
-    /// What other instances left that has yet to be merged, and which of these states came from where.
+    /// Rival states that await merging. `receivedRivals` records their origins for deduplication.
     var rivals: [RivalState] = []
     var receivedRivals: [Route] = []
 
@@ -35,23 +35,23 @@ struct Hosting: Hashable, Sendable {
     }
 }
 
-/// A child whose wish is told to others together with its instance, unless that takes too long.
+/// A child whose desired record is replicated together with its first copy, or alone after a timeout.
 struct Withheld: Hashable, Sendable {
     var slot: SlotReference
     var until: Instant
 }
 
-/// Children whose initializers failed are tried soon, since one of their kind could be made: all that this node hosts are
-/// looked through once, bit by bit and in a circle.
+/// An incremental, circular scan of the hosted children. It retries failed initializers early after one of the same
+/// kind has succeeded.
 struct Recovery: Hashable, Sendable {
     var kinds: Set<ProcessKind> = []
     var place: UInt32 = 0
     var left = 0
-    /// When that was last begun for a kind.
+    /// When the last scan started for each kind.
     var begun: [ProcessKind: Instant] = [:]
 }
 
-/// A child for which this node keeps a place among those that arrive.
+/// A reservation for an incoming move.
 struct ExpectedChild: Hashable, Sendable {
     var child: ChildID
     var epoch: Epoch

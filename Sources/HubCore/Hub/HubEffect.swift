@@ -1,59 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Everything a hub's machine can do: the second half of the map. To be done in the order produced.
+/// The outputs of a hub's machine. Perform them in the order produced.
 package enum HubEffect: Hashable, Sendable {
     // MARK: To other nodes
 
-    /// Send it on the open connection, ahead of calls; without a connection it is lost, which is expected.
+    /// Send the message ahead of calls. Without an open connection it is dropped, which is expected.
     case send(HubMessage, to: NodeName)
 
     // MARK: To instances of this node
 
-    /// Make and activate them, all at the same time; each is answered by `instancesStarted` or `instanceFailed`.
+    /// Create and activate instances concurrently; each is answered by `instancesStarted` or `instanceFailed`.
     case startInstances([StartOrder])
-    /// Let hidden ones go into service; each is answered by `instancesStarted`.
+    /// Put hidden instances into service; each is answered by `instancesStarted`.
     case openInstances([OpenOrder])
-    /// Give hidden ones the state of their predecessors, and others that of their rivals; each is answered by `stateTaken` or
+    /// Give a hidden instance its predecessor's state, or an active one a rival's; each is answered by `stateTaken` or
     /// `instanceFailed`.
     case handOver([HandoverOrder])
-    /// Let their turns end, then their bodies, and take their states; each is answered by `instanceSealed` or
-    /// `instanceNotSealed`. Calls wait from the beginning on. To be done after all messages.
+    /// Park new calls, finish running turns, end the bodies and capture the states; each is answered by
+    /// `instanceSealed` or `instanceNotSealed`. Perform this after all messages.
     case sealInstances([SealOrder])
-    /// They go on after all: bodies begin anew, calls that waited run.
+    /// Undo a seal: restart the bodies and run the parked calls.
     case unsealInstances([InstanceID])
-    /// Their side of the cluster lacks quorum: let no more turns begin and refuse who waits and who comes; end their bodies.
-    /// Nothing answers.
+    /// Quorum is lost: start no more turns, refuse queued and new calls, and end the bodies. Not answered.
     case suspendInstances([InstanceID])
-    /// Suspended ones go on: bodies begin anew, and calls are admitted.
+    /// Undo a suspension: restart the bodies and admit calls.
     case resumeInstances([InstanceID])
-    /// Say how many turns they have finished; each is answered by `turnsCounted`.
+    /// Report the number of finished turns; each is answered by `turnsCounted`.
     case countTurns([InstanceID])
-    /// End them, all at the same time; each is answered by `instanceEnded`. One that is being made is ended when it is. To
-    /// be done after all messages: who is sent elsewhere is expected there.
+    /// Stop instances concurrently; each is answered by `instanceEnded`. A starting instance stops after its
+    /// initializer. Perform this after all messages, so that the new host expects the redirected calls.
     case stopInstances([StopOrder])
-    /// They go on in place under a higher epoch and begin a new line of state; at once, so nothing answers.
+    /// Give running instances a higher epoch and start a new state history. Immediate, so not answered.
     case renewInstances([RenewOrder])
 
     // MARK: To readers and callers of this node
 
-    /// What lookups, lists and calls of this node read from now on.
+    /// Update the rows that lookups, lists and calls on this node read.
     case publish([ReadRow])
-    /// The children of an operation that are decided; each child comes once.
+    /// Results for some children of an operation. Each child is reported once.
     case answer(OperationID, [ChildAnswer])
-    /// Every child of the operation has been answered. `isRolledBack`: what it started was stopped again.
+    /// Every child of the operation has been answered. `isRolledBack`: its starts were undone.
     case finished(OperationID, isRolledBack: Bool)
 
     // MARK: To others
 
-    /// Keep it where it outlives the node, if the settings say that something does. What is answered after it is told once it
-    /// is kept.
+    /// Persist the records if a store is configured. Later answers wait until they are stored.
     case record(DesiredRecords)
     case ask(AuthorityAction)
-    /// Ask the strategy, wherever that holds nothing up; it is answered by `placed`.
+    /// Run the strategy without blocking the machine; answered by `placed`.
     case place(PlacementQuestion)
-    /// Everything is moved off or stopped; what could not be is named.
+    /// The drain has ended. `failed` lists the children that could not be moved.
     case drained(moved: Int, failed: [ChildID])
-    /// Send ``HubEvent/workContinued`` once whatever waits was handled.
+    /// Send ``HubEvent/workContinued`` after the pending events have been handled.
     case continueWork
     case tell(HubNote)
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What this node decides as the owner of children, for callers of all nodes.
+// Decides operations from any node on the children that this node owns.
 
 extension HubMachine {
-    /// Decides what of a request is this node's to decide, and passes the rest on.
+    /// Decides the items of a request that this node owns, and forwards the rest.
     mutating func decide(_ request: OperationRequest) {
         guard hub.acts, hub.registry.observe(request.stamp, from: request.asker, at: hub.now, into: &hub.step.actions),
             let request = requests.wanted(request, &hub)
@@ -41,7 +41,7 @@ extension HubMachine {
                     pass(.start([item], existing), to: owner, request, place, &foreign)
                     continue
                 }
-                if isLacking {  // more kinds are lacking than members take note of
+                if isLacking {  // this node lacks more kinds than members track
                     refuseKind(item, found, existing, request, place)
                 } else {
                     start(item, found, existing, request, place)
@@ -71,8 +71,8 @@ extension HubMachine {
         passOn(foreign, request)
     }
 
-    /// The member that hears of a start first, if that is another one than its owner: who was asked to start the same child
-    /// a moment ago.
+    /// The member that just received another start of the same child, if that is not the owner. This start goes there
+    /// first.
     private mutating func firstToHear(
         of item: StartItem, _ found: Registry.Found, _ request: OperationRequest
     ) -> NodeName? {
@@ -83,8 +83,8 @@ extension HubMachine {
         return first != owner && first != hub.node && hub.view?.contains(first) == true ? first : nil
     }
 
-    /// A child that is to run already, and waits for its nodes, is its owner's by hashing. For a new one the asking node finds
-    /// others.
+    /// Handles a start while none of the child's nodes is a member. The hash owner decides for an existing child. For a
+    /// new child, the requester picks other nodes.
     private mutating func waitForNodes(
         of item: StartItem, _ found: Registry.Found, _ existing: StartOptions.ExistingPolicy,
         _ request: OperationRequest, _ place: ItemPlace,
@@ -96,7 +96,8 @@ extension HubMachine {
         startExisting(slot, item, existing, request, place)
     }
 
-    /// Who does what is asked of one child. An instance is ended where it runs: a node that is cordoned keeps what others own.
+    /// The node that decides a change. A restart goes to the host, because a cordoned node keeps children that other
+    /// nodes own.
     private mutating func decider(of item: ChangeItem) -> NodeName? {
         let found = hub.registry.find(item.child)
         if item.isRestart, let slot = found.slot {
@@ -107,8 +108,8 @@ extension HubMachine {
         return hub.ownerOrRefuser(of: item.child, found, kind: nil)
     }
 
-    /// Whether this node knows that it cannot run a kind. Then it does not own its children, so that it wishes for nothing
-    /// that would fall at once.
+    /// Whether this node knows that it cannot run a kind. If so, it gives up ownership of that kind, to avoid starts
+    /// that would be rolled back at once.
     private mutating func isLacking(_ kind: ProcessKind) -> Bool {
         guard let kinds = hub.settings.kinds, !kinds.contains(kind) else { return false }
         lack(kind)
@@ -123,23 +124,23 @@ extension HubMachine {
         }
     }
 
-    /// A child of a chunk that came before: answered again, or waited for still.
+    /// Whether the item is a retry. Its answer is resent if it has one.
     private mutating func answerKnown(_ place: ItemPlace) -> Bool {
         guard let state = hub.decided.state(of: place) else { return false }
         if case .answered(let result) = state { acknowledgements.say(result, place, &hub) }
         return true
     }
 
-    // MARK: - Passing on
+    // MARK: - Forwarding
 
     private mutating func pass(
         _ work: OperationRequest.Work, to owner: NodeName?, _ request: OperationRequest, _ place: ItemPlace,
         _ foreign: inout [(owner: NodeName, work: OperationRequest.Work)], now: Bool = false
     ) {
-        guard let owner else { return }  // nobody takes it for now: the asking node asks again
+        guard let owner else { return }  // no owner for now; the requester retries
         guard request.hops < Limits.operationHops else {
-            if lacksKind(of: work) { return }  // each hop taught something: the asking node hears of it and asks again
-            // Views differ for a moment while somebody comes or goes: it asks again as long as there is time.
+            if lacksKind(of: work) { return }  // the requester learns which nodes lack the kind and retries
+            // Views differ briefly during a join or leave. The requester retries while it has time.
             if request.remaining > Limits.operationRetry { return }
             let result = ItemResult.decided(.failed(.tooManyHops), stamp: .zero)
             return acknowledgements.say(result, place, &hub)
@@ -194,7 +195,7 @@ extension HubMachine {
         if let since, since <= hub.registry.horizon {
             return acknowledgements.say(.outdated(hub.registry.horizon), place, &hub)
         }
-        // A node of a version that asks no strategy leaves it to the owner.
+        // A requester whose version does not consult the strategy leaves placement to the owner.
         let nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let wished = hub.registry.wish(
@@ -206,12 +207,12 @@ extension HubMachine {
             stamp: wished.stamp, mark: wished.mark.number, isOurs: !request.isDeclared, isFirst: true)
         hub.decided.set(state, of: place, slot: wished.slot)
         acknowledgements.watch(wished.slot, place, &hub)
-        look(at: wished.slot)  // it starts in the step in which it is wished, so that its copy is told with it
-        if isBegun(wished.slot) { hub.registry.clean(wished.slot) }  // and that is all there is to be seen
+        look(at: wished.slot)  // start in this step, so that the copy is replicated with the desired record
+        if isBegun(wished.slot) { hub.registry.clean(wished.slot) }  // no need to reconcile again
     }
 
-    /// No member can run the child: a start that would have it run fails, and so falls the wish that it made, now or when
-    /// this node hears of it. A child that runs still, on a member that takes nothing new, is found as ever.
+    /// Fails a start because no member can run the kind. Its desired record is rolled back, now or when it arrives
+    /// here. A child that still runs on a member that accepts no new ones is treated as existing.
     private mutating func refuseKind(
         _ item: StartItem, _ found: Registry.Found, _ existing: StartOptions.ExistingPolicy,
         _ request: OperationRequest, _ place: ItemPlace
@@ -238,7 +239,7 @@ extension HubMachine {
         }
     }
 
-    /// A member declares the child anew: its instances are made from that, wherever it runs.
+    /// Records a newer revision of a declared child. Its instances use that revision on any node.
     private mutating func revise(_ slot: Slot, _ item: StartItem, _ request: OperationRequest) {
         let content = DesiredChild.Content.running(item.child, placedOn: hub.registry.placedOn(slot))
         _ = hub.registry.wish(
@@ -246,7 +247,7 @@ extension HubMachine {
             into: &hub.step.actions)
     }
 
-    /// The child is desired already: by this very operation, or by somebody else.
+    /// Handles the start of a child that this or another operation has already made desired.
     private mutating func startExisting(
         _ slot: Slot, _ item: StartItem, _ existing: StartOptions.ExistingPolicy, _ request: OperationRequest,
         _ place: ItemPlace
@@ -259,7 +260,7 @@ extension HubMachine {
             let route = hub.registry.routes(of: slot).first
             return acknowledgements.say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &hub)
         }
-        // Told again, whoever desired it: the answer says how many hold it.
+        // Replicate the record again, whichever node wrote it, because the answer counts its holders.
         let mark = hub.registry.tellAgain(slot).number
         let state = ItemState.starting(
             stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: isOurs && !request.isDeclared, isFirst: isFirst)
@@ -275,7 +276,7 @@ extension HubMachine {
         let slot = hub.registry.slot(of: item.child)
         let desired = slot.flatMap { hub.registry.desired(of: $0) }
         guard let slot, let desired else {
-            if item.known > .zero { return }  // the wish is on its way: the asking node asks again
+            if item.known > .zero { return }  // the record has not arrived yet; the requester retries
             let outcome: ChildOutcome =
                 request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)
             return acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
@@ -350,7 +351,6 @@ extension HubMachine {
         acknowledgements.hold(.changed(holders: 1), wished.stamp, wished.mark, slot, place, &hub)
     }
 
-    /// Whether a member takes children of a kind.
     private func takes(_ host: NodeName, _ kind: ProcessKind) -> Bool {
         hub.view?[host]?.service == .inService && !hub.candidates.lacks(kind, host)
     }
@@ -363,7 +363,7 @@ extension HubMachine {
         look(at: slot)
     }
 
-    /// Whoever asks hears when the next instance runs, or why it could not be made.
+    /// Restarts a child. The requester is answered when the next instance runs or fails to start.
     mutating func restart(_ slot: Slot, _ place: ItemPlace) {
         let mark = hub.registry.tellAgain(slot).number
         let state = ItemState.starting(stamp: hub.registry.stamp(of: slot), mark: mark, isOurs: false)
@@ -377,11 +377,11 @@ extension HubMachine {
 extension OperationRequest.Work {
     var isUndo: Bool { if case .undo = self { true } else { false } }
 
-    /// Both in one, if they ask for the same sort of thing.
+    /// Merges two batches of the same type of work.
     func joined(_ other: Self) -> Self? {
         switch (self, other) {
         case (.start(let mine, let existing), .start(let more, _)):
-            // One kind a message: the members that lack it are named for all of it.
+            // One kind per message, because `lacking` applies to the whole request.
             mine.first?.child.kind == more.first?.child.kind ? .start(mine + more, existing) : nil
         case (.stop(let mine), .stop(let more)): .stop(mine + more)
         case (.undo(let mine), .undo(let more)): .undo(mine + more)

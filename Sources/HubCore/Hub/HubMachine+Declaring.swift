@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Children that configurations name. Each member makes sure of them when it begins, which is no start that a user asked for:
-// what somebody stopped stays stopped, for as long as any member names it.
+// Children declared in configurations. Each member ensures at startup that they run. Unlike a user's start, this does
+// not override a stop: the child stays stopped as long as any member declares it.
 
 extension HubMachine {
-    /// Who was a member and named children may be gone.
+    /// Schedules a check for undeclared children if a declaring member has left.
     mutating func seeDeclarations() {
         guard declarations.see(otherLives, besides: Set(hub.settings.declared), at: hub.now) else { return }
         hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time))
@@ -12,7 +12,7 @@ extension HubMachine {
 
     private var otherLives: Set<Incarnation> { hub.memberLives.subtracting(CollectionOfOne(hub.incarnation)) }
 
-    /// Each member finds the same; who runs a child acts.
+    /// Every member finds the same children, but only a child's host acts.
     mutating func findUndeclared() {
         let found = declarations.take(after: hub.settings.undeclared.time, others: otherLives, at: hub.now)
         for child in found {

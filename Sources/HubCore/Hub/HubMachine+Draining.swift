@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A node that leaves: it owns nothing new, moves everything off and stops what nobody takes.
+// A leaving node accepts no new children, moves its own away, and stops those that no member takes.
 
 extension HubMachine {
     mutating func beginDrain(_ deadline: Duration) {
@@ -12,7 +12,7 @@ extension HubMachine {
         if hub.candidates.isEmpty { nobodyTakes() }
     }
 
-    /// The node stays, and is to be empty.
+    /// Drains the node without leaving.
     mutating func beginEmptying(_ deadline: Duration) {
         guard hub.drain == nil else { return }
         hub.drain = Drain(deadline: hub.now.advanced(by: deadline), leaves: false)
@@ -22,7 +22,7 @@ extension HubMachine {
         if hub.candidates.isEmpty { endEmptying() }
     }
 
-    /// The node takes children again, before it was empty: it owns what the others say that it does.
+    /// Cancels the drain if the view no longer shows this node as draining, so that all members agree on ownership.
     mutating func endEmptying(after old: MemberView?) {
         guard hub.drain != nil, old?[hub.node]?.service == .draining,
             hub.view?[hub.node].map({ $0.service != .draining }) ?? false
@@ -38,7 +38,7 @@ extension HubMachine {
         hub.step.drainEnded(moved: drain.moved, failed: drain.failed)
     }
 
-    /// Nobody can take what is here.
+    /// Handles a drain when no member accepts children.
     mutating func nobodyTakes() {
         guard let drain = hub.drain, drain.leaves else { return endEmptying() }
         guard hub.otherMembers > 0 else {
@@ -51,7 +51,7 @@ extension HubMachine {
         hub.due.add(.drain, at: stopsAt)
     }
 
-    /// The deadline passed, or nobody came that takes anything: what is left is stopped and named.
+    /// Ends a drain that timed out or found no target. A leaving node stops and reports its remaining children.
     mutating func drainDue() {
         guard let drain = hub.drain, !drain.isStopping, min(drain.deadline, drain.stopsAt ?? drain.deadline) <= hub.now
         else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Turns a step into effects, each once and in an order that callers may rely on: readers know before callers are answered,
-// and desired children travel before the results that speak of them.
+// Turns a step into effects in a guaranteed order: rows are published before callers are answered, and desired records
+// are sent before the results that refer to them.
 
 extension HubMachine {
     mutating func finishStep(into effects: inout [HubEffect]) {
@@ -16,7 +16,7 @@ extension HubMachine {
     }
 
     private mutating func finishMessages(into effects: inout [HubEffect]) {
-        // A message may tell another node's caller that something is done, who then asks this node for it.
+        // Publish first: a message may complete an operation whose caller then calls the child on this node.
         if !hub.step.rows.isEmpty { effects.append(.publish(exchange(&hub.step.rows, with: []))) }
         let told = exchange(&registrySends, with: [])
         if effects.isEmpty { effects = told } else { effects += told }
@@ -25,12 +25,12 @@ extension HubMachine {
 }
 
 extension HubStep.Rest {
-    /// What comes before messages.
+    /// The effects that precede messages.
     fileprivate func begin(_ effects: inout [HubEffect]) {
         for note in first { effects.append(.tell(note)) }
         for question in questions { effects.append(.ask(question)) }
         for question in placements { effects.append(.place(question)) }
-        // What is begun and ended in one step is ended after it was begun.
+        // Starts precede stops, because one step may order both for an instance.
         if !starts.isEmpty { effects.append(.startInstances(starts)) }
         if !opened.isEmpty { effects.append(.openInstances(opened)) }
         if !unsealed.isEmpty { effects.append(.unsealInstances(unsealed)) }
@@ -40,7 +40,7 @@ extension HubStep.Rest {
         if !resumed.isEmpty { effects.append(.resumeInstances(resumed)) }
     }
 
-    /// What comes after readers know, and after others hear of it.
+    /// The effects that follow published rows and messages.
     fileprivate func end(_ effects: inout [HubEffect]) {
         if !sealed.isEmpty { effects.append(.sealInstances(sealed)) }
         if !counted.isEmpty { effects.append(.countTurns(counted)) }

@@ -3,19 +3,19 @@
 // Events of hosted children that concern other parts too.
 
 extension HubMachine {
-    /// Begins an activation, unless this node lacks the child's kind.
+    /// Starts an activation, unless this node lacks the child's kind.
     mutating func beginIfAble(_ slot: Slot, _ cause: ActivationCause, epoch: Epoch?) {
         if let kind = hub.registry.kind(of: slot) {
             if let kinds = hub.settings.kinds, !kinds.contains(kind) {
                 lack(kind)
                 return failStarts(slot, .unknownKind, isElsewhere: isOwnedElsewhere(slot))
             }
-            if hub.candidates.lacks(kind, hub.node) { return }  // whoever gave it here hears of that
+            if hub.candidates.lacks(kind, hub.node) { return }  // the source learns that the kind is lacking
         }
         hosting.begin(slot, cause, epoch: epoch, &hub)
     }
 
-    /// An instance could not be made.
+    /// Handles an instance that failed to start.
     mutating func failed(_ instance: InstanceID, _ fault: StartFault) {
         hub.budget -= 1
         guard let (place, slot) = hosting.find(instance, &hub) else { return }
@@ -34,14 +34,14 @@ extension HubMachine {
 
     private mutating func isOwnedElsewhere(_ slot: Slot) -> Bool { hub.owner(of: slot).map { $0 != hub.node } ?? false }
 
-    /// The first instance of a child could not be made: whoever asked for it is told, and the wish falls with it.
+    /// Fails the starts that wait for a child, and rolls back the desired record if one of them created it.
     private mutating func failStarts(_ slot: Slot, _ fault: StartFault, isElsewhere: Bool) {
         var falls = false
         for item in hub.decided.watchers(of: slot) {
             guard case .starting(let stamp, _, let isOurs, _) = hub.decided.state(of: item) else { continue }
             hub.decided.unwatch(slot, item)
             if isElsewhere {
-                hub.decided.passOn(item)  // the asking node asks again, and the next owner makes it
+                hub.decided.passOn(item)  // the requester retries with the next owner
             } else {
                 falls = falls || isOurs
                 acknowledgements.say(.decided(.failed(.startFailed(fault, on: hub.node)), stamp: stamp), item, &hub)
@@ -52,7 +52,7 @@ extension HubMachine {
         hub.takeBackStart(of: slot)
     }
 
-    /// An instance took a state in: that of its predecessor, or of one that it met.
+    /// An instance has applied the state of its predecessor or of a rival.
     mutating func stateTaken(by instance: InstanceID) {
         hub.budget -= 1
         if let slot = hosting.endMerging(instance.child, &hub) { look(at: slot) } else { hosting.took(instance, &hub) }
@@ -81,21 +81,20 @@ extension HubMachine {
         if let answer { hub.step.send(.move(answer), to: offer.source) }
     }
 
-    /// Who offers what this node cannot run would do so again and again.
+    /// Tells the source if this node lacks the kind, so that it stops offering.
     private mutating func sayIfLacking(_ kind: ProcessKind, to source: NodeName) {
         if hub.settings.kinds.map({ !$0.contains(kind) }) ?? false { lack(kind) }
         if hub.candidates.lacks(kind, hub.node) { hub.tellLacking(to: source) }
     }
 
-    /// Lets those that wait for a place among the leaving ones try again. Who does not need it any more, because it was
-    /// stopped or stays for a while, leaves it to the next.
+    /// Retries queued moves. A child that was stopped or postponed leaves its capacity to the next one.
     mutating func moveMore() -> Bool {
         guard hosting.canMoveMore else { return false }
         while let slot = hosting.nextToLeave(&hub) { look(at: slot) }
         return true
     }
 
-    /// Answers offers that waited for a place.
+    /// Answers queued offers.
     mutating func takeMore() -> Bool {
         guard hosting.canTakeMore else { return false }
         while let offer = hosting.nextOffer(&hub) { consider(offer) }
@@ -104,7 +103,7 @@ extension HubMachine {
 
     mutating func authority(_ answer: AuthorityAnswer) {
         switch answer {
-        // By now this node may run nothing.
+        // The node was halted while the claims were pending.
         case .granted(let instances) where hub.isHalted:
             for instance in instances { _ = hosting.putOff(instance, .zero, &hub) }
         case .granted(let instances): for instance in instances { hosting.granted(instance, &hub) }
@@ -116,7 +115,7 @@ extension HubMachine {
         }
     }
 
-    /// What runs is sealed in the sweep, or opened again.
+    /// Starts a sweep that suspends or resumes the instances.
     private mutating func become(isAuthorityLost isLost: Bool) {
         hub.isAuthorityLost = isLost
         opensOnceConfirmed = !isLost

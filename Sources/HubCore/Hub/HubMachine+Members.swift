@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What hooks are told of members that come and go, and of children that change places for that.
+// Notifies hooks of membership changes and the resulting redistribution.
 
 extension HubMachine {
-    /// Compares the members of a new view with those of the one before, and tells of each that came or went.
+    /// Reports each member that joined or left since the previous view.
     mutating func tellMembers(of next: MemberView) {
         if next.standing == .left { return }
         let lives = Set(next.members.map(\.incarnation))
@@ -18,7 +18,7 @@ extension HubMachine {
         for change in news { hub.step.announce(.memberChanged(change, .acting)) }
         changes.open += news
         changes.isSure = nil
-        // Of a node that sees many come and go, and never gets to act.
+        // Bound the list, in case constant churn keeps this node from settling.
         while changes.open.count > Limits.peers { hub.step.tell(.memberChanged(changes.open.removeFirst(), .settled)) }
     }
 
@@ -28,7 +28,7 @@ extension HubMachine {
         hub.step.announce(.locked(true))
     }
 
-    /// Tells whether children change places, and when they have found them after members came or went.
+    /// Reports when redistribution starts and when it has finished.
     mutating func tellSettled() {
         let isMoving = hosting.children.leaving > 0 || hosting.children.arriving > 0 || hosting.children.retried > 0
         if isMoving || (hub.isPartitioned && isBorn) { return lock() }
@@ -53,12 +53,12 @@ extension HubMachine {
     }
 }
 
-/// Members that came or went, for which children still change places.
+/// Joins and leaves whose redistribution is still in progress.
 struct MemberChanges: Hashable, Sendable {
     var open: [NodesRedistribution] = []
-    /// Whether all others had told what they have when the last of them was noticed. If not, a joiner may have refused children
-    /// that it takes in a moment, and what a lost node ran is taken over once they had the time to.
+    /// Whether all members had reported their copies at the last change. If not, settling waits for the confirmation
+    /// timeout: a new member may have declined children that it will soon accept, and failover may be pending.
     var isSure: Bool?
-    /// What ``HubNote/locked(_:)`` told last.
+    /// The last value reported by ``HubNote/locked(_:)``.
     var isLocked = false
 }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Sides of a split. One without quorum begins nothing and seals what it runs; its instances keep their states, and go on
-// once the side has quorum and nobody else runs their children. So does a node that lost who grants it ownership.
+// Partitions. A side without quorum, or a node that lost its authority, starts nothing and suspends its instances. They
+// keep their state and resume on recovery, unless another node runs their children.
 
 extension HubMachine {
-    /// The settled view changed.
     mutating func watchQuorum(in view: MemberView) {
         if hub.quorum.isIdle { return }
-        // Nobody who is asked before the first view is told that there is none.
+        // Before the first view, callers are told that there is quorum.
         let hadQuorum = hub.quorum.hasQuorum || hub.quorum.members == 0
         if hub.quorum.see(view, hub.settings.partition, at: hub.now) { leaveToSilent() }
         tellQuorum(before: hadQuorum)
@@ -26,14 +25,14 @@ extension HubMachine {
 
     mutating func heard(_ news: ClusterNews, from peer: NodeName) {
         guard hub.registry.observe(news.reset, from: peer, at: hub.now, into: &hub.step.actions) else { return }
-        // One that left may still be heard, and knows less by now.
+        // Ignore late messages from a node that has left, because its information is stale.
         guard hub.view?.contains(peer) == true || !hub.quorum.hasBegun else { return }
         let hadQuorum = hub.quorum.hasQuorum
         hub.quorum.hear(news, in: hub.view, hub.settings.partition, at: hub.now)
         tellQuorum(before: hadQuorum)
     }
 
-    /// The operator says that nobody is missing.
+    /// Treats the current members as the whole cluster, at an operator's request.
     mutating func resetClusterSize() {
         guard let view = hub.view else { return }
         let hadQuorum = hub.quorum.hasQuorum
@@ -45,21 +44,21 @@ extension HubMachine {
     private mutating func tellQuorum(before hadQuorum: Bool) {
         guard hadQuorum != hub.quorum.hasQuorum else { return }
         hub.step.announce(.quorumChanged(hub.quorum.hasQuorum, members: hub.quorum.members, of: hub.quorum.knownSize))
-        // Until now another side may have had it.
+        // Another side may have had quorum until now.
         if hub.quorum.hasQuorum, hub.quorum.missesSilent { leaveToSilent() }
         beginSweep()
         requests.wakeOperations(&hub)
         opensOnceConfirmed = hub.quorum.hasQuorum
     }
 
-    /// The last member told what it has: what is sealed and nobody else runs can go on.
+    /// Once all members have reported their copies, resumes the suspended instances that were not taken over.
     mutating func openIfConfirmed() {
         guard opensOnceConfirmed, hub.isConfirmed() else { return }
         opensOnceConfirmed = false
         beginSweep()
     }
 
-    /// A side without quorum starts nothing. One that never had any is not complete yet: the asking node asks again.
+    /// Refuses starts without quorum. A cluster that is still forming does not answer, so the requester retries.
     mutating func refusesStart(_ place: ItemPlace) -> Bool {
         guard hub.isPartitioned else { return false }
         if hub.quorum.hasBegun { acknowledgements.say(.decided(.failed(.partitioned), stamp: .zero), place, &hub) }

@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What happens when a child is looked at: readers are told, what should be is compared with what is, and whoever waits
-// for the child is answered.
+// Reconciling a child: compares desired and actual state, publishes it to readers, and answers waiting operations.
 
 extension HubMachine {
     mutating func look(at slot: Slot) {
         hub.budget -= 1
         reconcile(slot)
-        // What is not told to others is not shown here either.
+        // A child that is withheld from peers is also hidden from local readers.
         if !hub.registry.isWithheld(slot) { hub.publish(slot) }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
@@ -19,7 +18,7 @@ extension HubMachine {
         var owner: NodeName??
         if hub.candidates.isAsked { placer.noteUnplaced(slot, hosting.children, &hub) }
         if hosting.children.place(of: slot) == nil {
-            // Most children of other nodes end here.
+            // Most children of other nodes return early here.
             guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
                 return
             }
@@ -32,7 +31,7 @@ extension HubMachine {
         if hub.drain != nil {
             let named = owner ?? hub.owner(of: slot)
             owner = named
-            // Who places it has yet to say where it goes.
+            // Do not stop a child that the strategy has yet to place.
             let isPlacedSoon = named == nil && hub.drain?.isStopping == false && hub.isPlacedLater(slot)
             if !isPlacedSoon, hosting.stopLeft(slot, owner: named, &hub) { return }
         }
@@ -46,7 +45,7 @@ extension HubMachine {
             if cause == .failover, hub.registry.asksLastHost(of: slot) || hub.awaitsStranger(with: slot) {
                 return
             }
-            // It would end at once.
+            // The drain would stop the instance at once.
             if hub.drain != nil, hub.isLeft(owner: owner ?? hub.owner(of: slot)) { return }
             beginIfAble(slot, cause, epoch: epoch)
         case .end(let cause): hosting.end(slot, cause, &hub)
@@ -67,16 +66,16 @@ extension HubMachine {
         return refusals.contains(hub.registry.id(of: slot), of: hub.registry.origin(of: slot))
     }
 
-    /// Once round from wherever the last one stands; the step beyond is for the turn from the end to the beginning.
+    /// Starts a full pass from the current position. The extra step is for the wraparound.
     mutating func beginSweep() {
         sweep.slots = hub.registry.slotCapacity
         sweep.left = sweep.slots + 1
     }
 
-    /// Looks at children that may concern this node in the new view.
+    /// Reconciles the next children that may concern this node in the new view.
     mutating func sweepOn() -> Bool {
         guard sweep.left > 0, hub.budget > 0 else { return false }
-        // What came meanwhile lies on the way to the end.
+        // Slots added since the last call extend the pass.
         let slots = hub.registry.slotCapacity
         sweep.left += slots - sweep.slots
         sweep.slots = slots
@@ -103,7 +102,7 @@ extension HubMachine {
             || (hub.candidates.isAsked && placer.isToPlace(slot, hosting.children, &hub))
     }
 
-    /// Whether a new member told that it has the child before it was one.
+    /// Whether a new member reported a copy of the child before it joined.
     private mutating func isOnNewcomer(_ slot: Slot) -> Bool {
         if sweep.newcomers.isEmpty { return false }
         var isThere = false
@@ -114,7 +113,6 @@ extension HubMachine {
         return isThere
     }
 
-    /// What the strategy says.
     mutating func placed(_ reason: PlacementQuestion.Reason, _ answer: PlacementAnswer) {
         switch reason {
         case .start(let id): requests.placedStart(id.number, answer, &hub)
@@ -124,7 +122,7 @@ extension HubMachine {
         }
     }
 
-    /// The strategy named owners: whom that concerns is looked at.
+    /// Caches the strategy's owners and reconciles the affected children.
     mutating func note(_ answer: PlacementAnswer, of children: [SlotReference], in change: UInt64) {
         placer.areOwnersAsked = false
         let rows = answer.rows
@@ -140,12 +138,12 @@ extension HubMachine {
     }
 }
 
-/// All children are looked at once after a view changed, bit by bit and in a circle: a new view does not begin anew.
+/// An incremental, circular scan of all children after a view change. A new view does not reset its position.
 struct Sweep: Hashable, Sendable {
     var index: UInt32 = 0
     var left = 0
-    /// How many slots there were when it was last gone on with.
+    /// The number of slots when the sweep last advanced.
     var slots = 0
-    /// Lives that became members since the last one ended, and told what they run before: readers see it from now on.
+    /// Incarnations that joined since the last sweep and had already reported copies, which readers must now see.
     var newcomers: Set<Incarnation> = []
 }

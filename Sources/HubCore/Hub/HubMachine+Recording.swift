@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What outlives every node: wishes that are recorded, and a cluster that comes back after all of it was gone.
+// Persisting desired records, and recovering after a full restart.
 
 extension HubMachine {
-    /// What is wished, and to be kept where it outlives this node.
+    /// Hands the unsaved desired records to the store.
     mutating func record() {
         if hub.registry.hasUnrecorded { hub.step.record(hub.registry.takeRecords()) }
     }
 
-    /// What an earlier life of this node recorded.
+    /// Loads the records that an earlier incarnation of this node stored.
     ///
-    /// - Parameter members: whom it knew last.
+    /// - Parameter members: the last members that it knew.
     mutating func recall(_ records: DesiredRecords, _ members: [NodeName]) {
         hub.registry.recall(records, at: hub.now, into: &hub.step.actions)
         if isBorn { return beginSweep() }
@@ -18,10 +18,9 @@ extension HubMachine {
         hub.formerMembers.missing = Set(members).subtracting([hub.node])
     }
 
-    /// Whether all members of an earlier life are back, or had the time to come.
+    /// Whether all previous members have rejoined, or the wait timed out.
     package func isReunited(at now: Instant) -> Bool { hub.formerMembers.areBack(at: now) }
 
-    /// The members changed.
     mutating func awaitFormerMembers(in view: MemberView) {
         guard !hub.formerMembers.missing.isEmpty else { return }
         hub.formerMembers.missing.subtract(view.members.map(\.name))
@@ -30,7 +29,7 @@ extension HubMachine {
         hub.due.add(.confirmation, at: hub.formerMembers.until)
     }
 
-    /// A member told what it has. Where somebody runs something the cluster has lived on, and whoever is missing is gone.
+    /// Stops waiting for previous members if another member has copies, because then this is not a full restart.
     mutating func endReunionIfAlive() {
         guard !hub.formerMembers.missing.isEmpty,
             hub.memberLives.contains(where: { $0 != hub.incarnation && hub.registry.knowsCopies(of: $0) })

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who is there: views, links, owners.
+// Changes of views, links and owners.
 
 extension HubMachine {
     mutating func see(_ view: MemberView) {
@@ -44,16 +44,16 @@ extension HubMachine {
         hub.announceLacking(Limits.lackingRepeats)
     }
 
-    /// This node was declared dead and goes on: what nobody took meanwhile is renewed, the rest ends.
+    /// Takes a new incarnation after this node was declared dead. Its instances are renewed unless taken over.
     mutating func renew(_ incarnation: Incarnation) {
         hub.incarnation = incarnation
         hub.registry.renew(incarnation, at: hub.now, into: &hub.step.actions)
-        // What an authority granted stays granted: nobody can have taken that over.
+        // An authority's grants stay valid, so no other node can have taken those children over.
         if hub.settings.authority == .local { hub.lifeBegan = hub.registry.mint(at: hub.now) }
     }
 
     mutating func linked(_ node: NodeName, _ incarnation: Incarnation) {
-        guard isBorn else { return }  // the first view begins with everybody
+        guard isBorn else { return }  // the first view synchronizes with all members
         hub.registry.linked(node, incarnation, at: hub.now, into: &hub.step.actions)
         act()
         hub.tellCluster(to: node)
@@ -66,20 +66,20 @@ extension HubMachine {
         hub.step.tell(.informed(isInformed))
     }
 
-    /// Looks at everything now, and again when the others have told what they have, or had the time to.
+    /// Sweeps now, and again after the timeout for members to report their copies.
     private mutating func awaitConfirmation() {
         hub.confirmedAnyway = hub.now.advanced(by: hub.settings.confirmation)
         hub.due.add(.confirmation, at: hub.confirmedAnyway)
         beginSweep()
     }
 
-    /// This node begins to act. That can be long after its view came: what it looked at till then, it left alone.
+    /// Sweeps again once the registry is ready, which can be long after the view. Earlier sweeps could not act.
     mutating func becameReady() {
         awaitConfirmation()
         requests.wakeOperations(&hub)
     }
 
-    /// Whereto the child goes from wherever it runs; `nil` if it stays there, or waits after a move that failed.
+    /// The node that the child should move to; `nil` if it stays in place or is backing off after a failed move.
     package mutating func home(of child: ChildID) -> NodeName? {
         guard hub.candidates.movesOnJoin, let slot = hub.registry.slot(of: child) else { return nil }
         if let place = hosting.children.place(of: slot), (hosting.children[place]?.failedMoves ?? 0) > 0 { return nil }
@@ -93,7 +93,7 @@ extension HubMachine {
         requests.askElsewhere(for: news, &hub)
     }
 
-    /// This node cannot run a kind: the others are to know.
+    /// Records and announces that this node cannot run a kind.
     mutating func lack(_ kind: ProcessKind) {
         guard hub.candidates.note(hub.node, hub.incarnation, lacks: kind) else { return }
         hub.announceLacking(Limits.lackingRepeats)

@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How the work of an event is done: a little of everything that waits, until the budget of the batch is spent.
+// The work loop: serves all queues round-robin until the batch's budget is spent.
 
 extension HubMachine {
-    /// Children that are looked at before the next message is.
+    /// The maximum number of children reconciled between two messages.
     private static var stride: Int { 64 }
 
-    /// What is due and done though the batch did enough: a node that is told more than it can read keeps its deadlines.
+    /// The number of timers that run even without budget, so that an overloaded node keeps its deadlines.
     private static var leastDue: Int { 64 }
 
-    /// What a row of a message takes of the tables, as a rule.
+    /// The typical number of table accesses per message row.
     private static var accessesPerRow: UInt64 { 4 }
 
     mutating func pump() {
         var isIdle = false
         while hub.budget > 0, !isIdle {
             isIdle = true
-            // Most of it has nothing to do, which is seen here: a call takes longer than to look.
+            // Most queues are empty, and an inline check is cheaper than a call.
             if isBorn, hub.registry.hasDirty, lookAtChanged() { isIdle = false }
             if hub.intake.count > 0, takeMessage() { isIdle = false }
             if requests.runnable.count > 0, requests.runOperation(queuedStarts: hosting.startQueue.count, &hub) {
@@ -46,14 +46,14 @@ extension HubMachine {
         flush()
         act()
         record()
-        // What was heard is shown first.
+        // Publish the received rows before reporting `informed`.
         if !isInformed, !hub.registry.hasDirty, hub.hasHeard() { tellInformed(true) }
         tellSettled()
         endDrainIfDone()
     }
 
-    /// Tells the others what is new. While instances are being made that waits a little, so that a wish and its instance
-    /// are told at once.
+    /// Sends registry changes to peers. While many instances are starting it waits briefly, so that desired records and
+    /// their copies go out together.
     private mutating func flush() {
         guard hub.registry.hasNews else {
             flushDue = nil
@@ -71,7 +71,7 @@ extension HubMachine {
             isAwaited: acknowledgements.isAwaiting, at: hub.now, budget: &hub.budget, into: &hub.step.actions)
     }
 
-    /// Whether the next batch of the driver has to go on with it.
+    /// Whether to ask the driver for another batch.
     mutating func wantsToContinue() -> Bool {
         guard !isContinued else { return false }
         let hasMore =
@@ -95,8 +95,8 @@ extension HubMachine {
         return didAny
     }
 
-    /// Before the first view there is nothing to compare a message with, and what it brings would begin another life:
-    /// it waits.
+    /// Handles the next message. Messages wait for the first view, because they cannot be checked before it and would
+    /// be applied to another incarnation.
     private mutating func takeMessage() -> Bool {
         guard isBorn, let next = hub.intake.popFirst() else { return false }
         hub.budget -= max(1, next.weight)
@@ -121,18 +121,17 @@ extension HubMachine {
         case .load(let load): placer.noteLoad(load, of: next.node, &hub)
         case .declares(let children):
             if let incarnation = next.incarnation { declarations.note(Set(children), of: incarnation) }
-        case .copy, .unknown: break  // copies are kept beside the machine
+        case .copy, .unknown: break  // copies are handled outside the machine
         }
         return true
     }
 
-    /// A message may cost far more than its rows tell: a comparison names a few buckets, and all that lies in them is
-    /// looked at.
+    /// Charges for work beyond a message's row count. A comparison names few buckets but scans all their entries.
     private mutating func takeExcess(of accesses: UInt64, over weight: Int) {
         hub.budget -= max(0, Int(clamping: accesses / Self.accessesPerRow) - max(1, weight))
     }
 
-    /// Does what the registry asks for.
+    /// Performs the registry's pending actions.
     mutating func act() {
         if hub.step.actions.isEmpty { return }
         var actions: [RegistryAction] = []

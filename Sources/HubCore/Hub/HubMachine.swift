@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides what runs where in one hub: one per hub and node, fed with views by the node's machine.
+/// Decides what runs where in one hub. Each node has one per hub, which gets its views from the node's machine.
 ///
-/// What is desired and what runs stands in the registry; every change there marks its child, and a marked child is looked
-/// at: published to readers, compared with what should be, and whoever waits for it is answered. So nothing depends on
-/// the order in which messages arrive, nor on one of them arriving.
+/// The registry holds the desired and the actual state, and every change marks its child dirty. The machine reconciles
+/// a dirty child, publishes it to readers, and answers the operations that wait for it. Correctness therefore does not
+/// depend on the order of messages, or on any single message arriving.
 ///
-/// The machine gives each event to the part that it concerns. Parts share a ``HubContext`` and never call each other.
+/// The machine dispatches each event to one of its parts. Parts share a ``HubContext`` and never call each other.
 ///
-/// No event does work in proportion to the number of children. What may be much waits in queues, and at most
-/// ``Limits/batchWork`` rows are looked at between two ``HubEvent/workContinued``, whatever else happens.
+/// No event does work in proportion to the number of children. Bulk work is queued, and at most ``Limits/batchWork``
+/// rows are processed between two ``HubEvent/workContinued`` events.
 package struct HubMachine: Machine, Hashable {
     package let id: HubID
     var hub: HubContext
@@ -24,23 +24,23 @@ package struct HubMachine: Machine, Hashable {
     var refusals = Refusals()
     var passedStarts = PassedStarts()
 
-    /// The first view came.
+    /// The first view has arrived.
     var isBorn = false
-    /// What an earlier life recorded is in the registry.
+    /// The stored records of an earlier incarnation are loaded.
     var isRecalled = false
-    /// What ``HubNote/informed(_:)`` told last.
+    /// The last value reported by ``HubNote/informed(_:)``.
     var isInformed = false
-    /// It has quorum again, and looks at what it sealed as soon as all members told what they have.
+    /// Quorum or authority is back. Suspended instances are checked once all members have reported their copies.
     var opensOnceConfirmed = false
-    /// ``HubEffect/continueWork`` was asked for.
+    /// A ``HubEffect/continueWork`` is pending.
     var isContinued = false
-    /// Until when what is new waits to be told to others.
+    /// When delayed registry changes must be sent.
     var flushDue: Instant?
     var sweep = Sweep()
     /// The registry's messages of this step.
     var registrySends: [HubEffect] = []
 
-    /// - Parameter clock: of an earlier life of this hub on the node, if there was one since the node began.
+    /// - Parameter clock: the clock of this hub's previous run, if it has run since the node started.
     package init(
         hub: HubID, node: NodeName, incarnation: Incarnation, seed: UInt64, settings: HubSettings = HubSettings(),
         clock: StampClock? = nil
@@ -67,7 +67,7 @@ package struct HubMachine: Machine, Hashable {
 
     package mutating func handle(_ event: HubEvent, at now: Instant, into effects: inout [HubEffect]) {
         hub.now = now
-        // Mostly there is nothing but these messages: they use the caller's memory.
+        // Registry messages are usually the only effects, so they reuse the caller's buffer.
         if effects.isEmpty { swap(&effects, &registrySends) }
         take(event)
         pump()
@@ -125,11 +125,11 @@ extension HubMachine {
         _modify { yield &hub.registry }
     }
 
-    /// For a later life of this hub on the same node.
+    /// The clock to pass to the next run of this hub on the same node.
     package var clock: StampClock { hub.registry.clock }
 
-    /// ``nextTick``, ``isIdle`` and what all tables counted, for who asks after every event: where the machine lies, for it is
-    /// copied to answer anything that does not say that it changes it.
+    /// Returns ``nextTick``, ``isIdle`` and the tables' work count, for a driver that polls after every event. It is
+    /// `mutating` to avoid copying the machine.
     package mutating func pulse() -> (tick: Instant?, isIdle: Bool, work: UInt64) {
         (findTick(), isIdle, hub.registry.totalWork)
     }

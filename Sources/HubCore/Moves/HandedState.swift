@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The state of a process as it goes from one instance to another: taken between two turns, after the body ended.
+/// The state handed from one instance to another. It is captured between two turns, after the body has ended.
 package struct HandedState: Hashable, Sendable {
-    /// What the process itself gave, encoded; its kind knows how to read it.
+    /// The state as encoded by the process's kind.
     package var bytes: [UInt8]
-    /// Of the kind's state, so that a newer release can read an older one's.
+    /// The version of the state's format, so that a newer release can read older state.
     package var stateVersion: UInt64
-    /// What was executed already, and what was answered.
+    /// The executed requests and their replies.
     package var gate: GateCopy
-    /// Of an instance that ended because it met another one: to be merged with that one's.
+    /// The state is from an instance that lost a conflict, and is to be merged into the survivor.
     package var isRival = false
 
     package init(bytes: [UInt8], stateVersion: UInt64 = 1, gate: GateCopy) {
@@ -17,6 +17,6 @@ package struct HandedState: Hashable, Sendable {
         self.gate = gate
     }
 
-    /// What a ``Copy`` of it says: one more than the turns that finished, for 0 says nothing.
+    /// The version for a ``Copy``: the finished turns plus one, because 0 means unknown.
     package var version: UInt64 { gate.version &+ 1 }
 }

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// When and how a hub's children move to another node: now or later, with their state or without, or not at all.
+/// Decides when and how a hub's children move: now, later or never, and with or without their state.
 ///
-/// A value that only answers questions; it is asked on the node that runs the child, each time the child belongs elsewhere.
-/// The built-in ones are ``hotSwap(retention:handover:)`` and ``coldSwap``.
+/// A strategy only returns plans. The hub calls it on a child's host whenever the child belongs on another node. The
+/// built-in strategies are ``hotSwap(retention:handover:)`` and ``coldSwap``.
 public protocol MigrationStrategy: Sendable {
-    /// Registered with the hub for as long as it uses the strategy; none by default.
+    /// Hooks that are registered while the hub uses this strategy. Empty by default.
     var hooks: [Hook] { get }
     func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan
 }
@@ -20,7 +20,7 @@ public struct MovingChild: Hashable, Sendable {
     public var kind: ProcessKind
     public var metadata: [String: MetadataValue]
     public var tags: Set<String>
-    /// Whether its kind takes its state along.
+    /// Whether the child's kind supports state handover.
     public var handsOver: Bool
 
     package init(
@@ -39,44 +39,43 @@ public struct MoveCause: Hashable, Sendable {
     private enum Wrapped: Hashable { case ownerChanged, asked, drain }
     private let wrapped: Wrapped
 
-    /// Members came or went, or the distribution names another owner.
+    /// Members joined or left, or the distribution chose another owner.
     public static let ownerChanged = MoveCause(wrapped: .ownerChanged)
-    /// Somebody asked for it by name.
+    /// A user requested the move.
     public static let asked = MoveCause(wrapped: .asked)
-    /// Its node leaves, or is to be empty.
+    /// The child's node is leaving or being drained.
     public static let drain = MoveCause(wrapped: .drain)
 }
 
-/// What a ``MigrationStrategy`` says about one child.
+/// A ``MigrationStrategy``'s decision for one child.
 public struct MovePlan: Hashable, Sendable {
     package var isHot = true
     package var handsOver = true
     package var retention = Limits.retention
-    /// `nil`: it moves now.
+    /// How long to postpone the move; `nil` to move now.
     package var wait: Duration?
 
-    /// The new instance is made while the old one serves, and takes its state over if the kind has one to hand over.
+    /// Creates the new instance while the old one still serves, then hands over the state if the kind supports it.
     ///
     /// - Parameters:
-    ///   - retention: how long the turns that run then may take to end. If they take longer, the child stays, and the
-    ///     move is tried again later.
+    ///   - retention: how long running turns may take to finish. If they take longer, the move is retried later.
     ///   - handover: whether the state is transferred.
     public static func hot(retention: Duration = .seconds(5), handover: Bool = true) -> MovePlan {
         MovePlan(handsOver: handover, retention: retention)
     }
 
-    /// The old instance ends before the new one is made, which begins anew: for processes that hold something only one can
-    /// have.
+    /// Ends the old instance before creating the new one, without a handover. Use it for processes that hold an
+    /// exclusive resource.
     public static let cold = MovePlan(isHot: false)
 
-    /// It stays where it is, and is asked about again once a minute. From a node that leaves it moves all the same, hot.
+    /// Keeps the child in place and asks the strategy again in a minute. A leaving node does a hot move instead.
     public static let stay = later(after: .seconds(60))
 
-    /// Asked again after so long. From a node that leaves it moves all the same, hot.
+    /// Keeps the child in place and asks the strategy again after `wait`. A leaving node does a hot move instead.
     public static func later(after wait: Duration) -> MovePlan { MovePlan(wait: wait) }
 }
 
-/// New instances are made while the old ones serve, and take over their state.
+/// A strategy that creates the new instance while the old one still serves, then hands over the state.
 public struct HotSwap: MigrationStrategy, Hashable {
     let plan: MovePlan
 
@@ -87,24 +86,24 @@ public struct HotSwap: MigrationStrategy, Hashable {
     public func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan { plan }
 }
 
-/// Old instances end before new ones are made, which begin anew.
+/// A strategy that ends the old instance before creating the new one, without a handover.
 public struct ColdSwap: MigrationStrategy, Hashable {
     public init() {}
     public func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan { .cold }
 }
 
 extension MigrationStrategy where Self == HotSwap {
-    /// The default: processes take their state along, and calls wait for moments.
+    /// The default strategy: processes keep their state, and calls pause briefly.
     ///
     /// - Parameters:
-    ///   - retention: how long the turns that run when a process is to move may take to end.
-    ///   - handover: `false` has every process begin anew.
+    ///   - retention: how long running turns may take to finish before a move.
+    ///   - handover: pass `false` to move processes without their state.
     public static func hotSwap(retention: Duration = .seconds(5), handover: Bool = true) -> HotSwap {
         HotSwap(retention: retention, handover: handover)
     }
 }
 
 extension MigrationStrategy where Self == ColdSwap {
-    /// The old instance of a process ends before the new one is made.
+    /// Ends the old instance of a process before creating the new one.
     public static var coldSwap: ColdSwap { ColdSwap() }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How long children whose move failed stay where they are before the next attempt.
+/// The exponential backoff between failed moves of a child.
 package enum MoveBackoff {
     /// - Parameter failures: moves of the child that failed in a row, at least 1.
     package static func wait(after failures: Int) -> Duration {

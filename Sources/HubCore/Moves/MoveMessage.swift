@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What source and target of a move tell each other. The move's id is the epoch that the target will have.
+/// A message between the source and the target of a move. The move's id is the target's future epoch.
 ///
-/// Nothing more is said: that the target is prepared, that the move is committed, and that the target runs, stands in
-/// their slices.
+/// The other steps (prepared, committed, running) have no messages. The nodes publish them in their slices.
 package enum MoveMessage: Hashable, Sendable {
-    /// Would you take it? `makesFirst`: and make its instance now, hidden, while it still runs here.
+    /// Offers a child. With `makesFirst`, the target creates a hidden instance while the source still serves.
     case offered(ChildID, Epoch, makesFirst: Bool)
-    /// Yes: it is in service, knows the kind and holds a place. `isMade`: the hidden instance waits.
+    /// The target is in service, knows the kind and has reserved capacity. `isMade`: the hidden instance is ready.
     case accepted(ChildID, Epoch, isMade: Bool)
-    /// No, or not any more: this epoch never runs. Either side says it.
+    /// Either side rejects or aborts the move. This epoch never runs.
     case declined(ChildID, Epoch)
     /// The state for the hidden instance, from the sealed one.
     case state(ChildID, Epoch, HandedState)

@@ -1,50 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The half of a move that lies where the child runs: it alone commits.
+/// The state machine of a move's source. Only the source commits.
 ///
-/// The move's id is the epoch that the child will have at the target, minted anew for every target: one that was given up
-/// is never used again. Each event returns what is to be done.
+/// The move's id is the child's future epoch at the target. Each target gets a new one, and an abandoned epoch is never
+/// reused. Each event returns the action to perform.
 package struct MoveSource: Hashable, Sendable {
     package let target: NodeName
     package let epoch: Epoch
-    /// Targets that were asked before, this one included.
+    /// The targets tried so far, including this one.
     package let tried: [NodeName]
     package let manner: MoveManner
     package private(set) var stage = Stage.offered
-    /// The state that is on its way, until the target runs it.
+    /// The state in transit, kept until the target runs the child.
     package private(set) var kept: HandedState?
-    /// When the target is asked again, a state is given up, or a record is forgotten.
+    /// When to resend the offer, time out the transfer, or remove this record.
     package var due: Instant
-    /// How often the target was asked.
+    /// How often the offer was sent.
     package private(set) var asked: UInt8 = 1
-    /// When the target was first asked.
+    /// When the offer was first sent.
     package let began: Instant
 
     package enum Stage: UInt8, Hashable, Sendable {
-        /// The target was asked; the child serves meanwhile. → sealing, ending, handing, committed, or gone
+        /// The offer is sent; the child still serves. → sealing, ending, handing, committed, or gone
         case offered
-        /// Its turns end, then its body; new calls wait. → handing, or gone
+        /// Running turns finish, then the body ends; new calls wait. → handing, or gone
         case sealing
-        /// It has no state to hand over: its instance ends. → committed, or gone
+        /// The instance is ending, with no state to hand over. → committed, or gone
         case ending
-        /// Its state is on the way. → committed, or gone
+        /// The state is in transit. → committed, or gone
         case handing
-        /// It is the target's for good. → arrived, or gone
+        /// The child irrevocably belongs to the target. → arrived, or gone
         case committed
-        /// It runs there; callers that come late are still sent there. → gone
+        /// The target runs the child; late callers are still redirected. → gone
         case arrived
     }
 
     package enum Action: Hashable, Sendable {
         case nothing
-        /// Let no more turns begin, end the body and take the state.
+        /// Stop admitting turns, end the body and capture the state.
         case seal
         /// End the instance.
         case end
         case hand(HandedState)
-        /// Show that it is the target's, then send there who waits.
+        /// Publish the commit, then redirect waiting calls.
         case commit
-        /// This target will not have it.
+        /// Give up on this target.
         case giveUp
     }
 
@@ -66,19 +66,18 @@ package struct MoveSource: Hashable, Sendable {
         tried.count < Limits.moveTargets ? owners.first { !tried.contains($0) } : nil
     }
 
-    /// Whether the child is the target's: nothing takes that back.
     package var isCommitted: Bool { stage == .committed || stage == .arrived }
-    /// Whether callers wait for the end of it.
+    /// Whether calls are waiting for the move to finish.
     package var holdsCallers: Bool { stage == .sealing || stage == .ending || stage == .handing }
 }
 
 extension MoveSource {
-    /// The target takes it.
+    /// Handles the target's acceptance.
     ///
     /// - Parameters:
-    ///   - isMade: its hidden instance waits; only a target that makes none, or that was not asked to, says otherwise.
-    ///   - isRunning: there is an instance here.
-    ///   - mustLeave: it goes even if its state is lost, for it cannot stay.
+    ///   - isMade: the target's hidden instance is ready; `false` only if it creates none or was not asked to.
+    ///   - isRunning: the source has an instance.
+    ///   - mustLeave: the child must move even if that loses its state.
     package mutating func accepted(isMade: Bool, isRunning: Bool, mustLeave: Bool) -> Action {
         guard stage == .offered else { return .nothing }
         if let kept, isMade {
@@ -110,31 +109,31 @@ extension MoveSource {
         return .hand(state)
     }
 
-    /// The target shows that it took the state.
+    /// The target has published that it holds the state.
     package mutating func prepared() -> Action {
         guard stage == .handing else { return .nothing }
         stage = .committed
         return .commit
     }
 
-    /// The instance has ended, as it was told to.
+    /// The instance has ended as ordered.
     package mutating func ended() -> Action {
         guard stage == .ending else { return .nothing }
         stage = .committed
         return .commit
     }
 
-    /// The target runs it.
+    /// The target runs the child.
     package mutating func arrived(until due: Instant) {
         stage = .arrived
         self.due = due
         kept = nil
     }
 
-    /// No answer came.
+    /// Handles an unanswered offer.
     ///
-    /// - Parameter patience: how long the target may take to make the instance.
-    /// - Returns: whether it is to be asked again.
+    /// - Parameter patience: how long the target may take to create the instance.
+    /// - Returns: whether to resend the offer.
     package mutating func asksAgain(at now: Instant, patience: Duration) -> Bool {
         let isOver = manner == .cold ? asked >= Limits.offers : began.duration(to: now) >= patience
         guard stage == .offered, !isOver else { return false }
@@ -144,7 +143,7 @@ extension MoveSource {
     }
 }
 
-/// What becomes of the instances in a move.
+/// How a move replaces the instance.
 package enum MoveManner: UInt8, Hashable, Sendable, CaseIterable {
     /// The new instance is made while the old one serves, and takes its state over.
     case handover = 0

@@ -1,40 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The half of a move that lies where the child is to run: a hidden instance that waits for the word of the source.
+/// The state machine of a move's target: a hidden instance that waits for the source to commit.
 package struct MoveTarget: Hashable, Sendable {
     package let source: NodeName
-    /// Which life of the source.
+    /// The source's incarnation.
     package let life: Incarnation
-    /// Names the move: the epoch that the source minted for it. The instance has another one if this node ended an activation
-    /// since that may have been the child's.
+    /// The move's id, an epoch minted by the source. The instance uses a different epoch if this node has since ended
+    /// an activation that may have been this child's.
     package let id: Epoch
     package private(set) var stage = Stage.making
-    /// Of the state that the instance took: under which epoch it ran, and what a ``Copy`` says of it.
+    /// The epoch and the ``Copy`` version of the received state.
     package private(set) var heldEpoch = Epoch.none
     package private(set) var heldVersion: UInt64 = 0
-    /// When the state came.
+    /// When the state arrived.
     package private(set) var heldSince = Instant.zero
-    /// When its instance was made: from there on callers may wait for it.
+    /// When the instance was created. Callers may have been waiting since then.
     package var madeAt = Instant.zero
-    /// It goes into service although its source gave it to nobody, for the source is lost.
+    /// The instance enters service without a commit, because the source is lost.
     package var isRestored = false
 
     package enum Stage: UInt8, Hashable, Sendable {
-        /// Its initializer runs. → made, or gone
+        /// The initializer is running. → made, or gone
         case making
-        /// → taking, or gone: it goes into service, or was not needed
+        /// → taking, or gone (activated or discarded)
         case made
-        /// The state came, and the instance takes it in. → prepared, or gone
+        /// The instance is applying the state. → prepared, or gone
         case taking
-        /// All of the state is here. → gone: it goes into service, or was not needed
+        /// The instance holds the complete state. → gone (activated or discarded)
         case prepared
     }
 
     package enum Action: Hashable, Sendable {
         case nothing
-        /// Say that the instance waits.
+        /// Tell the source that the instance is ready.
         case accept
-        /// Give it to the instance.
+        /// Pass the state to the instance.
         case take(HandedState)
     }
 
@@ -51,7 +51,7 @@ package struct MoveTarget: Hashable, Sendable {
         return .accept
     }
 
-    /// The source asks again.
+    /// Handles a repeated offer.
     package func offered() -> Action { stage == .making ? .nothing : .accept }
 
     package mutating func received(_ state: HandedState, at now: Instant) -> Action {
@@ -60,9 +60,9 @@ package struct MoveTarget: Hashable, Sendable {
         return .take(state)
     }
 
-    /// The instance took the state in.
+    /// The instance has applied the state.
     ///
-    /// - Returns: whether that is news, to be shown.
+    /// - Returns: whether the stage changed and must be published.
     package mutating func took() -> Bool {
         guard stage == .taking else { return false }
         stage = .prepared

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Large states that one node receives, put together piece by piece.
+/// Reassembles the large states that a node receives in pieces.
 ///
-/// Pieces of a transfer come in order; whatever else comes ends the transfer, and its source goes on with the process.
-/// All transfers together hold at most ``Limits/arrivingStateBytes``, counted in full from the first piece on.
+/// Pieces must arrive in order. Anything else aborts the transfer, and the process stays at its source. All transfers
+/// together hold at most ``Limits/arrivingStateBytes``; each reserves its full size with its first piece.
 package struct StateArrivals: Hashable, Sendable {
     private struct Transfer: Hashable {
         let totalBytes: Int
         var parcel = StateParcel(message: [], state: [])
         var pieces: UInt64 = 0
 
-        /// A small one counts like a piece, which bounds how many there are.
+        /// At least the size of one piece, which limits the number of transfers.
         var weight: Int { max(totalBytes, Limits.bulkChunkBytes) }
 
         mutating func take(_ piece: StatePiece) -> Bool {
@@ -34,25 +34,25 @@ package struct StateArrivals: Hashable, Sendable {
     }
 
     package enum Step: Hashable, Sendable {
-        /// So many pieces are there, and more are to come.
+        /// The transfer is incomplete. Carries the number of pieces received.
         case more(pieces: UInt64)
         case whole(StateParcel, pieces: UInt64)
-        /// Nothing of it is kept: there is no room, or it is not what was announced.
+        /// The transfer is discarded, because there is no room or the pieces are inconsistent.
         case refused
     }
 
     private var transfers: [Key: Transfer] = [:]
-    /// When each connection that has a transfer under way last brought a piece.
+    /// When each connection with an open transfer last delivered a piece.
     private var heard: [UInt64: Instant] = [:]
-    /// What all transfers may come to hold.
+    /// The bytes reserved by all transfers.
     package private(set) var bytes = 0
 
     package init() {}
 
-    /// - Parameter connection: on which the piece came; the transfers of each are numbered by its peer.
+    /// - Parameter connection: the connection that delivered the piece. Each peer numbers its own transfers.
     package mutating func received(_ piece: StatePiece, on connection: UInt64, at now: Instant) -> Step {
         let key = Key(connection: connection, transfer: piece.transfer)
-        // Taken out while it changes: what is refused is gone.
+        // Remove the transfer first, so that a refusal discards it.
         guard var transfer = remove(key) ?? begin(piece), transfer.take(piece) else { return .refused }
         if piece.isLast {
             let isWhole = transfer.parcel.totalBytes == transfer.totalBytes
@@ -79,12 +79,12 @@ package struct StateArrivals: Hashable, Sendable {
         return transfer
     }
 
-    /// The connection is lost, or its peer silent.
+    /// Discards the transfers of a lost or stalled connection.
     package mutating func drop(_ connection: UInt64) {
         for key in transfers.keys where key.connection == connection { _ = remove(key) }
     }
 
-    /// When to look for transfers that nobody goes on with; `nil` while there are none at all.
+    /// When to check for stalled transfers; `nil` if there are no transfers.
     package var due: Instant? { heard.values.min()?.advanced(by: Limits.silence) }
 
     package mutating func dropSilent(at now: Instant) {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Large states on their way to one peer: says which piece goes next, and when.
+/// Schedules the pieces of the large states that are sent to one peer.
 ///
-/// Few pieces are under way at a time, so that nothing piles up before a peer that reads slowly. Of several states the one
-/// of which least is left goes first: a small one does not wait for a large one.
+/// Only a few pieces are in flight at a time, which gives a slow peer backpressure. The transfer with the fewest bytes
+/// left goes first, so a small state does not wait for a large one.
 package struct StateDepartures: Hashable, Sendable {
     private struct Transfer: Hashable {
         let number: UInt64
         let parcel: StateParcel
-        /// Of the state.
+        /// Counts the state only, not the message.
         var sentBytes = 0
         var sentPieces: UInt64 = 0
         var arrivedPieces: UInt64 = 0
@@ -37,7 +37,7 @@ package struct StateDepartures: Hashable, Sendable {
         transfers.append(Transfer(number: number, parcel: parcel))
     }
 
-    /// The piece to be sent now; `nil` if there is none, or if those under way have to arrive first.
+    /// The next piece to send; `nil` if there is none or too many are in flight.
     package mutating func next() -> StatePiece? {
         let underWay = transfers.reduce(0 as UInt64) { $0 + $1.underWay }
         guard underWay < Limits.bulkPieces else { return nil }
@@ -46,16 +46,16 @@ package struct StateDepartures: Hashable, Sendable {
         return transfers[place].cut()
     }
 
-    /// The peer has so many pieces of a transfer.
+    /// Records how many pieces of a transfer the peer has acknowledged.
     package mutating func arrived(_ pieces: UInt64, of number: UInt64) {
         guard let place = transfers.firstIndex(where: { $0.number == number }) else { return }
         let known = transfers[place].arrivedPieces...transfers[place].sentPieces
         transfers[place].arrivedPieces = min(max(pieces, known.lowerBound), known.upperBound)
     }
 
-    /// Forgets a transfer, which has arrived or is not wanted any more.
+    /// Removes a completed or cancelled transfer.
     ///
-    /// - Returns: what makes the peer forget the part that it has, if it has one.
+    /// - Returns: a piece that makes the peer discard its partial transfer, if it has one.
     @discardableResult
     package mutating func remove(_ number: UInt64) -> StatePiece? {
         guard let place = transfers.firstIndex(where: { $0.number == number }) else { return nil }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A state that is too large to stand before calls, as it travels beside them.
+/// A large state that is sent in pieces so that it does not block calls.
 package struct StateParcel: Hashable, Sendable {
-    /// All that is said of it, but for its bytes.
+    /// The encoded message, without the state's bytes.
     package var message: [UInt8]
     package var state: [UInt8]
 
@@ -19,9 +19,9 @@ package struct StatePiece: Hashable, Sendable {
     package var transfer: UInt64
     /// Counts the pieces of a transfer from 0.
     package var index: UInt64
-    /// Of the whole parcel, in each piece the same.
+    /// The size of the whole parcel, the same in every piece.
     package var totalBytes: Int
-    /// One that comes before all bytes are there gives the transfer up.
+    /// A last piece that leaves the parcel incomplete aborts the transfer.
     package var isLast: Bool
     package var bytes: ArraySlice<UInt8>
 

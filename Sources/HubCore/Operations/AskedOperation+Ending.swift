@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How an operation ends: all answered, its deadline, or one failure that takes the others back.
+// How an operation ends: completion, timeout or rollback.
 
 extension AskedOperation {
-    /// A child failed, and what was done for the others is to be taken back.
+    /// Whether a child failed and the others must be rolled back.
     package var mustUndo: Bool { phase == .asking && work.rollsBack && hasFailed }
 
-    /// Begins to take back what it did; asks for nothing more.
+    /// Starts the rollback and stops sending requests.
     ///
-    /// - Returns: the operation that does it.
+    /// - Returns: the operation that performs the rollback.
     package mutating func beginUndo(deadline: Instant) -> AskedOperation? {
         guard case .start(let children, _) = work else { return nil }
         phase = .undoing
@@ -18,21 +18,21 @@ extension AskedOperation {
         return AskedOperation(key: key, work: .undo(asked, failed: kept), stamp: stamp, deadline: deadline)
     }
 
-    /// What an operation that undoes is called; callers' own numbers are below.
+    /// Marks the sequence number of a rollback. Callers' numbers never have this bit.
     package static var undoBit: UInt64 { 1 << 63 }
 
-    /// The operation whose starts a request of this name takes back.
+    /// The operation that the rollback with this id undoes.
     package static func undone(by key: RequestID) -> RequestID {
         RequestID(caller: key.caller, sequence: key.sequence & ~undoBit)
     }
 
-    /// The others are stopped again, or there is no more time to wait for it: the caller is told.
+    /// Starts reporting results after the rollback finished or timed out.
     package mutating func undoEnded() {
         guard phase == .undoing else { return }
         (phase, next) = (.telling, 0)
     }
 
-    /// The deadline passed, or the node leaves: what is undecided fails, which may take back the others.
+    /// Fails the undecided children on timeout or shutdown, which may trigger a rollback.
     package mutating func giveUp() {
         switch phase {
         case .unplaced where work.rollsBack, .placing where work.rollsBack, .asking where work.rollsBack:
@@ -43,9 +43,9 @@ extension AskedOperation {
         }
     }
 
-    /// Ends it if everything was answered in time.
+    /// Completes the operation if every child was answered in time.
     ///
-    /// - Returns: how far it is then.
+    /// - Returns: the resulting phase.
     @discardableResult
     package mutating func complete() -> Phase {
         guard phase == .asking, isAnswered else { return phase }
@@ -55,9 +55,9 @@ extension AskedOperation {
 
     package var isEnding: Bool { phase == .givingUp || phase == .telling }
 
-    /// The next children the caller is told about at the end.
+    /// The next batch of final results for the caller.
     ///
-    /// - Parameter fault: why a child of which nothing was heard failed.
+    /// - Parameter fault: the failure to report for an unanswered child.
     package mutating func tell(_ fault: (ChildID) -> ChildFault) -> [ChildAnswer] {
         var told: [ChildAnswer] = []
         if phase == .givingUp, let chunk = open.popLast() {
@@ -79,13 +79,12 @@ extension AskedOperation {
         return told
     }
 
-    /// What became of a child of an operation in which one failure takes the others back.
+    /// A child's final outcome in an operation that rolls back on failure.
     private func fate(_ index: Int, _ fault: (ChildID) -> ChildFault) -> ChildOutcome {
         guard isRolledBack else { return kept[index] ?? .failed(fault(work.id(at: index))) }
         guard let outcome = kept[index] else { return .failed(isLate ? fault(work.id(at: index)) : .rolledBack) }
         return outcome.isFailure ? outcome : .failed(.rolledBack)
     }
 
-    /// Whether what it did was taken back.
     package var isRolledBack: Bool { work.rollsBack && hasFailed }
 }

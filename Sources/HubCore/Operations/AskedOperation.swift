@@ -1,56 +1,56 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A start, stop or change that a caller of this node waits for: which children were asked for at whom, and what is known.
+/// Tracks the requests and results of a start, stop or change that a local caller waits for.
 ///
-/// It keeps a window of chunks open. Each child is answered once: as soon as it is decided or, where one failure takes
-/// the others back, at the end.
+/// It keeps a window of chunks in flight. Each child is answered once: as soon as it is decided, or at the end if the
+/// operation rolls back on failure.
 package struct AskedOperation: Hashable, Sendable {
-    /// The operation's name for other nodes.
+    /// The operation's cluster-wide id.
     package let key: RequestID
     package let work: Work
     package let deadline: Instant
     /// Sent with every request; renewed when an owner says that it is outdated.
     package var stamp: Stamp
-    /// Turns that wait for it.
+    /// The turns that wait for the operation.
     package var chain: [TurnID] = []
     package internal(set) var phase = Phase.asking
     /// The nodes that a strategy named for each child; empty if it was not asked.
     package internal(set) var placements: [[NodeName]] = []
-    /// They are to be recorded with the children.
+    /// Whether `placements` are recorded with the children.
     package internal(set) var isRecorded = false
     /// In ascending order of their numbers.
     package internal(set) var open: [OpenChunk] = []
-    /// The first child that was not asked for yet or, while it is told, the first that was not told.
+    /// The index of the next child to request or, at the end, to report.
     var next = 0
     private var index: BatchIndex
-    /// By child, where one failure takes the others back.
+    /// Each child's outcome, held back if the operation rolls back on failure.
     private(set) var kept: [ChildOutcome?]
     var hasFailed = false
     /// The deadline passed before everything was decided.
     var isLate = false
-    /// Nodes that were asked, to be told when it is over; sorted.
+    /// The nodes that got a request, sorted. They are notified if the operation times out.
     package private(set) var askedNodes: [NodeName] = []
 
     package enum Work: Hashable, Sendable {
         case start([Child], StartOptions)
         case stop([ChildID])
         case change(ChangeItem)
-        /// Stop again what a start of these children did, but for those that had failed.
+        /// Rolls back a start of these children, except those that failed.
         case undo([Child], failed: [ChildOutcome?])
     }
 
     package enum Phase: Hashable, Sendable {
-        /// A strategy is to place its children. → placing, givingUp
+        /// The children need placement by a strategy. → placing, givingUp
         case unplaced
-        /// It was asked. → asking, givingUp
+        /// Waiting for the strategy. → asking, givingUp
         case placing
         /// → undoing, givingUp, over
         case asking
-        /// One child failed, and an operation of its own stops the others again. → telling
+        /// A child failed, and a separate operation is stopping the others. → telling
         case undoing
-        /// The deadline passed: what is undecided fails, step by step. → over
+        /// The deadline passed, and undecided children are failed in batches. → over
         case givingUp
-        /// Everything was taken back and is told, step by step. → over
+        /// The held-back outcomes are reported in batches. → over
         case telling
         case over
     }
@@ -95,21 +95,21 @@ extension AskedOperation.Work {
     }
 }
 
-/// Children of an operation that were asked for together.
+/// Children of an operation that are requested together.
 package struct OpenChunk: Hashable, Sendable {
     package let number: UInt32
-    /// By place in the chunk.
+    /// Indexed by position in the chunk.
     package fileprivate(set) var items: [Item] = []
     fileprivate var waiting = 0
-    /// When what is still waiting is asked for again.
+    /// When to retry the unanswered items.
     package var retryAt: Instant
-    /// The view in which a strategy was last asked for other nodes than those that had left.
+    /// The last view in which the strategy was asked to replace nodes that had left.
     package fileprivate(set) var placedIn: UInt64 = 0
 
     package enum Item: Hashable, Sendable {
         /// → unseen, done
         case waiting
-        /// The answer is here, this node's registry does not show it yet. → done
+        /// Answered, but not yet visible in this node's registry. → done
         case unseen(ChildOutcome, Stamp)
         case done
     }
@@ -138,7 +138,7 @@ extension AskedOperation {
 
     /// Opens the next chunk.
     ///
-    /// - Returns: the number of the chunk, and the children the batch named before: they fail.
+    /// - Returns: the number of the chunk, and failures for duplicate ids.
     package mutating func openChunk(retryAt: Instant) -> (number: UInt32, duplicates: [ChildAnswer]) {
         var chunk = OpenChunk(number: UInt32(next / Limits.operationChunk), retryAt: retryAt)
         let last = min(next + Limits.operationChunk, work.count)
@@ -169,7 +169,7 @@ extension AskedOperation {
         if place == askedNodes.count || askedNodes[place] != node { askedNodes.insert(node, at: place) }
     }
 
-    /// Whether a strategy may be asked for other nodes for children of a chunk: once in each view.
+    /// Whether the strategy may place a chunk's children again. This is allowed once per view.
     package mutating func placesElsewhere(_ number: UInt32, in view: UInt64) -> Bool {
         guard let place = position(of: number), open[place].placedIn != view else { return false }
         open[place].placedIn = view
@@ -181,17 +181,17 @@ extension AskedOperation {
         open[place].retryAt = instant
     }
 
-    /// The first chunk that is to be asked for again.
+    /// The first chunk that is due for a retry.
     package func dueChunk(at now: Instant) -> UInt32? {
         phase == .asking ? open.first { $0.retryAt <= now }?.number : nil
     }
 
-    /// Everything that is not answered is to be asked for again at once.
+    /// Makes all open chunks due for a retry now.
     package mutating func hurry(at now: Instant) {
         for place in open.indices { open[place].retryAt = now }
     }
 
-    /// Chunks with children of these kinds that no owner has answered for are to be asked for again at once.
+    /// Makes chunks with unanswered children of these kinds due for a retry now.
     ///
     /// - Returns: whether there are any.
     package mutating func hurry(at now: Instant, for kinds: some Collection<ProcessKind>) -> Bool {
@@ -218,7 +218,7 @@ extension AskedOperation {
 extension OpenChunk {
     private func isWaiting(_ place: UInt8) -> Bool { Int(place) < items.count && items[Int(place)] == .waiting }
 
-    /// Of what was asked once, the children that no owner has answered since.
+    /// Filters a request down to the children that are still unanswered.
     package func stillWaiting(_ work: OperationRequest.Work) -> OperationRequest.Work {
         switch work {
         case .start(let items, let existing):
@@ -232,9 +232,9 @@ extension OpenChunk {
 }
 
 extension AskedOperation {
-    /// An owner's word about one child.
+    /// Records an owner's answer for one child.
     ///
-    /// - Returns: whether it is news: the caller then looks whether its registry shows it.
+    /// - Returns: whether the answer is new. If so, the caller checks whether its registry shows it.
     package mutating func heard(_ outcome: ChildOutcome, _ stamp: Stamp, chunk: UInt32, place: UInt8) -> Bool {
         guard phase == .asking, let position = position(of: chunk), Int(place) < open[position].items.count,
             open[position].items[Int(place)] == .waiting
@@ -243,7 +243,7 @@ extension AskedOperation {
         return true
     }
 
-    /// What an owner said about a child that this node's registry did not show yet.
+    /// An owner's answer that was not yet visible in this node's registry.
     package func unseen(chunk: UInt32, place: UInt8) -> (outcome: ChildOutcome, stamp: Stamp)? {
         guard let position = position(of: chunk),
             case .unseen(let outcome, let stamp) = open[position].items[Int(place)]
@@ -251,9 +251,9 @@ extension AskedOperation {
         return (outcome, stamp)
     }
 
-    /// The registry of this node shows what the owner said.
+    /// Marks an answer as visible in this node's registry.
     ///
-    /// - Returns: what the caller of the operation is told now, if anything.
+    /// - Returns: the result to report now, if any.
     package mutating func seen(chunk: UInt32, place: UInt8) -> ChildAnswer? {
         guard let position = position(of: chunk), case .unseen(let outcome, _) = open[position].items[Int(place)] else {
             return nil
@@ -265,7 +265,7 @@ extension AskedOperation {
         return settle(ChildAnswer(work.id(at: index), outcome, at: index), at: index)
     }
 
-    /// One child is decided: told at once, unless the failure of another could still take it back.
+    /// Returns a child's result for reporting, or holds it back if a rollback is still possible.
     private mutating func settle(_ answer: ChildAnswer, at index: Int) -> ChildAnswer? {
         if work.isUndo { return nil }
         guard work.rollsBack else { return answer }

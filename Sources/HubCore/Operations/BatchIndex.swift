@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Finds ids that a batch names twice: one allocation for the whole batch, none for a batch of one.
+/// Finds duplicate ids in a batch with one allocation, or none for a batch of one.
 struct BatchIndex: Hashable, Sendable {
-    /// Indices, each with bits of its id's hash above it, so that an id is seldom looked at in vain.
+    /// Batch indices, with hash bits in the high bits to avoid most id comparisons.
     private var places: [UInt32]
 
     init(count: Int) {
@@ -11,10 +11,10 @@ struct BatchIndex: Hashable, Sendable {
         places = count > 1 ? Array(repeating: .max, count: size) : []
     }
 
-    /// Takes note of the id at `index` of the batch.
+    /// Inserts the id at `index` of the batch.
     ///
-    /// - Parameter id: the id at an index that was noted before.
-    /// - Returns: `false` if the batch named it before.
+    /// - Parameter id: returns the id at an index.
+    /// - Returns: `false` if the id is a duplicate.
     mutating func insert(_ index: Int, id: (Int) -> ChildID) -> Bool {
         if places.isEmpty { return true }
         let own = id(index)

@@ -2,25 +2,25 @@
 
 internal import DequeModule
 
-/// What this node, as the owner, decided for the operations of all nodes: what each child still waits for, and what was
-/// answered, so that a chunk that comes twice is decided once.
+/// The chunks that this node decided as an owner, with each child's progress or answer. It deduplicates retries, so
+/// each chunk is decided once.
 package struct DecidedChunks: Hashable, Sendable {
     private var numbers: [ChunkKey: UInt32] = [:]
     private var chunks = ChunkTable()
     private var lastNumber: UInt32 = 0
-    /// By slot, the children of chunks that wait for something to happen to it. Bounded by what askers keep open.
+    /// The items that wait for each slot to change. Bounded by the requesters' open chunks.
     private var watches = NumberMap<UInt32, Watchers>()
-    /// Slots that nobody watches any more, until they are taken.
+    /// Slots that lost their last watcher and have yet to be unpinned.
     private var unwatched: [Slot] = []
-    /// Chunks in the order they came: the oldest makes room.
+    /// Chunks in arrival order. The oldest is evicted first.
     private var order = Deque<UInt32>()
-    /// Operations that nobody waits for any more; the oldest makes room.
+    /// Operations whose requester gave up. The oldest is evicted first.
     private var abandoned = Deque<RequestID>()
 
     package init() {}
 }
 
-/// Names a chunk of an operation of any node.
+/// Identifies a chunk across the cluster.
 package struct ChunkKey: Hashable, Sendable {
     package var operation: RequestID
     package var chunk: UInt32
@@ -37,9 +37,9 @@ package struct DecidedChunk: Hashable, Sendable {
     package let key: ChunkKey
     package let asker: NodeName
     fileprivate let forgetAt: Instant
-    /// By place in the chunk, as far as any was decided here.
+    /// Indexed by position in the chunk; `nil` for items not decided here.
     fileprivate var items: [Item?] = []
-    /// Those that are not answered.
+    /// The number of unanswered items.
     fileprivate var open = 0
 
     struct Item: Hashable, Sendable {
@@ -61,7 +61,7 @@ package struct DecidedChunk: Hashable, Sendable {
     }
 }
 
-/// Chunks by their numbers, whose low bits are their places: whoever numbers a chunk picks a number whose place is free.
+/// Chunks indexed by the low bits of their numbers. Numbers are chosen so that they never collide.
 private struct ChunkTable: Hashable, Sendable {
     private var rows: [DecidedChunk?] = []
     private var count = 0
@@ -70,14 +70,14 @@ private struct ChunkTable: Hashable, Sendable {
 
     func contains(_ number: UInt32) -> Bool { !rows.isEmpty && rows[place(number)]?.number == number }
 
-    /// What a chunk says, read where it lies: it is large to be copied.
+    /// Reads a chunk in place, because it is expensive to copy.
     @inline(__always)
     func read<Value>(_ number: UInt32, _ value: (borrowing DecidedChunk) -> Value?) -> Value? {
         guard contains(number), let chunk = rows[place(number)] else { return nil }
         return value(chunk)
     }
 
-    /// The next number whose place is free.
+    /// The next number whose row is free.
     mutating func number(after last: UInt32) -> UInt32 {
         if (count + 1) * 2 > rows.count { grow() }
         var number = last &+ 1
@@ -101,7 +101,7 @@ private struct ChunkTable: Hashable, Sendable {
         return rows[place(number)].take()
     }
 
-    /// Twice as long: what had places of its own keeps them.
+    /// Doubles the table, which cannot cause collisions.
     private mutating func grow() {
         let old = rows
         rows = Array(repeating: nil, count: max(8, old.count * 2))
@@ -109,12 +109,12 @@ private struct ChunkTable: Hashable, Sendable {
     }
 }
 
-/// The children of chunks that wait for one slot: almost always one, which needs no array.
+/// The items that wait for one slot. The usual single item needs no array.
 package struct Watchers: Hashable, Sendable, Sequence, IteratorProtocol {
     private var first: ItemPlace?
     private var others: [ItemPlace] = []
 
-    /// - Returns: whether it is the first.
+    /// - Returns: whether the item is the first watcher.
     fileprivate mutating func add(_ item: ItemPlace) -> Bool {
         if first == nil {
             first = item
@@ -124,7 +124,7 @@ package struct Watchers: Hashable, Sendable, Sequence, IteratorProtocol {
         return false
     }
 
-    /// - Returns: whether nobody is left.
+    /// - Returns: whether no watcher is left.
     fileprivate mutating func remove(_ item: ItemPlace) -> Bool {
         if first == item {
             first = others.isEmpty ? nil : others.removeFirst()
@@ -142,15 +142,14 @@ package struct Watchers: Hashable, Sendable, Sequence, IteratorProtocol {
 
 /// What a decided child waits for.
 package enum ItemState: Hashable, Sendable {
-    /// The wish `stamp` is written; an instance is to run. `isOurs`: the operation made the wish, which falls with it.
-    /// `isFirst`: the child was not desired before this operation.
-    /// → holding, answered, or passed on
+    /// The record `stamp` is written; waiting for an instance. `isOurs`: this operation wrote the record, and a failure
+    /// rolls it back. `isFirst`: the child was not desired before. → holding, answered, or forwarded
     case starting(stamp: Stamp, mark: UInt64, isOurs: Bool, isFirst: Bool = false)
-    /// The tombstone is written; these nodes are to hold it and to show no copy. → holding
+    /// The tombstone is written; waiting for `hosts` to acknowledge it and drop their copies. → holding
     case stopping(stamp: Stamp, mark: UInt64, hosts: [NodeName])
-    /// The wish names another host; the child is to run there. → holding, or answered
+    /// The record names a new host; waiting for the child to run there. → holding, or answered
     case moving(stamp: Stamp, mark: UInt64, to: NodeName)
-    /// It is done here; enough members are to hold the wish. → answered
+    /// Done locally; waiting for enough members to hold the record. → answered
     case holding(ChildOutcome, stamp: Stamp, mark: UInt64)
     case answered(ItemResult)
 }
@@ -158,9 +157,9 @@ package enum ItemState: Hashable, Sendable {
 extension DecidedChunks {
     package var count: Int { numbers.count }
 
-    /// The chunk of a request, a new one if it was not asked for before.
+    /// Finds or creates the chunk of a request.
     ///
-    /// - Returns: `nil` if nobody waits for the operation any more.
+    /// - Returns: `nil` if the operation was abandoned.
     package mutating func open(_ key: ChunkKey, asker: NodeName, forgetAt: Instant) -> UInt32? {
         if let number = numbers[key] { return number }
         if abandoned.contains(key.operation) { return nil }
@@ -182,18 +181,18 @@ extension DecidedChunks {
         chunks.put(DecidedChunk.Item(slot: slot, state: state), at: item)
     }
 
-    /// Remembers what was answered, so that the same question gets the same answer.
+    /// Caches an answer so that retries get the same one.
     package mutating func answer(_ result: ItemResult, _ item: ItemPlace) {
         chunks.put(DecidedChunk.Item(slot: nil, state: .answered(result)), at: item)
     }
 
-    /// Forgets a child that another owner was asked for.
+    /// Removes an item so that a retry is decided afresh, possibly by another owner.
     package mutating func passOn(_ item: ItemPlace) {
         chunks.put(nil, at: item)
     }
 }
 
-// MARK: - Who waits for a child
+// MARK: - Watchers
 
 extension DecidedChunks {
     package func isWatched(_ slot: Slot) -> Bool { watches.contains(slot.index) }
@@ -202,8 +201,7 @@ extension DecidedChunks {
         watches[slot.index] ?? Watchers()
     }
 
-    /// - Returns: whether it is the first that waits for this slot, which is to stay the child's until ``takeUnwatched()``
-    ///   names it.
+    /// - Returns: whether this is the slot's first watcher. Keep the slot pinned until ``takeUnwatched()`` returns it.
     package mutating func watch(_ slot: Slot, _ item: ItemPlace) -> Bool {
         watches.change(slot.index, from: Watchers()) { $0.add(item) }
     }
@@ -212,13 +210,13 @@ extension DecidedChunks {
         if watches.reduce(slot.index, { $0.remove(item) }) { unwatched.append(slot) }
     }
 
-    /// Whether the start that made the child desired waits for its first instance. Whoever else waits, for a move or with a
-    /// start that keeps what is there, may wait for a child that has lived.
+    /// Whether the start that made the child desired is waiting for its first instance. Other watchers, such as a move
+    /// or a start that keeps an existing child, may wait for a child that has run before.
     package func awaitsFirstInstance(of slot: Slot) -> Bool {
         watchers(of: slot).contains { if case .starting(_, _, _, true) = state(of: $0) { true } else { false } }
     }
 
-    /// How long those who wait for this slot go on waiting, the most patient of them.
+    /// The longest remaining timeout among the slot's watchers.
     package func longestWait(for slot: Slot, at now: Instant) -> Duration {
         var longest = Duration.zero
         for item in watchers(of: slot) {
@@ -231,13 +229,12 @@ extension DecidedChunks {
     package mutating func takeUnwatched() -> Slot? { unwatched.popLast() }
 }
 
-// MARK: - Forgetting
+// MARK: - Eviction
 
 extension DecidedChunks {
     package var nextForgetting: Instant? { order.first.flatMap { chunks.read($0) { $0.forgetAt } } }
 
-    /// Forgets a chunk of this node's own callers once all of it is answered and they have heard: what is remembered of
-    /// many children is much.
+    /// Evicts a local caller's chunk as soon as all its answers are delivered, to save memory in large batches.
     package mutating func forgetAnswered(_ key: ChunkKey) {
         guard let number = numbers[key], chunks.read(number, { $0.open }) == 0 else { return }
         _ = chunks.remove(number)
@@ -245,12 +242,12 @@ extension DecidedChunks {
         dropForgotten()
     }
 
-    /// What was forgotten early leaves the line when it comes to its head.
+    /// Removes already evicted chunks from the head of `order`.
     private mutating func dropForgotten() {
         while let first = order.first, !chunks.contains(first) { order.removeFirst() }
     }
 
-    /// Forgets chunks whose time is over, at most `limit`.
+    /// Evicts up to `limit` expired chunks.
     package mutating func forget(at now: Instant, limit: Int) {
         var left = limit
         while left > 0, let at = nextForgetting, at <= now {
@@ -269,8 +266,7 @@ extension DecidedChunks {
         }
     }
 
-    /// The asking node does not wait for the operation any more: what it asked for and is still on its way comes to
-    /// nothing.
+    /// Records that the requester gave up, so that chunks still in transit are ignored.
     package mutating func abandon(_ operation: RequestID) {
         if abandoned.contains(operation) { return }
         if abandoned.count >= Limits.abandonedOperations { abandoned.removeFirst() }

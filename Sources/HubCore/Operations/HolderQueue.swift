@@ -2,9 +2,9 @@
 
 internal import DequeModule
 
-/// Children that are done at their owner and wait until enough members hold the wish, in the order they came.
+/// A FIFO queue of completed items that wait until enough members hold their desired record.
 ///
-/// One line per asking node, because that node counts as a holder of what it asked for.
+/// Each requesting node has its own queue, because it counts as a holder for its own requests.
 package struct HolderQueue: Hashable, Sendable {
     private var lines: [Line] = []
 
@@ -36,9 +36,9 @@ package struct HolderQueue: Hashable, Sendable {
         lines[place].entries.append(entry)
     }
 
-    /// Takes out children whose wish is held, at most `limit`.
+    /// Removes up to `limit` entries whose record is sufficiently replicated.
     ///
-    /// - Parameter isHeld: whether enough members hold what was written at this mark.
+    /// - Parameter isHeld: whether enough members hold the record written at this mark.
     package mutating func take(limit: Int, _ isHeld: (UInt64, NodeName) -> Bool) -> [Entry] {
         var taken: [Entry] = []
         for place in lines.indices {

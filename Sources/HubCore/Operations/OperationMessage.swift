@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How starts, stops and changes reach the owners of their children, and what came of them goes back.
+/// Carries starts, stops and changes to the children's owners, and the results back.
 ///
-/// An operation is named by its asking node's incarnation and number; it travels in chunks of at most
-/// ``Limits/operationChunk`` children. A chunk may be asked for again: owners recognise what they decided, and a wish
-/// remembers the operation that made it, so that another owner recognises it as well.
+/// An operation is identified by the requester's incarnation and a number. It is sent in chunks of at most
+/// ``Limits/operationChunk`` children. Retries are safe: owners cache their decisions, and each desired record names
+/// its operation, so a new owner also recognizes a retry.
 package enum OperationMessage: Hashable, Sendable {
     indirect case asked(OperationRequest)
-    /// What became of some children of a chunk.
+    /// The results for some children of a chunk.
     case answered(RequestID, chunk: UInt32, [ItemAnswer])
-    /// The asking node does not wait for it any more; what is remembered of it may be forgotten.
+    /// The requester gave up, so the operation's state may be discarded.
     case abandoned(RequestID)
 }
 
@@ -18,18 +18,18 @@ package struct OperationRequest: Hashable, Sendable {
     package var operation: RequestID
     package var chunk: UInt32
     package var asker: NodeName
-    /// How often it was passed on by nodes that see another owner.
+    /// How often the request was forwarded by nodes that see another owner.
     package var hops: UInt8
-    /// When it was asked: an owner that holds something newer says so instead of overwriting it.
+    /// When the request was made. An owner with a newer record answers `outdated` instead of overwriting it.
     package var stamp: Stamp
-    /// Of the whole operation.
+    /// The time left until the operation's deadline.
     package var remaining: Duration
-    /// Members that passed it on because they cannot run its kind.
+    /// Members that forwarded the request because they cannot run its kind.
     package var lacking: [NodeName]
-    /// A configuration names the children of this start: one that somebody stopped stays so, and one that cannot be made is
-    /// tried again.
+    /// The children are declared in a configuration: those stopped by a user stay stopped, and failed starts are
+    /// retried.
     package var isDeclared = false
-    /// Turns that wait for it: a process that runs one of them ends when that has.
+    /// The turns that wait for the operation. A stopped process that runs one of them ends after that turn.
     package var chain: [TurnID] = []
     package var work: Work
 
@@ -49,11 +49,10 @@ package struct OperationRequest: Hashable, Sendable {
     package enum Work: Hashable, Sendable {
         case start([StartItem], StartOptions.ExistingPolicy)
         case stop([StopItem])
-        /// Stop those of them that this very operation started.
+        /// Stop only the children that this operation started.
         case undo([StopItem])
         case change(ChangeItem)
 
-        /// How many children it names.
         package var count: Int {
             switch self {
             case .start(let items, _): items.count
@@ -65,10 +64,10 @@ package struct OperationRequest: Hashable, Sendable {
 }
 
 package struct StartItem: Hashable, Sendable {
-    /// Which child of the chunk.
+    /// The child's position in the chunk.
     package var place: UInt8
     package var child: Child
-    /// The nodes that a strategy named for it, if one was asked.
+    /// The nodes that a strategy chose for the child, if any.
     package var placedOn: [NodeName]
 
     package init(place: UInt8, child: Child, placedOn: [NodeName] = []) {
@@ -81,7 +80,7 @@ package struct StartItem: Hashable, Sendable {
 package struct StopItem: Hashable, Sendable {
     package var place: UInt8
     package var child: ChildID
-    /// The newest wish the asking node knows: an owner that knows less waits for it.
+    /// The stamp of the requester's newest record. An owner that is behind waits for that record.
     package var known: Stamp
 
     package init(place: UInt8, child: ChildID, known: Stamp) {
@@ -94,12 +93,11 @@ package struct StopItem: Hashable, Sendable {
 package struct ChangeItem: Hashable, Sendable {
     package var child: ChildID
     package var known: Stamp
-    /// `nil` leaves it as it is.
+    /// `nil` keeps the current value.
     package var metadata: [String: MetadataValue]?
     package var tags: Set<String>?
-    /// Where it is to run from now on.
+    /// The node to move the child to.
     package var host: NodeName?
-    /// The child's next instance is to be made now.
     package var isRestart = false
 
     package init(restarting child: ChildID) {
@@ -116,7 +114,7 @@ package struct ChangeItem: Hashable, Sendable {
     }
 }
 
-/// What an owner says about one child of a chunk.
+/// An owner's result for one child of a chunk.
 package struct ItemAnswer: Hashable, Sendable {
     package var place: UInt8
     package var result: ItemResult
@@ -128,8 +126,8 @@ package struct ItemAnswer: Hashable, Sendable {
 }
 
 package enum ItemResult: Hashable, Sendable {
-    /// `stamp` is that of the wish the outcome is about: the asking node answers once its own registry shows it.
+    /// `stamp` identifies the desired record. The requester answers its caller once its own registry has it.
     case decided(ChildOutcome, stamp: Stamp)
-    /// The owner holds a wish that is newer than the operation, this one: if the operation still waits, it asks anew.
+    /// The owner has a newer record with this stamp. A pending operation retries with a new stamp.
     case outdated(Stamp)
 }

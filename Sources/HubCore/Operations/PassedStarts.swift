@@ -2,10 +2,10 @@
 
 internal import DequeModule
 
-/// New children whose start this node, their owner by hashing, passed to the member that a strategy had named.
+/// Recent starts that this node, as the hash owner, forwarded to the member chosen by a strategy.
 ///
-/// Two nodes that start one child at the same time may have been named different members. So the second start goes to the
-/// member of the first as well, which knows of it, until all do.
+/// Concurrent starts of one child may be placed on different members. Until the first start has been replicated, later
+/// ones are therefore forwarded to the same member.
 package struct PassedStarts: Hashable, Sendable {
     private var starts: [ChildID: Start] = [:]
     /// The oldest first.
@@ -20,9 +20,9 @@ package struct PassedStarts: Hashable, Sendable {
 
     package init() {}
 
-    /// Takes note of a start that goes to `host`, unless another one of this child went elsewhere a moment ago.
+    /// Records a start that goes to `host`, unless another start of this child was just forwarded.
     ///
-    /// - Returns: where it is to go first.
+    /// - Returns: the node to forward the start to.
     package mutating func pass(
         _ child: ChildID, of operation: RequestID, to host: NodeName, at now: Instant
     ) -> NodeName {

@@ -2,8 +2,8 @@
 
 internal import DequeModule
 
-/// Children whose start this node refused because no member can run their kind: what a member had desired that start,
-/// before it knew that it cannot run it, falls when this node hears of it.
+/// Starts that this node refused because no member can run their kind. If a member recorded such a start before it knew
+/// that it lacks the kind, this node rolls the record back when it arrives.
 package struct Refusals: Hashable, Sendable {
     private var operations: [ChildID: RequestID] = [:]
     /// The oldest first; some may have been refused again since.
@@ -19,7 +19,7 @@ package struct Refusals: Hashable, Sendable {
 
     package var isEmpty: Bool { operations.isEmpty }
 
-    /// Of more than are remembered the oldest is forgotten.
+    /// Records a refusal, and evicts the oldest if the cache is full.
     package mutating func note(_ child: ChildID, of operation: RequestID, until: Instant, at now: Instant) {
         while let first = order.first, first.until <= now || order.count >= Limits.refusals {
             order.removeFirst()

@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node knows about one child when it asks itself what to do about it.
+/// The reconciler's input: what this node knows about one child.
 package struct ChildFacts: Hashable, Sendable {
     package var node: NodeName
     package var wish: DesiredFact
-    /// Whom the strategy names in the settled view; `nil` if nobody takes the child.
+    /// The owner in the settled view; `nil` if no member accepts the child.
     package var owner: NodeName?
     package var own: OwnFact
     /// Copies in the slices of the other members of the settled view.
     package var rivals: [Rival]
-    /// A node that is in no view, which may be about to join or be gone, has a copy.
+    /// A node outside the view (joining or gone) has a copy.
     package var isOnStranger: Bool
-    /// This node serves, and goes on to.
+    /// This node is in service and not draining.
     package var serves: Bool
-    /// It takes what it agreed to take: it serves, or leaves and has the time to pass it on.
+    /// This node completes accepted moves: it is serving, or leaving with time left to move the child on.
     package var takesIn: Bool
-    /// It also knows what the other members hold.
+    /// This node is in service and knows the other members' copies.
     package var mayStart: Bool
-    /// This node knows what the other members hold, and takes care of what it has: it serves, or leaves.
+    /// This node is serving or leaving, and knows the other members' copies.
     package var mayGoOn: Bool
-    /// Whether it goes to its owner although it runs well where it is.
+    /// Whether a healthy instance should move to its owner.
     package var movesToOwner: Bool
-    /// Whether there is still time for a member to say how far the instance came that this one met.
+    /// Whether this node is still waiting for the turn count of a conflicting instance.
     package var awaitsCount = false
-    /// Whether somebody grants ownership: of two instances the later one is the owner's.
+    /// Whether an authority grants ownership. If so, the higher epoch wins a conflict.
     package var isGranted = false
 
     package init(
@@ -45,31 +45,31 @@ package struct ChildFacts: Hashable, Sendable {
 }
 
 package enum DesiredFact: Hashable, Sendable {
-    /// Nothing is wished of it, or that it is stopped.
+    /// The child is unknown or stopped.
     case notRunning
-    /// `isNew`: this node has just decided it, and nobody else can have started it.
+    /// `isNew`: this node has just decided the start, so no other node can have started the child.
     case running(RestartPolicy, isNew: Bool)
 }
 
-/// What this node itself does with the child.
+/// The state of the child on this node.
 package enum OwnFact: Hashable, Sendable {
     case nothing
-    /// Its instance ended, and it waits for its next start.
+    /// The instance ended, and the child is waiting to restart.
     case idle(Epoch)
     /// An instance is being made, or is about to be.
     case starting(Epoch)
-    /// An instance runs. `version`: one more than its finished turns, or 0 if they were not counted; `met`: the highest epoch
-    /// of another one it was renewed against.
+    /// An instance runs. `version`: its finished turns plus one, or 0 if not counted. `met`: the highest conflicting
+    /// epoch that it was renewed against.
     case running(Epoch, version: UInt64, met: Epoch)
     /// An instance is being stopped.
     case ending(Epoch)
-    /// It runs for a life of this node that was declared dead.
+    /// The instance belongs to an incarnation of this node that was declared dead.
     case held(Epoch, version: UInt64, met: Epoch)
-    /// On its way: its instance is sealed or ends, and its state goes to that node, where it is to run under this epoch.
+    /// The instance is sealed or ending, and the child is moving to that node under this epoch.
     case moving(to: NodeName, Epoch)
-    /// Given up: it is to run there, under this epoch.
+    /// The move to that node under this epoch is committed.
     case moved(to: NodeName, Epoch)
-    /// A hidden instance waits for the source to give the child to it under this epoch. `isPrepared`: with all of its state.
+    /// A hidden instance waits for the commit of this epoch's move. `isPrepared`: it has the complete state.
     case arriving(Epoch, isSourceThere: Bool, isPrepared: Bool)
 }
 
@@ -87,25 +87,24 @@ package struct Rival: Hashable, Sendable {
 /// What a node does about one child.
 package enum ReconcileOrder: Hashable, Sendable {
     case nothing
-    /// Begin an activation, under this epoch if the source of a move minted one.
+    /// Start an activation, under this epoch if the source of a move minted one.
     case begin(ActivationCause, epoch: Epoch?)
-    /// End the instance.
     case end(StopCause)
-    /// Take back what has not begun, or forget a record.
+    /// Cancel a pending start, or remove a record.
     case withdraw
-    /// Go on under a new epoch; `met` is the highest epoch of another instance that was met, if that is why.
+    /// Continue under a new epoch. After a conflict, `met` is the highest conflicting epoch.
     case renew(met: Epoch?)
-    /// Offer it to another node.
+    /// Offer the child to another node.
     case move(to: NodeName)
-    /// Its target has its state: give it up.
+    /// Commit the move, because the target has the state.
     case commit
-    /// It arrived where it moved to.
+    /// Complete the move, because the child has arrived.
     case arrived
-    /// Let the hidden instance go into service. `isRestored`: nobody gave it, for the source is lost.
+    /// Put the hidden instance into service. `isRestored`: the source was lost before it committed.
     case activate(isRestored: Bool)
-    /// Count the turns of the instance: it met another one, and lived state comes before what began anew.
+    /// Count the instance's turns to resolve a conflict. State that has served calls beats fresh state.
     case count
-    /// The child has had its one life: stop it everywhere.
+    /// Stop a lost temporary child cluster-wide.
     case stopDesiring
 
     package enum StopCause: Hashable, Sendable {

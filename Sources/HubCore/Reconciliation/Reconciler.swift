@@ -27,19 +27,19 @@ package enum Reconciler {
         }
     }
 
-    /// Nothing of it is here: it is started if it was committed to this node, or if nobody has it and this is its owner.
+    /// Starts a child with no local record if it was moved here, or if this node owns it and no member has a copy.
     private static func begin(_ child: ChildFacts, _ policy: RestartPolicy, _ isNew: Bool) -> ReconcileOrder {
-        // What has state goes to the instance that took it, and to no other.
+        // A move with state may only activate the instance that received the state.
         if child.takesIn, let given = committed(child), !given.hasState { return .begin(.move, epoch: given.epoch) }
         guard child.serves, child.mayStart || isNew, child.rivals.isEmpty, child.owner == child.node else {
             return .nothing
         }
-        // There is no way back from a stop.
+        // A stop is irreversible, so wait while a non-member has a copy.
         if policy == .temporary, !isNew { return child.isOnStranger ? .nothing : .stopDesiring }
         return .begin(isNew ? .start : .failover, epoch: nil)
     }
 
-    /// The epoch under which a source gave the child to this node, unless it is elsewhere since.
+    /// The epoch of a move that was committed to this node, unless the child has since run elsewhere.
     private static func committed(_ child: ChildFacts) -> (epoch: Epoch, hasState: Bool)? {
         var highest: (epoch: Epoch, hasState: Bool)?
         for rival in child.rivals {
@@ -61,7 +61,7 @@ package enum Reconciler {
         }
     }
 
-    /// It has not begun, or ended and waits: whoever runs it has precedence, then the higher epoch.
+    /// A waiting child yields to a running or starting copy, and to a waiting copy with a higher epoch.
     private static func idle(_ child: ChildFacts, _ epoch: Epoch) -> ReconcileOrder {
         let isGiven = committed(child) != nil
         for rival in child.rivals where !isGiven || rival.copy.epoch > epoch {
@@ -74,7 +74,8 @@ package enum Reconciler {
         return leave(child)
     }
 
-    /// Whoever runs it has precedence, unless it was given to this node since: then the two meet once it runs here.
+    /// A starting instance yields to a running one, unless the child has since moved here. That conflict is resolved
+    /// once both run.
     private static func starting(_ child: ChildFacts, _ epoch: Epoch) -> ReconcileOrder {
         let isGiven = committed(child) != nil
         for rival in child.rivals where !isGiven || rival.copy.epoch > epoch {
@@ -88,8 +89,8 @@ package enum Reconciler {
         return .nothing
     }
 
-    /// Two that are active meet: the survivor of the copy rule goes on under a new epoch, the other ends at once. Both say
-    /// first how far they came, unless one is of a version that does not.
+    /// Resolves a conflict between active instances: the copy rule's survivor takes a new epoch, and the other ends at
+    /// once. Both publish their turn counts first, unless one runs a version that does not.
     private static func running(
         _ child: ChildFacts, _ epoch: Epoch, _ version: UInt64, _ met: Epoch
     ) -> ReconcileOrder {
@@ -117,8 +118,8 @@ package enum Reconciler {
         return .move(to: owner)
     }
 
-    /// A life of this node was declared dead: what nobody else took goes on, also on a node that leaves, which can move it
-    /// then. Who was started elsewhere meanwhile is met as after any split.
+    /// Handles an instance of this node's dead incarnation. It resumes if no other node took over, even on a leaving
+    /// node, which can then move it. Otherwise the conflict is resolved as after a partition.
     private static func held(
         _ child: ChildFacts, _ epoch: Epoch, _ version: UInt64, _ met: Epoch
     ) -> ReconcileOrder {
@@ -127,22 +128,22 @@ package enum Reconciler {
             if case .renew = order, !child.mayGoOn { return .nothing }
             return order
         }
-        // Its successor is being made, or is between two nodes: they meet once it runs.
+        // If a successor is starting or moving, resolve the conflict once it runs.
         let hasSuccessor = child.rivals.contains { $0.copy.epoch > epoch && $0.copy.status != .idle }
         return child.mayGoOn && !hasSuccessor ? .renew(met: nil) : .nothing
     }
 
-    /// Its state is on the way: once the target shows that it has it, the child is the target's.
+    /// Commits a move once the target has published that it holds the state.
     private static func moving(_ child: ChildFacts, to target: NodeName, _ epoch: Epoch) -> ReconcileOrder {
         let isPrepared = child.rivals.contains { $0.node == target && $0.copy.status == .prepared(epoch) }
         return isPrepared ? .commit : .nothing
     }
 
-    /// Made in secret: it goes into service when the source says so, or with the state that it has if the source is lost.
+    /// Activates a hidden instance when the source commits, or with the received state if the source is lost.
     private static func arriving(
         _ child: ChildFacts, _ epoch: Epoch, isSourceThere: Bool, isPrepared: Bool
     ) -> ReconcileOrder {
-        // It may hold all that is left of one side of a split: it goes on whoever else does, and then the two meet.
+        // This may be the only state left from one side of a partition. Activate it even if that causes a conflict.
         if isPrepared, !child.isGranted {
             if child.rivals.contains(where: { $0.copy.status == .moved(to: child.node, epoch) }) {
                 return child.takesIn ? .activate(isRestored: false) : .nothing
@@ -167,9 +168,9 @@ package enum Reconciler {
         return child.takesIn && child.mayGoOn ? .activate(isRestored: true) : .nothing
     }
 
-    /// It was given to another node: the record stays until it runs there, or somewhere else since.
+    /// Keeps the record of a committed move until the child runs on the target, or elsewhere under a later epoch.
     private static func moved(_ child: ChildFacts, to target: NodeName, _ epoch: Epoch) -> ReconcileOrder {
-        // Whoever else runs it is not its successor, and the target has yet to see this record.
+        // The target has not seen the commit yet, so any other running instance is not the successor.
         if child.rivals.contains(where: { $0.copy.status == .prepared(epoch) }) { return .nothing }
         let hasArrived = child.rivals.contains { rival in
             switch rival.copy.status {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Answers what this node decided as an owner: once it is done, and enough members hold it.
+/// Acknowledges the operations that this node decided, once they are complete and sufficiently replicated.
 struct Acknowledgements: Hashable, Sendable {
     var holding = HolderQueue()
     /// Stopped children whose hosts have not acknowledged the tombstone.
     var awaitingHosts = PiecedQueue<Slot>()
     var isAwaitingHosts: Set<Slot> = []
-    /// How many of them are to be looked at, because a member acknowledged more.
+    /// How many of `awaitingHosts` to recheck after a new acknowledgement.
     var awaitingDue = 0
-    /// Answers that are gathered in a step.
+    /// The answers collected in this step.
     private var said: [Said] = []
 }
 
@@ -21,7 +21,7 @@ private struct Said: Hashable, Sendable {
 }
 
 extension Acknowledgements {
-    /// What a chunk decided waits for this child: until it is answered or forgotten, the slot becomes no other's.
+    /// Makes an item wait for a child. The slot is pinned until the item is answered or evicted.
     mutating func watch(_ slot: Slot, _ item: ItemPlace, _ hub: inout HubContext) {
         if hub.decided.watch(slot, item) { hub.registry.pin(slot) }
     }
@@ -30,7 +30,7 @@ extension Acknowledgements {
         while let slot = hub.decided.takeUnwatched() { hub.registry.unpin(slot) }
     }
 
-    /// Something happened to a child: looks at the operations that wait for it.
+    /// Checks the operations that wait for a child after it changed.
     mutating func settle(_ slot: Slot, _ hosted: borrowing HostedChildren, _ hub: inout HubContext) {
         guard hub.decided.isWatched(slot) else { return }
         for place in hub.decided.watchers(of: slot) {
@@ -48,7 +48,7 @@ extension Acknowledgements {
         _ hub: inout HubContext
     ) {
         if hub.registry.desired(of: slot) != .running {
-            // Somebody stopped it while it was being started.
+            // The child was stopped while it was starting.
             hub.decided.unwatch(slot, place)
             return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
         }
@@ -57,7 +57,7 @@ extension Acknowledgements {
         hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
-    /// Whether the activation is one of this node's that ends, or has ended, for the next one.
+    /// Whether the route points to a local instance that a restart is replacing.
     private func isToRestart(
         _ slot: Slot, after route: Route, _ hosted: borrowing HostedChildren, _ hub: inout HubContext
     ) -> Bool {
@@ -77,12 +77,12 @@ extension Acknowledgements {
         hold(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
-    /// A stop is done once whoever ran the child, or might have, holds the tombstone and shows no copy, or is gone.
+    /// A stop is complete once every possible host has left, or holds the tombstone and has no copy.
     private mutating func settleStop(
         _ slot: Slot, _ stamp: Stamp, _ mark: UInt64, _ hosts: [NodeName], _ place: ItemPlace,
         _ hosted: borrowing HostedChildren, _ hub: inout HubContext
     ) {
-        // A new start came: this one is done as far as it goes.
+        // If the child was started again, the stop counts as complete.
         var isRunning = hub.registry.desired(of: slot) == .running
         if !isRunning {
             var isShown = false
@@ -101,12 +101,12 @@ extension Acknowledgements {
         hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
-    /// Acknowledgements mark no child: those that wait for one are looked at as they come.
+    /// Queues the child for a recheck, because acknowledgements do not mark children dirty.
     private mutating func waitForHosts(_ slot: Slot) {
         if isAwaitingHosts.insert(slot).inserted { awaitingHosts.append(slot) }
     }
 
-    /// A member acknowledged more of what this node wished.
+    /// Rechecks pending stops after a member acknowledged more records.
     mutating func settleAwaited(_ hosted: borrowing HostedChildren, _ hub: inout HubContext) {
         while awaitingDue > 0, hub.budget > 0, let slot = awaitingHosts.popFirst() {
             awaitingDue -= 1
@@ -118,7 +118,7 @@ extension Acknowledgements {
 
     // MARK: - Holders
 
-    /// It is done: answered once enough members hold the wish.
+    /// Answers a completed item once enough members hold its desired record.
     mutating func hold(
         _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: DesiredMark, _ slot: Slot, _ place: ItemPlace,
         _ hub: inout HubContext
@@ -137,11 +137,11 @@ extension Acknowledgements {
             ? known : known + 1
     }
 
-    /// The asking node counts: it tells its caller only once it holds the wish itself.
+    /// The requester counts as a holder, because it answers its caller only once it has the record.
     private mutating func isHeld(_ mark: UInt64, _ asker: NodeName, _ hub: inout HubContext) -> Bool {
         let (known, needed) = (hub.registry.holders(of: DesiredMark(mark)), hub.neededHolders)
         if known >= needed { return true }
-        // Only the asking node can make the difference of one.
+        // Only the requester can make up for one missing holder.
         return known + 1 == needed && holders(DesiredMark(mark), asker, &hub) >= needed
     }
 
@@ -165,7 +165,7 @@ extension Acknowledgements {
         guard let key = hub.decided.key(of: place.chunk), let asker = hub.decided.asker(of: place.chunk) else { return }
         switch result {
         case .decided: hub.decided.answer(result, place)
-        case .outdated: hub.decided.passOn(place)  // it comes again, under a newer stamp
+        case .outdated: hub.decided.passOn(place)  // the requester retries with a newer stamp
         }
         let item = ItemAnswer(place: place.place, result: result)
         if let last = said.last, last.chunk == place.chunk {
@@ -175,7 +175,7 @@ extension Acknowledgements {
         }
     }
 
-    /// Sends the answers of this step, those of one chunk together.
+    /// Sends this step's answers, grouped by chunk.
     mutating func sendSaid(_ hub: inout HubContext) {
         let all = said
         said = []
@@ -184,10 +184,10 @@ extension Acknowledgements {
         }
     }
 
-    /// Whether somebody waits until members hold what this node wished.
+    /// Whether any operation is waiting for acknowledgements from members.
     var isAwaiting: Bool { !holding.isEmpty || !isAwaitingHosts.isEmpty }
 
-    /// Tells who waits for holders of a wish, and sends what was decided.
+    /// Answers the items that are now sufficiently replicated, and sends all pending answers.
     mutating func settleHeld(_ hosted: borrowing HostedChildren, _ hub: inout HubContext) -> Bool {
         if awaitingDue > 0 { settleAwaited(hosted, &hub) }
         if !holding.isEmpty { answerHeld(&hub) }

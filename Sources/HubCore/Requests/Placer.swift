@@ -1,29 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Asks a user's strategy about children that run already, away from the machine and about many at a time: whom its `owners`
-/// name whenever members came or went, and where a child goes of whose recorded nodes none is left.
+/// Queries a custom strategy about existing children, in batches and outside the machine. It asks for `owners` after a
+/// membership change, and for a new placement when all recorded nodes of a child are gone.
 struct Placer: Hashable, Sendable {
-    /// Children whose recorded nodes are lost; each stands here once.
+    /// Children whose recorded nodes are lost, without duplicates.
     var lost = PiecedQueue<SlotReference>()
-    /// These, and those about which the strategy was asked and has not answered.
+    /// The children in `lost`, plus those in the pending query.
     var isLost: Set<SlotReference> = []
     var isAsked = false
-    /// The change of the candidates that it knew then.
+    /// The value of `candidates.changes` when the pending query was sent.
     var askedIn: UInt64 = 0
-    /// A node joined: what was recorded counts as lost for one sweep.
+    /// A node joined, so recorded placements count as lost for one sweep.
     var rebalances = false
     var areOwnersAsked = false
-    /// The last change of the candidates that a start met, and when.
+    /// The last value of `candidates.changes` that a start observed, and when.
     var seen: UInt64 = 0
     var changed = Instant.zero
-    /// How busy this node was.
     var history: LoadHistory?
 }
 
 extension Placer {
-    /// Asks the strategy, if there is something to ask and it is not thinking.
+    /// Queries the strategy if children are waiting and no such query is pending.
     mutating func askStrategy(isSweeping: Bool, _ hub: inout HubContext) -> Bool {
-        // A sweep finds many.
+        // During a sweep, wait for a full batch.
         guard !hub.candidates.isEmpty, !isSweeping || hub.namedOwners.waiting.count >= Limits.strategyChildren else {
             return false
         }
@@ -36,7 +35,7 @@ extension Placer {
         return didAsk
     }
 
-    /// Whether it has yet to say where children go.
+    /// Whether any placement is pending.
     mutating func isAskingStrategy(_ hub: inout HubContext) -> Bool {
         if isAsked || areOwnersAsked { return true }
         return hub.drain == nil && !hub.candidates.isEmpty && (lost.count > 0 || hub.namedOwners.waiting.count > 0)
@@ -44,7 +43,6 @@ extension Placer {
 
     // MARK: - Owners
 
-    /// Asks whom the strategy's `owners` name.
     private mutating func askOwners(_ hub: inout HubContext) -> Bool {
         let waiting = hub.namedOwners.take(min(Limits.strategyChildren, max(1, hub.budget)))
         hub.budget -= waiting.count
@@ -65,8 +63,8 @@ extension Placer {
         return true
     }
 
-    /// A child begins here, because who asked for it has asked the strategy: which is asked again if members came or went a
-    /// moment ago, for the two nodes may have seen others.
+    /// Caches this node as the owner of a new child, because the requester has consulted the strategy. Shortly after a
+    /// membership change the two views may differ, so the strategy is asked again.
     mutating func noteOwned(_ slot: Slot, _ hub: inout HubContext) {
         guard hub.candidates.isAsked else { return }
         if seen != hub.candidates.changes { (seen, changed) = (hub.candidates.changes, hub.now) }
@@ -74,21 +72,21 @@ extension Placer {
         hub.namedOwners.set(hub.node, of: hub.registry.reference(to: slot), in: isCertain ? hub.candidates.changes : 0)
     }
 
-    /// Whether this node is the one to ask where the child goes: its owner by hashing if its nodes are lost; who runs it, if it
-    /// may have to make room for a node that joined.
+    /// Whether this node must place the child: the hash owner does if the child's nodes are lost, and the host does
+    /// when rebalancing after a join.
     mutating func isToPlace(_ slot: Slot, _ hosted: borrowing HostedChildren, _ hub: inout HubContext) -> Bool {
         if hub.isUnplaced(slot) { return hub.candidates.owner(ofHash: hub.registry.hash(of: slot)) == hub.node }
         return rebalances && hub.registry.isPlaced(slot) && hosted.place(of: slot) != nil
     }
 
-    /// Takes note of it.
+    /// Queues the child if this node must place it.
     mutating func noteUnplaced(_ slot: Slot, _ hosted: borrowing HostedChildren, _ hub: inout HubContext) {
         guard isToPlace(slot, hosted, &hub) else { return }
         let reference = hub.registry.reference(to: slot)
         if isLost.insert(reference).inserted { lost.append(reference) }
     }
 
-    /// Asks about the next of them.
+    /// Queries the strategy for the next batch of `lost`.
     private mutating func placeLost(_ hub: inout HubContext) {
         var children: [Child] = []
         var places: [PlacedChild] = []
@@ -108,7 +106,7 @@ extension Placer {
         hub.step.place(PlacementQuestion(reason: .lost(places), children: children, view: hub.candidates.view))
     }
 
-    /// The children belong to these nodes from now on; to whom the strategy's `owners` name, where there are none.
+    /// Records the new placements. A child without nodes falls back to the strategy's `owners`.
     mutating func recordPlaces(
         _ answer: PlacementAnswer, for children: [PlacedChild], _ hosted: borrowing HostedChildren,
         _ hub: inout HubContext
@@ -118,14 +116,14 @@ extension Placer {
         for (place, child) in children.enumerated() {
             isLost.remove(child.slot)
             recordPlaces(rows.count == children.count ? rows[place] : [], for: child, &hub)
-            // Members came or went meanwhile: they may have been named, or can be.
+            // Membership changed during the query, so the answer may be stale.
             if askedIn != hub.candidates.changes, let slot = hub.registry.slot(of: child.slot) {
                 noteUnplaced(slot, hosted, &hub)
             }
         }
     }
 
-    /// The wish keeps the name of the operation that asked for it.
+    /// Records one placement. The desired record keeps its origin.
     mutating func recordPlaces(_ row: [NodeName], for placed: PlacedChild, _ hub: inout HubContext) {
         hub.budget -= 1
         guard hub.acts, let slot = hub.registry.slot(of: placed.slot), hub.registry.stamp(of: slot) == placed.stamp,
@@ -139,7 +137,7 @@ extension Placer {
 
     // MARK: - Load
 
-    /// How busy this node is: told to all members.
+    /// Smooths this node's load and broadcasts it.
     mutating func measured(_ load: NodeLoad, children: Int, _ hub: inout HubContext) {
         guard let measurement = hub.candidates.loadMeasurement else { return }
         var load = load

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What owners answer, and when callers hear it.
+// Receives the owners' answers and delivers them to callers.
 
 extension Requests {
     mutating func answered(
@@ -26,7 +26,7 @@ extension Requests {
         if isOutdated { askAnew(number, chunk, &hub) }
     }
 
-    /// What was asked is older than what the owner holds, and still wanted: asked again under a stamp of now.
+    /// Retries a chunk with a new stamp, because the owner has a newer record.
     private mutating func askAnew(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
         guard var operation = asked.take(number) else { return }
         if operation.phase == .asking, hub.acts {
@@ -36,12 +36,12 @@ extension Requests {
         asked.put(operation, number)
     }
 
-    /// Answers callers as soon as this node's own readers see what they are told (S12).
+    /// Answers callers as soon as the results are visible to this node's readers (S12).
     mutating func seeAnswers(_ hub: inout HubContext) -> Bool {
         guard unseen.count > 0, !(hub.registry.hasDirty) else { return false }
         while hub.budget > 0, let number = unseen.first?.operation {
             guard var operation = asked.take(number) else {
-                // It is over.
+                // The operation has ended.
                 _ = unseen.popFirst()
                 hub.budget -= 1
                 continue
@@ -55,12 +55,12 @@ extension Requests {
         return true
     }
 
-    /// What readers see of a child changed, or may have.
+    /// Rechecks the answers that wait for a child whose row may have changed.
     mutating func seeAgain(_ child: ChildID) {
         for item in awaited.removeValue(forKey: child) ?? [] { unseen.append(item) }
     }
 
-    /// What the caller of one operation is told, of the answers that lie next to each other.
+    /// Dequeues the consecutive answers of one operation and returns those that can be reported.
     mutating func seeAnswers(
         of operation: inout AskedOperation, _ number: UInt64, _ hub: inout HubContext
     ) -> (told: [ChildAnswer], didAny: Bool) {
@@ -80,13 +80,13 @@ extension Requests {
         return (told, didAny)
     }
 
-    /// Whether this node's readers see what the caller is to be told, or what came after it.
+    /// Whether this node's readers see the outcome or a later state.
     private mutating func shows(
         _ outcome: ChildOutcome, _ stamp: Stamp, of id: ChildID, askedAt: Stamp, _ hub: inout HubContext
     ) -> Bool {
         if outcome.isFailure { return true }
         guard let slot = hub.registry.slot(of: id), hub.registry.desired(of: slot) != nil else { return stamp == .zero }
-        // What was decided late counts from when it was asked, and is the earlier word though its stamp is the later.
+        // A late decision is ordered by its request time, so a record with a lower stamp can supersede it.
         let isOvertaken = stamp.isLate(for: askedAt) && hub.registry.since(of: slot) > askedAt
         guard isOvertaken || hub.registry.holds(slot, at: stamp) else { return false }
         guard case .started(let route, _) = outcome else { return true }
@@ -98,7 +98,7 @@ extension Requests {
         return hasEnded(route, slot, &hub)
     }
 
-    /// Whether the node of a route says that the activation is over.
+    /// Whether the route's node reports that the activation has ended.
     private mutating func hasEnded(_ route: Route, _ slot: Slot, _ hub: inout HubContext) -> Bool {
         var walk = hub.registry.walk(slot)
         while let known = hub.registry.next(&walk) {
@@ -107,14 +107,14 @@ extension Requests {
         return false
     }
 
-    /// One more child of the operation is answered.
+    /// Advances an operation after a child was answered.
     private mutating func progressed(_ number: UInt64, _ hub: inout HubContext) {
         if isAsked(number, { $0?.mustUndo }) { undo(number, &hub) }
         if isAsked(number, { $0?.hasMore }) { runnable.append(number) }
         finishIfDone(number, &hub)
     }
 
-    // MARK: - Ends
+    // MARK: - Completion
 
     private mutating func undo(_ number: UInt64, _ hub: inout HubContext) {
         let end = asked.read(number, { $0?.deadline }) ?? hub.now
@@ -143,14 +143,14 @@ extension Requests {
         if isAsked(undone, { $0?.isEnding }) { runnable.append(undone) }
     }
 
-    /// Tells the caller about the next children of an operation that ends.
+    /// Reports the next batch of final results to the caller.
     mutating func tellEnd(_ number: UInt64, _ hub: inout HubContext) {
         guard var operation = asked.take(number) else { return }
         let key = operation.key
         let told = operation.tell { .deadlinePassed(accepted: isAccepted($0, by: key, &hub)) }
         hub.budget -= told.count
         if !awaited.isEmpty { for answer in told { forget(answer.child, awaitedBy: number) } }
-        if !operation.work.isUndo { hub.step.answer(number, told) }  // nobody asked for it
+        if !operation.work.isUndo { hub.step.answer(number, told) }  // a rollback has no caller
         let isOver = operation.phase == .over
         asked.put(operation, number)
         if isOver { finish(number, &hub) } else { runnable.append(number) }
@@ -161,13 +161,13 @@ extension Requests {
         if awaited[child]?.isEmpty ?? false { awaited[child] = nil }
     }
 
-    /// Whether the owner has the wish, as far as this node sees.
+    /// Whether the local registry shows that the owner recorded the operation.
     private mutating func isAccepted(_ id: ChildID, by key: RequestID, _ hub: inout HubContext) -> Bool {
         guard let slot = hub.registry.slot(of: id) else { return false }
         return hub.registry.origin(of: slot) == key
     }
 
-    /// The deadline of an operation passed, or it is time to ask again.
+    /// Handles an operation's deadline or retry timer.
     mutating func operationDue(_ number: UInt64, _ hub: inout HubContext) {
         guard let deadline = asked.read(number, { $0?.deadline }) else { return }
         if hub.now >= deadline { return late(number, &hub) }
@@ -184,7 +184,7 @@ extension Requests {
         giveUp(number, &hub)
     }
 
-    /// What is not decided fails; what is to be taken back is, but the caller waits no longer for it.
+    /// Fails the undecided children. A rollback still runs, but the caller does not wait for it.
     mutating func giveUp(_ number: UInt64, _ hub: inout HubContext) {
         asked.update(number) { $0?.giveUp() }
         if isAsked(number, { $0?.mustUndo }) {
@@ -194,7 +194,6 @@ extension Requests {
         runnable.append(number)
     }
 
-    /// There is no time left for what callers of this node wait for.
     mutating func giveUpAll(_ hub: inout HubContext) {
         for number in asked.numbers.sorted() {
             giveUp(number, &hub)

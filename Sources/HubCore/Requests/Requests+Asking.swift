@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// The owners of the children are asked, a chunk at a time.
+// Sends operations to the children's owners in chunks.
 
 extension Requests {
     mutating func ask(
@@ -21,7 +21,7 @@ extension Requests {
         begin(operation, &hub)
     }
 
-    /// Fails all children of an operation that is not begun.
+    /// Rejects an operation by failing all its children.
     private func refuse(_ number: UInt64, _ work: AskedOperation.Work, _ fault: ChildFault, _ hub: inout HubContext) {
         hub.step.answer(number, (0..<work.count).map { ChildAnswer(work.id(at: $0), .failed(fault), at: $0) })
         hub.step.finish(number, isRolledBack: false)
@@ -34,7 +34,7 @@ extension Requests {
         runnable.append(number)
     }
 
-    /// Goes on with what waited until this node could ask.
+    /// Resumes the operations that waited until this node could send requests.
     mutating func wakeOperations(_ hub: inout HubContext) {
         guard hub.acts else { return }
         for number in asked.numbers.sorted() where isAsked(number, { $0.map { $0.hasMore || $0.phase == .unplaced } }) {
@@ -42,7 +42,7 @@ extension Requests {
         }
     }
 
-    /// Does the next piece of one operation.
+    /// Runs the next step of one operation.
     mutating func runOperation(queuedStarts: Int, _ hub: inout HubContext) -> Bool {
         guard let number = runnable.popFirst() else { return false }
         hub.budget -= 1
@@ -63,7 +63,7 @@ extension Requests {
         }
         if queuedStarts >= hub.settings.parallelStarts, hasBacklog(number, &hub) { return true }
         guard var operation = asked.take(number) else { return true }
-        operation.stamp = hub.registry.mint(at: hub.now)  // of a large one, what is asked later is asked then
+        operation.stamp = hub.registry.mint(at: hub.now)  // each chunk gets a current stamp
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         let (chunk, duplicates) = operation.openChunk(retryAt: retryAt)
         hub.budget -= operation.chunk(chunk)?.items.count ?? 0
@@ -76,8 +76,8 @@ extension Requests {
         return true
     }
 
-    /// Whether the one node that starts all has enough to do: what it decides long before it does it lies about meanwhile.
-    /// The next answer goes on.
+    /// Backpressure for a node that starts all children itself: deciding far ahead would only use memory. The next
+    /// answer resumes the operation.
     private mutating func hasBacklog(_ number: UInt64, _ hub: inout HubContext) -> Bool {
         guard hub.candidates.isAlone else { return false }
         return isAsked(number) { operation in
@@ -86,13 +86,13 @@ extension Requests {
         }
     }
 
-    /// Whether an operation is under way of which this is true: asked where it lies, for it is large to be copied.
+    /// Whether the operation is pending and satisfies `isTrue`. Reads it in place, because it is expensive to copy.
     @inline(__always)
     mutating func isAsked(_ number: UInt64, _ isTrue: (AskedOperation?) -> Bool?) -> Bool {
         asked.read(number, isTrue) ?? false
     }
 
-    /// Asks the owners of a chunk's children for what is not answered.
+    /// Sends a chunk's unanswered items to their owners.
     mutating func request(_ operation: inout AskedOperation, _ chunk: UInt32, _ hub: inout HubContext) {
         guard let open = operation.chunk(chunk) else { return }
         var places: [(owner: NodeName, places: [UInt8])] = []
@@ -100,7 +100,7 @@ extension Requests {
         var unplaced: [Int] = []
         for place in open.waitingPlaces {
             let index = operation.index(chunk: chunk, place: place)
-            // An owner of a version that knows no declarations would start it.
+            // An owner whose version predates declarations would start the stopped child.
             if hub.isDeclaredInVain(operation.work, index) {
                 stopped.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
                 continue
@@ -130,14 +130,14 @@ extension Requests {
         }
     }
 
-    /// Whom to ask about a child; `nil` while nobody takes it, so that it waits for its deadline.
+    /// The node to send a child's request to; `nil` while there is none, so the child waits until its deadline.
     ///
-    /// - Parameter nodes: those that a strategy named for it.
+    /// - Parameter nodes: the nodes that a strategy chose for the child.
     private mutating func ownerToAsk(
         _ work: AskedOperation.Work, _ index: Int, on nodes: [NodeName], isRecorded: Bool, _ hub: inout HubContext
     ) -> NodeName? {
         let id = work.id(at: index)
-        // Nothing that is known of the child would change it.
+        // Fast path: the owner depends only on the hash.
         if hub.candidates.isPlain, hub.registry.counts.placed == 0 {
             return hub.candidates.owner(ofHash: SlotTable.hash(id.rawValue))
         }
@@ -183,7 +183,7 @@ extension Requests {
         return hub.registry.stamp(of: slot)
     }
 
-    /// Asks once more for what is not answered of one chunk.
+    /// Retries a chunk's unanswered items.
     private mutating func askAgain(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
         guard var operation = asked.take(number) else { return }
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
@@ -194,7 +194,7 @@ extension Requests {
         asked.put(operation, number)
     }
 
-    /// A member cannot run these kinds: what was asked of it has another owner.
+    /// Retries starts of these kinds now, because a member cannot run them and their owner has changed.
     mutating func askElsewhere(for kinds: some Collection<ProcessKind>, _ hub: inout HubContext) {
         guard hub.acts else { return }
         for number in asked.numbers.sorted() {
@@ -203,7 +203,7 @@ extension Requests {
         }
     }
 
-    /// The view changed: chunks may have had owners that are gone.
+    /// Retries all open chunks after a view change, because their owners may be gone.
     mutating func askAgainElsewhere(_ hub: inout HubContext) {
         guard hub.acts else { return }
         for number in asked.numbers.sorted() where isAsked(number, { $0.map { !$0.open.isEmpty } }) {
@@ -212,9 +212,8 @@ extension Requests {
         }
     }
 
-    /// Of what this node's own callers asked, what they still wait for. It may have been asked once more before the answer
-    /// was heard, or come back from another node, and what was decided of it is forgotten: to decide it anew would undo
-    /// what was asked since.
+    /// Filters a local caller's request down to the items that it still waits for. A retried or forwarded request may
+    /// arrive after its decision was evicted, and deciding it again would undo later operations.
     mutating func wanted(_ request: OperationRequest, _ hub: inout HubContext) -> OperationRequest? {
         guard request.asker == hub.node else { return request }
         let work = asked.read(request.operation.sequence) { operation -> OperationRequest.Work? in

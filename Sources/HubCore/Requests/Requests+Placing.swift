@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Where a strategy places the children of a start: it is asked away from the machine, once for all of them.
+// Places the children of a start with a single strategy query, which runs outside the machine.
 
 extension Requests {
-    /// Asks where the children of a start go.
+    /// Asks the strategy to place the children of a start.
     ///
-    /// - Returns: whether that was to be done.
+    /// - Returns: whether a query was sent.
     mutating func placeStart(_ number: UInt64, _ hub: inout HubContext) -> Bool {
         guard hub.acts, !hub.candidates.isEmpty, asked.read(number, { $0?.phase }) == .unplaced,
             case .start(let children, let options) = asked.read(number, { $0?.work })
@@ -17,7 +17,7 @@ extension Requests {
         return true
     }
 
-    /// The nodes of some children left before these were asked for.
+    /// Places children again whose nodes left before the request was sent.
     mutating func placeElsewhere(
         _ places: [Int], _ chunk: UInt32, of operation: inout AskedOperation, _ hub: inout HubContext
     ) {

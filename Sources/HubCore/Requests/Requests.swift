@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Operations that callers of this node wait for: asked of the owners, asked again, answered once each.
+/// The pending operations of local callers. Each is sent to the owners, retried, and answered once.
 struct Requests: Hashable, Sendable {
     var asked = NumberMap<UInt64, AskedOperation>()
     var runnable = PiecedQueue<UInt64>()
     var unseen = PiecedQueue<UnseenItem>()
-    /// Those that readers do not see yet, by child: they are looked at again when the child is.
+    /// Answers that readers cannot see yet, by child. They are rechecked when the child is reconciled.
     var awaited: [ChildID: [UnseenItem]] = [:]
 }
 

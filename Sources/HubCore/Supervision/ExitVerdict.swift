@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the end of an instance that the hub did not order means for its child.
+/// What happens to a child whose instance ended without an order from the hub.
 package enum ExitVerdict: Hashable, Sendable {
-    /// It is started again in place.
+    /// Restart the child on the same node.
     case restart
-    /// The child asked for it, or may not run twice: it is stopped everywhere.
+    /// Stop the child cluster-wide, because it asked to stop or is temporary.
     case stopDesiring
 
     package init(_ policy: RestartPolicy, after reason: ExitReason) {

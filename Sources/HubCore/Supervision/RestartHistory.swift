@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How often one child failed in a row, and how long it waits for its next start. It is started again for ever.
+/// Tracks a child's consecutive failures and computes its restart backoff. Restarts are unlimited.
 package struct RestartHistory: Hashable, Sendable {
-    /// Ends and starts in vain since it last ran for a while.
+    /// Crashes and failed starts since the child last ran for `steadyTime`.
     package private(set) var failures = 0
-    /// The last failure was that no instance could be made.
+    /// Whether the last failure was a failed start.
     package private(set) var wasUnmade = false
-    /// When its instance began to run; none while it does not.
     private var runningSince: Instant?
 
     package init() {}
 
-    /// Its instance ended, or could not be made.
+    /// Records a crash or a failed start.
     ///
-    /// - Parameter isMade: whether there was one.
+    /// - Parameter isMade: whether the instance had been created.
     /// - Returns: how long to wait before the next start.
     package mutating func failed(
         at now: Instant, isMade: Bool = true, _ settings: RestartSettings
@@ -27,7 +26,7 @@ package struct RestartHistory: Hashable, Sendable {
 
     package mutating func began(at now: Instant) { runningSince = now }
 
-    /// Nothing, then the shortest wait, then twice as long each time.
+    /// No delay at first, then `shortestWait`, doubling with each failure.
     private static func wait(after failures: Int, _ settings: RestartSettings) -> Duration {
         guard failures > 1 else { return .zero }
         return min(settings.shortestWait * (1 << min(failures - 2, 20)), settings.longestWait)

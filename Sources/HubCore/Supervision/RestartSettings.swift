@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How quickly children whose instances ended, or could not be made, are started again. It goes on for ever.
+/// The backoff for restarting children that failed or could not start. The number of restarts is unlimited.
 public struct RestartSettings: Hashable, Sendable {
-    /// The wait before the second restart in a row, 50 ms by default; it doubles up to ``longestWait``. The first does not
-    /// wait. Up to half of each is left out by chance, so that what failed together is not tried together.
+    /// The delay before the second consecutive restart, 50 ms by default. It doubles up to ``longestWait``. The first
+    /// restart is immediate. Jitter shortens each delay by up to half, to spread out children that failed together.
     public var shortestWait = Limits.restartBackoffMinimum
-    /// Thirty seconds by default.
+    /// The maximum delay between restarts, 30 s by default.
     public var longestWait = Limits.restartBackoffMaximum
-    /// Whoever ran for so long, 10 s by default, has not failed in a row.
+    /// How long an instance must run to reset its failure count, 10 s by default.
     public var steadyTime = Limits.steadyInstance
-    /// After so many failures in a row, 10 by default, a child counts as failing, and the log says so. It is restarted all
-    /// the same.
+    /// The number of consecutive failures after which a child is logged as failing, 10 by default. The child is still
+    /// restarted.
     public var failingAfter = Limits.failuresInRow
 
     public init() {}
