@@ -3,7 +3,7 @@
 public import Distributed
 public import ProcessHub
 
-/// Counts, takes its count along when it moves, and goes on with it when its node is lost, where the hub has it on several.
+/// A counter that keeps its count when it moves, and also after a node failure if the hub replicates it.
 public distributed actor Counter: Replicated {
     public struct Arguments: Codable, Sendable {
         public var start: Int
@@ -14,10 +14,10 @@ public distributed actor Counter: Replicated {
         }
     }
 
-    /// What a counter holds: its state when it moves, and its answer to callers who want to know more than the sum.
+    /// A counter's state, used for handovers and returned to callers that need more than the sum.
     public struct Count: Codable, Hashable, Sendable {
         public var sum: Int
-        /// The activation that began to count: a move keeps it, and a counter that was lost with its node has a later one.
+        /// The epoch at which counting started. A move preserves it; a counter that lost its state has a later one.
         public var since: Epoch
 
         public init(sum: Int, since: Epoch) {
@@ -34,19 +34,19 @@ public distributed actor Counter: Replicated {
         sum = arguments.start
     }
 
-    /// Adds `n` and returns the sum; a sum that no longer fits wraps around.
+    /// Adds `n` and returns the sum, which wraps on overflow.
     public distributed func increment(by n: Int) -> Int {
         sum &+= n
         return sum
     }
 
-    /// Adds `n` and says since when it counts.
+    /// Adds `n`, and returns the sum with the epoch at which counting started.
     public distributed func add(_ n: Int) -> Count {
         sum &+= n
         return count()
     }
 
-    // Not a `distributed var`: an optimizing Swift 6.3 crashes where one of another module is used.
+    // Not a `distributed var`: using one from another module crashes Swift 6.3 in optimized builds.
     public distributed func value() -> Int { sum }
 
     public distributed func count() -> Count { Count(sum: sum, since: since) }

@@ -3,7 +3,7 @@
 public import Distributed
 public import ProcessHub
 
-/// Fails again and again, to see what becomes of a process that does.
+/// A process that fails repeatedly, to demonstrate restarts.
 public distributed actor Crasher: HubProcess {
     public struct Arguments: Codable, Sendable {
         /// How long each instance lives.
@@ -25,7 +25,7 @@ public distributed actor Crasher: HubProcess {
         throw Crash()
     }
 
-    /// Throws an error, which its caller gets; the process goes on.
+    /// Throws an error to the caller; the process keeps running.
     public distributed func fail() throws { throw Crash() }
 
     public static var kind: ProcessKind { "crasher" }

@@ -2,7 +2,7 @@
 
 public import ProcessHub
 
-/// What a node of `phub node` can run.
+/// The kinds that `phub node` can run.
 public enum DemoKinds {
     public static let hub: HubID = "demo"
     public static let all: [any HubProcess.Type] = [

@@ -3,9 +3,9 @@
 public import Distributed
 public import ProcessHub
 
-/// Accounts whose amounts go from one to another, and take them along when the ledger moves.
+/// A set of accounts with transfers between them, whose balances survive a move.
 public distributed actor Ledger: Handover {
-    /// An account has less than is asked of it.
+    /// An account has insufficient funds.
     public struct Overdrawn: Error, Codable, Hashable, CustomStringConvertible {
         public let account: String
         public let balance: Int
@@ -16,7 +16,7 @@ public distributed actor Ledger: Handover {
 
     public init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-    /// Adds to an account and says what it has then; a sum that no longer fits wraps around.
+    /// Adds to an account and returns the new balance, which wraps on overflow.
     public distributed func deposit(_ amount: Int, to account: String) -> Int {
         accounts[account, default: 0] &+= amount
         return accounts[account, default: 0]

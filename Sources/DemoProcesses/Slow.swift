@@ -3,11 +3,11 @@
 public import Distributed
 public import ProcessHub
 
-/// Takes its time over each call, while the others wait for their turn.
+/// A process with slow calls, to demonstrate that other calls wait for their turn.
 public distributed actor Slow: HubProcess {
     public init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
-    /// Answers after a while.
+    /// Replies after the given delay.
     public distributed func work(seconds: Double) async throws -> String {
         let time = seconds.clamped(to: 0...3_600)
         try await Task.sleep(for: .seconds(time))

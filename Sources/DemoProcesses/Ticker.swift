@@ -3,10 +3,10 @@
 public import Distributed
 public import ProcessHub
 
-/// Does something by itself: counts once a second, or as often as it is told.
+/// A process that counts ticks in the background, once a second by default.
 public distributed actor Ticker: Handover {
     public struct Arguments: Codable, Sendable {
-        /// Between two ticks.
+        /// The interval between ticks.
         public var seconds: Double?
         public init(seconds: Double? = nil) { self.seconds = seconds }
     }

@@ -10,22 +10,22 @@ public import ProcessHub
 /// await HubNodeCommand.main("visits") { $0.processes = [Counter.self] }
 /// ```
 ///
-/// The program takes the flags and the configuration file of `phub node`, ends with its exit codes, and every command of
-/// `phub` works with it; `--help` lists the flags.
+/// The program has the same flags, configuration file and exit codes as `phub node`, and works with every `phub`
+/// command; `--help` lists the flags.
 public enum HubNodeCommand {
-    /// Runs a node with one hub, as the program's arguments say, until a signal asks it to leave. Ends the program if they are
-    /// wrong, or the node cannot go on.
+    /// Runs a node with one hub, configured from the command line, until a signal asks it to leave. Exits the program
+    /// if the arguments are invalid or the node fails.
     ///
     /// - Parameters:
     ///   - hub: the hub's id, the same on all nodes.
-    ///   - configure: names the hub's kinds, at least.
+    ///   - configure: configures the hub; it must at least register the kinds.
     public static func main(
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void
     ) async {
         await main(hub, configure, while: NodeProgram.forever)
     }
 
-    /// Runs a node with one hub while `body` does, which begins when the node is ready.
+    /// Runs a node with one hub, calls `body` when the node is ready, and leaves when `body` returns.
     public static func main(
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
         while body: @escaping @Sendable (Hub) async throws -> Void

@@ -5,18 +5,18 @@ internal import HubAdmin
 package import Logging
 package import ProcessHub
 
-/// What a node is to be: from a file, from flags, or both.
+/// A node's settings, from a file, from flags, or both.
 package struct NodeConfiguration: Hashable, Sendable, Codable {
     package var name: String?
     /// `host:port`; port 0 takes a free one.
     package var listen: String?
-    /// `host:port` that others are told.
+    /// The `host:port` advertised to peers.
     package var advertise: String?
     package var seeds: [String]?
-    /// DNS names behind which nodes listen, `name:port`.
+    /// DNS names that resolve to nodes, as `name:port`.
     package var dns: [String]?
     package var cluster: String?
-    /// PEM files: the node's certificate, its key, the authority of all.
+    /// PEM files: the node's certificate, its key, and the certificate authority.
     package var certificate: String?
     package var key: String?
     package var authority: String?
@@ -28,7 +28,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
     package var logLevel: String?
     /// `host:port` of the admin API, or `off`.
     package var admin: String?
-    /// Names by which the admin API is called, beside the node's own.
+    /// Host names that the admin API accepts besides the node's own.
     package var adminHosts: [String]?
 
     package init(name: String? = nil, listen: String? = nil) {
@@ -41,7 +41,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
             logLevel, admin, adminHosts
     }
 
-    /// Something is wrong with it, in words.
+    /// A configuration error.
     package struct Fault: Error, Hashable, CustomStringConvertible {
         package let description: String
         package init(description: String) { self.description = description }
@@ -51,7 +51,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
 extension NodeConfiguration {
     /// Reads a file.
     ///
-    /// - Throws: ``Fault`` if it cannot be read, is no JSON, or holds a key or a value that means nothing.
+    /// - Throws: ``Fault`` if the file is unreadable, is not JSON, or has an unknown key or an invalid value.
     package static func read(_ path: String) throws(Fault) -> NodeConfiguration {
         guard let data = FileManager.default.contents(atPath: path) else {
             throw Fault(description: "\(path): cannot be read")
@@ -87,12 +87,12 @@ extension NodeConfiguration {
         }
     }
 
-    /// What is wrong with a text that is no JSON, and in which line.
+    /// Describes a JSON syntax error, with its line number.
     private static func fault(_ error: any Error, in data: Data) -> Fault {
         let text = Array(data)
         let end = text.lastIndex { !" \t\r\n".utf8.contains($0) }
         guard let end else { return Fault(description: "the file is empty") }
-        // The parser names the place as the last word of a sentence, if it did not come to the end.
+        // The parser's message ends with the offset, unless the input was truncated.
         let note = (error as NSError).userInfo["NSDebugDescription"] as? String
         let place = (note?.split(separator: " ").last?.prefix(while: \.isNumber)).flatMap { Int($0) }
         let line = text.prefix(place ?? end).count { $0 == UInt8(ascii: "\n") } + 1
@@ -101,7 +101,7 @@ extension NodeConfiguration {
         return Fault(description: "line \(line): \(isComment ? "JSON has no comments" : "this is no JSON")")
     }
 
-    /// Adds what flags say: single values replace those of the file, lists are added to them.
+    /// Merges in flags: single values replace those of the file, and lists are appended.
     package mutating func add(_ flags: NodeConfiguration) {
         name = flags.name ?? name
         listen = flags.listen ?? listen
@@ -122,10 +122,10 @@ extension NodeConfiguration {
     }
 }
 
-// MARK: - What it means
+// MARK: - Building the node
 
 extension NodeConfiguration {
-    /// The node that it describes. Names, hosts and certificates are checked when it runs.
+    /// Creates the node. Names, hosts and certificates are checked when it runs.
     ///
     /// - Throws: ``Fault`` if something is missing or contradicts something else.
     package func node(log: @escaping @Sendable (String) -> any LogHandler) throws(Fault) -> Node {
@@ -141,7 +141,7 @@ extension NodeConfiguration {
 
     package var directory: StatusDirectory { status.map(StatusDirectory.init) ?? .standard }
 
-    /// How the node is administered; `nil` if it is not to be.
+    /// The configuration of the admin API; `nil` if it is disabled.
     func administration() throws(Fault) -> AdminConfiguration? {
         var settings = AdminConfiguration(directory: directory, hosts: adminHosts ?? [])
         guard let admin else { return settings }
@@ -190,7 +190,7 @@ extension NodeConfiguration {
         return level
     }
 
-    /// `host:port`, the host of IPv6 in brackets.
+    /// Parses `host:port`, with an IPv6 host in brackets.
     private static func split(_ text: String, _ what: String) throws(Fault) -> (host: String, port: Int) {
         let fault = Fault(description: "\(what): \"\(text)\" is not host:port, or [host]:port for IPv6")
         guard let colon = text.lastIndex(of: ":"), let port = Int(text[text.index(after: colon)...])

@@ -3,9 +3,9 @@
 internal import CoreMetrics
 internal import HubMetrics
 
-/// What `GET /metrics` of a node's program shows.
+/// The source of a node program's `GET /metrics`.
 enum NodeMetrics {
-    /// The metrics of this program, kept from now on if nobody does so yet; `nil` if another backend has them.
+    /// Returns the metrics renderer, bootstrapping the backend if needed; `nil` if another backend is installed.
     static func text() -> (@Sendable () -> String)? {
         if MetricsSystem.factory is NOOPMetricsHandler { MetricsSystem.bootstrap(PrometheusMetrics()) }
         guard let metrics = MetricsSystem.factory as? PrometheusMetrics else { return nil }

@@ -6,7 +6,7 @@ internal import HubAdmin
 internal import Logging
 package import ProcessHub
 
-/// The flags of a node, and what it does with them.
+/// The command-line flags of a node.
 package struct NodeOptions: ParsableArguments {
     @Option(help: "A JSON file that says what the flags say.") package var config: String?
     @Option(help: "Unique in the cluster; with TLS the DNS name in the certificate.") package var name: String?
@@ -84,7 +84,7 @@ package struct NodeOptions: ParsableArguments {
     }
 }
 
-/// With what a node's program ends when it could not go on.
+/// The exit codes of a node program that failed.
 package enum NodeExit {
     package static func code(of error: HubError) -> ExitCode {
         switch error.code {

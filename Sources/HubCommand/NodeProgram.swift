@@ -6,7 +6,7 @@ internal import HubAdmin
 internal import Logging
 package import ProcessHub
 
-/// The life of a node that a command line describes.
+/// Runs a node configured from the command line.
 package struct NodeProgram: Sendable {
     private let options: NodeOptions
     private let hub: HubID
@@ -22,12 +22,12 @@ package struct NodeProgram: Sendable {
 
     /// Runs the node until `body` ends, or a signal asks the node to leave.
     ///
-    /// - Throws: the exit code, once the reason was told.
+    /// - Throws: the exit code, after printing the reason.
     package func run(_ body: @escaping @Sendable (Hub) async throws -> Void) async throws {
         signal(SIGPIPE, SIG_IGN)
         do {
             let settings = try options.settings()
-            let metrics = NodeMetrics.text()  // Before there is a node: it counts with what it finds.
+            let metrics = NodeMetrics.text()  // Must come first: the node captures the metrics backend.
             let node = try settings.node(log: StreamLogHandler.standardError)
             let hub = try Hub(hub, on: node, configure)
             if var administration = try settings.administration() {
@@ -44,12 +44,12 @@ package struct NodeProgram: Sendable {
         }
     }
 
-    /// Waits for as long as the node is to run.
+    /// A body that waits until it is cancelled.
     package static let forever: @Sendable (Hub) async throws -> Void = { _ in
         while true { try await Task.sleep(for: .seconds(86_400)) }
     }
 
-    /// Prints where the node listens and what it sees, until it has left.
+    /// Prints the node's address and each membership view, until the node has left.
     private static func tell(of node: Node) async {
         guard let address = try? await node.whenListening() else { return }
         say("listening: node \(node.name) at \(address), process \(getpid())")

@@ -3,12 +3,12 @@
 internal import CoreMetrics
 internal import Synchronization
 
-/// How many values there were, by size.
+/// Counts values in buckets.
 final class Histogram: Instrument, RecorderHandler, TimerHandler {
-    /// What the names of its samples end in.
+    /// The suffixes of a histogram's sample names.
     static let endings = ["_bucket", "_sum", "_count"]
 
-    /// From a tenth of a millisecond to the longest that an operation of a hub takes by default.
+    /// From 0.1 ms to the default timeout of a hub operation.
     static let secondBounds = [
         0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
     ]
@@ -18,7 +18,7 @@ final class Histogram: Instrument, RecorderHandler, TimerHandler {
     ]
 
     private struct Tally {
-        /// One for each bound, and one for what is larger than all.
+        /// One count per bound, plus one for the overflow bucket.
         var counts: [Int]
         var sum = 0.0
     }

@@ -3,13 +3,13 @@
 internal import CoreMetrics
 internal import Synchronization
 
-/// What a program holds and changes; the registry keeps it for the text.
+/// A metric that the program updates and the registry exports.
 protocol Instrument: AnyObject, Sendable {
     var id: MetricID { get }
     func write(into text: inout String)
 }
 
-/// A number that only grows.
+/// A counter.
 final class Count: Instrument, CounterHandler, FloatingPointCounterHandler {
     let id: MetricID
     private let value = Atomic<Double>(0)
@@ -30,7 +30,7 @@ final class Count: Instrument, CounterHandler, FloatingPointCounterHandler {
     }
 }
 
-/// A number that goes up and down.
+/// A gauge.
 final class Level: Instrument, MeterHandler, RecorderHandler {
     let id: MetricID
     private let value = Atomic<Double>(0)

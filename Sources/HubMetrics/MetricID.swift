@@ -3,7 +3,7 @@
 enum MetricKind {
     case counter
     case gauge
-    /// Whatever a `Recorder` was given.
+    /// Values from a `Recorder`.
     case values
     /// Seconds.
     case times
@@ -19,10 +19,10 @@ enum MetricKind {
     var isHistogram: Bool { self == .values || self == .times }
 }
 
-/// A name and labels as the text has them: two that Prometheus would take for one are equal.
+/// A normalized name and labels; two ids are equal if Prometheus would treat them as one series.
 struct MetricID: Hashable {
     let name: String
-    /// `a="1",b="2"`, or nothing.
+    /// `a="1",b="2"`, or empty.
     let labels: String
 
     init(label: String, dimensions: [(String, String)], kind: MetricKind) {
@@ -30,16 +30,16 @@ struct MetricID: Hashable {
         var values: [String: String] = [:]
         for (dimension, value) in dimensions {
             var label = TextFormat.name(dimension, allowsColon: false)
-            while label.hasPrefix("__") { label.removeFirst() }  // Prometheus keeps those for itself.
+            while label.hasPrefix("__") { label.removeFirst() }  // The prefix is reserved by Prometheus.
             if kind.isHistogram, label == "le" { label = "le_" }
             values[label] = value
         }
-        // An empty value says the same as no label.
+        // An empty value is equivalent to no label.
         labels = values.filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }
             .map { "\($0.key)=\"\(TextFormat.escapedValue($0.value))\"" }.joined(separator: ",")
     }
 
-    /// What is counted under the reason for which a metric is not in the text.
+    /// The id of the counter of metrics rejected for this reason.
     static func refused(_ reason: String) -> MetricID {
         MetricID(label: "metrics_refused_total", dimensions: [("reason", reason)], kind: .counter)
     }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension PrometheusMetrics {
-    /// What the metrics of ProcessHub, and the one that is made here, mean. The guide *Operating a cluster* says of each
-    /// what to do when it moves.
+    /// Help texts for the metrics of ProcessHub and of this backend. The guide *Operating a cluster* explains how to
+    /// respond to each.
     package static let ownHelp = [
         "metrics_refused_total":
             "Metrics that are not in this text: over the limit, or a name that is taken by another type.",

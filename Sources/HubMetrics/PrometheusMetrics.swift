@@ -3,19 +3,19 @@
 public import CoreMetrics
 internal import Synchronization
 
-/// Keeps what a program counts and measures, and gives it as the text that Prometheus reads.
+/// A metrics backend that exports in the Prometheus text format.
 ///
-/// Hand it to `MetricsSystem.bootstrap` once, before the first `Node` is made, and answer `GET /metrics` with ``text()``.
+/// Pass it to `MetricsSystem.bootstrap` once, before creating any `Node`, and serve ``text()`` at `GET /metrics`.
 ///
-/// | made by the program | type in the text |
+/// | Metric | Prometheus type |
 /// |---|---|
 /// | `Counter`, `FloatingPointCounter` | counter |
 /// | `Gauge`, `Meter` | gauge |
 /// | `Timer` | histogram, in seconds |
 /// | `Recorder` | histogram |
 ///
-/// A label or the name of a dimension that Prometheus does not take gets `_` for each character that is in its way:
-/// `http.requests` becomes `http_requests`.
+/// In labels and dimension names, each character that Prometheus does not allow is replaced by `_`: `http.requests`
+/// becomes `http_requests`.
 public final class PrometheusMetrics: MetricsFactory {
     /// The `Content-Type` of ``text()``.
     public static let contentType = "text/plain; version=0.0.4; charset=utf-8"
@@ -24,9 +24,9 @@ public final class PrometheusMetrics: MetricsFactory {
     private let help: [String: String]
 
     /// - Parameters:
-    ///   - limit: How many metrics are kept, each combination of a label and its dimensions being one. One more works for
-    ///     the program and is not in the text, where `metrics_refused_total` counts it.
-    ///   - help: What a metric means, by its name in the text. Those of ProcessHub have theirs already.
+    ///   - limit: The maximum number of metrics, counting each combination of label and dimensions. Further metrics
+    ///     are usable but not exported; `metrics_refused_total` counts them.
+    ///   - help: Help texts, keyed by exported name. Those for ProcessHub's metrics are built in.
     public init(limit: Int = 10_000, help: [String: String] = [:]) {
         registry = Mutex(Registry(limit: limit))
         self.help = Self.ownHelp.merging(help) { _, given in given }
@@ -34,7 +34,7 @@ public final class PrometheusMetrics: MetricsFactory {
 
     /// All metrics in the text format 0.0.4, sorted by name.
     public func text() -> String {
-        // Written from a copy: whoever makes a metric does not wait for it.
+        // Render from a copy, so that creating a metric is not blocked.
         let registry = registry.withLock { $0 }
         var text = ""
         for family in registry.sortedFamilies {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Which metrics there are. One name has one kind: the text can say only one.
+/// The registered metrics. The text format allows only one kind per name.
 struct Registry {
     struct Family {
         let name: String
@@ -14,7 +14,7 @@ struct Registry {
 
     fileprivate struct Member {
         let instrument: any Instrument
-        /// Those who made it and have not destroyed it.
+        /// The reference count.
         var users = 1
     }
 
@@ -33,7 +33,7 @@ struct Registry {
 
     var sortedFamilies: [Family] { families.values.sorted { $0.name < $1.name } }
 
-    /// The instrument that is kept under the id. One that cannot be kept is the caller's alone, and counted as refused.
+    /// Finds or registers an instrument. A rejected one is returned unregistered, and counted as refused.
     mutating func instrument<I: Instrument>(_ id: MetricID, _ kind: MetricKind, make: (MetricID) -> I) -> I {
         guard isFree(id.name, for: kind) else {
             otherKind.increment(by: 1.0)
@@ -53,7 +53,7 @@ struct Registry {
         return made
     }
 
-    /// Forgets the instrument once each of those who made it has destroyed it.
+    /// Drops one reference, and removes the instrument after the last.
     mutating func release(_ instrument: any Instrument) {
         let id = instrument.id
         guard var member = families[id.name]?.members[id.labels], member.instrument === instrument else { return }

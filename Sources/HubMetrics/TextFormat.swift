@@ -2,7 +2,7 @@
 
 /// The rules of Prometheus' text format, version 0.0.4: https://prometheus.io/docs/instrumenting/exposition_formats/
 enum TextFormat {
-    /// The text with `_` for each character that a name cannot have there.
+    /// Replaces each character that is invalid in a name with `_`.
     static func name(_ text: String, allowsColon: Bool) -> String {
         let name = text.unicodeScalars.map { scalar in
             switch scalar {
@@ -20,7 +20,7 @@ enum TextFormat {
 
     private static func escaped(_ text: String, quotes: Bool) -> String {
         var result = ""
-        // By scalars: a line feed after a carriage return is one character with it.
+        // Iterate over scalars, because CR LF is a single `Character`.
         for scalar in text.unicodeScalars {
             switch scalar {
             case "\\": result += "\\\\"

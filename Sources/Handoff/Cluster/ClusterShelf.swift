@@ -4,16 +4,16 @@ internal import Logging
 internal import ProcessHub
 internal import Synchronization
 
-/// Keeps items in a hub: each is a process of its own, found by its label, which is its tag.
+/// Stores items in a hub, one process per item, tagged with the label.
 final class ClusterShelf: Shelf {
-    /// An item with more data has them in processes of their own: its own metadata change with each claim, and then
-    /// everything about a child is told to all members once more.
+    /// Larger data goes into separate page processes, because each claim changes the item's metadata and the hub then
+    /// sends the whole child to all members again.
     static let mostOwnBytes = 16 << 10
     static let pageBytes = 256 << 10
     private static let pagesAtOnce = 4
-    /// How long a claimant waits for an answer: that may need a node to be taken for dead first.
+    /// The timeout for a claim or completion, which may have to wait until a node is declared dead.
     private static let patience: Duration = .seconds(20)
-    /// How long a program that ends waits for somebody to leave its items to.
+    /// How long a program that is shutting down waits for another node to take its items.
     private static let lastPatience: Duration = .seconds(3)
 
     let label: String
@@ -43,7 +43,7 @@ final class ClusterShelf: Shelf {
     }
 }
 
-// MARK: - What waits
+// MARK: - Waiting items
 
 extension ClusterShelf {
     var records: [String: ItemRecord] {
@@ -62,8 +62,8 @@ extension ClusterShelf {
         return !hub.members.contains { $0.name == claim.node && $0.incarnation == claim.life }
     }
 
-    /// Whether this program has claimed something and knows nothing of it: the answer was lost, or it was an earlier run of
-    /// this node.
+    /// Whether a claim names this node but is unknown here, because the reply was lost or an earlier incarnation made
+    /// the claim.
     private func isLost(_ claim: Claim) -> Bool { claim.node == hub.node.name && !desk.knows(claim) }
 }
 
@@ -92,7 +92,7 @@ extension ClusterShelf {
         return Placed(id: id.rawValue, copies: copies)
     }
 
-    /// Counting takes as long as items are many, so it is done once a second, and when there seems to be no room.
+    /// Checks the limits against a cached count, refreshed (in O(n)) after a second and before rejecting an item.
     private func admit(_ byteCount: Int, within limits: HandoffLimits) throws(HandoffError) {
         try counted.withLock { counted throws(HandoffError) in
             var (census, at) = counted ?? (Census(), .now - .seconds(3_600))
@@ -110,7 +110,7 @@ extension ClusterShelf {
         records.values.reduce(into: Census()) { if !$1.isCompleted { $0.add($1.byteCount) } }
     }
 
-    /// - Returns: how many they are.
+    /// - Returns: the number of pages.
     private func putPages(_ bytes: [UInt8], of item: ChildID) async throws(HandoffError) -> Int {
         let starts = Array(stride(from: 0, to: bytes.count, by: Self.pageBytes))
         let result = await withTaskGroup(of: HandoffError?.self) { group in
@@ -131,7 +131,7 @@ extension ClusterShelf {
         }
         guard var result else { return starts.count }
         hub.stop(starts.indices.map { Self.page($0, of: item) })
-        result.mayHaveHappened = false  // Without its own process nobody sees the item.
+        result.mayHaveHappened = false  // Pages are invisible without the item's own process.
         throw result
     }
 
@@ -142,13 +142,13 @@ extension ClusterShelf {
         do throws(HubError) {
             return try await hub.start([child]).result.get().first?.holders ?? 1
         } catch {
-            // Somebody has claimed and completed it before this node heard that it waits.
+            // The item was claimed and completed before its start was acknowledged.
             if error.code == .unknownProcess { return 2 }
             throw Self.unavailable("nobody keeps an item of \(label)", error)
         }
     }
 
-    /// This node was alone when it left the item, and ends.
+    /// Waits for a second node to hold an item that this node left while alone and shutting down.
     private func leaveToOthers(_ id: ChildID) async throws(HandoffError) -> Int {
         let end = ContinuousClock.now + Self.lastPatience
         while hub.members.count < 2 {
@@ -159,7 +159,7 @@ extension ClusterShelf {
             try? await Task.sleep(for: .milliseconds(20))
         }
         do throws(HubError) {
-            // Says the same once more, and returns when another node has heard it.
+            // This update changes nothing, but returns only when another node has acknowledged it.
             try await hub.update(id, tags: [label])
         } catch {
             if error.code != .unknownProcess { throw Self.unavailable("nobody keeps an item of \(label)", error) }
@@ -172,7 +172,7 @@ extension ClusterShelf {
 
 extension ClusterShelf {
     func claim(_ id: String) async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? {
-        // A node that leaves takes nothing more: least of all what its own program just left.
+        // A draining node claims nothing, so it cannot take back the items that it just left.
         guard let member = hub.members.first(where: { $0.name == hub.node.name }), member.service != .draining
         else { return nil }
         let claim = Claim(node: member.name, life: member.incarnation)
@@ -199,7 +199,7 @@ extension ClusterShelf {
             guard let found = try await keeper.claim(claim, insteadOf: lost) else { return nil }
             contents = found
         } catch let error as HubError where error.saysGone {
-            return nil  // Somebody completed it, and this node is yet to hear of that.
+            return nil  // Already completed; the local registry is stale.
         }
         for number in 0..<contents.record.pageCount {
             let page = try hub.process(Self.page(number, of: ChildID(id)), as: PageKeeper.self)
@@ -229,7 +229,7 @@ extension ClusterShelf {
 
     func letGo(_ item: HeldItem, because problem: String?) { letGo(item.id, item.claim, because: problem) }
 
-    /// If nobody hears of it, this program finds the item again as one that it lost.
+    /// Releases a claim; if the call fails, this program later reclaims the item as a lost claim.
     private func letGo(_ id: String, _ claim: Claim, because problem: String?) {
         Task {
             defer {
@@ -243,6 +243,6 @@ extension ClusterShelf {
 }
 
 extension HubError {
-    /// Whether the process that was called has ended for good.
+    /// Whether the called process has stopped permanently.
     fileprivate var saysGone: Bool { code == .unknownProcess || code == .processStopped }
 }

@@ -3,9 +3,9 @@
 internal import ProcessHub
 internal import Synchronization
 
-/// What all handoffs of one node share, beside its hub: who is to be woken, and what this program has claimed.
+/// State shared by all handoffs of a node: the waiting tasks and this program's claims.
 final class Desk: Sendable {
-    /// No hub of a user is called so.
+    /// Reserved: user hubs must not have this id.
     static let hubID: HubID = "state-handoff"
 
     let bell = Bell()
@@ -22,9 +22,9 @@ final class Desk: Sendable {
 
     private static let entries = Mutex<[ObjectIdentifier: Entry]>([:])
 
-    /// The hub of a node in which items wait, made for the first that asks.
+    /// Returns the node's handoff hub, creating it on first use.
     ///
-    /// - Throws: ``HubError`` if the node has as many hubs as it may.
+    /// - Throws: ``HubError`` if the node has reached its hub limit.
     static func open(on node: Node) throws(HubError) -> (Hub, Desk) {
         try entries.withLock { entries throws(HubError) in
             entries = entries.filter { $0.value.node != nil }

@@ -3,10 +3,10 @@
 internal import Distributed
 internal import ProcessHub
 
-/// The process of one item: it decides who has it.
+/// The process that holds one item and arbitrates claims on it.
 ///
-/// Its arguments are the data, and what it decides is in its metadata before anybody is told. The hub keeps both on every
-/// member, so an item outlives the node that left it and the one that runs its process.
+/// The data is in its arguments, and each decision is written to its metadata before the reply. The hub replicates both
+/// to every member, so an item survives the loss of its host and of the node that left it.
 distributed actor ItemKeeper: Handover {
     struct Arguments: Codable, Sendable {
         var bytes: [UInt8]
@@ -21,7 +21,7 @@ distributed actor ItemKeeper: Handover {
     static var idempotent: Set<MethodName> { ["claim(_:insteadOf:)", "complete(_:)", "letGo(_:because:)"] }
 
     private let bytes: [UInt8]
-    /// What this instance decided last, or the one before it that gave it its state.
+    /// The latest decision, made by this instance or received in a handover.
     private var decided: ItemRecord?
     private var absence = Absence()
 
@@ -44,8 +44,8 @@ distributed actor ItemKeeper: Handover {
         decided = record
     }
 
-    /// - Parameter lost: the token of an earlier claim of the same program that it knows nothing of: its answer was lost.
-    /// - Returns: `nil` if the item is not to be had.
+    /// - Parameter lost: the token of an earlier claim by the same program whose reply was lost.
+    /// - Returns: `nil` if the item is not available.
     distributed func claim(_ claim: Claim, insteadOf lost: String?) async throws -> Contents? {
         var record = try self.record
         guard !record.isCompleted, !record.isOverdue else { return nil }
@@ -54,11 +54,11 @@ distributed actor ItemKeeper: Handover {
         }
         record.claim = claim
         try await decide(record)
-        _ = absence.isOver(claim, in: context.hub.members)  // From now on it is known to have been there.
+        _ = absence.isOver(claim, in: context.hub.members)  // Records that the claimant was seen as a member.
         return Contents(record: record, bytes: bytes)
     }
 
-    /// - Returns: whether the item was the claimant's.
+    /// - Returns: whether the claimant held the item.
     distributed func complete(_ token: String) async throws -> Bool {
         var record = try self.record
         guard record.claim?.token == token else { return false }
@@ -76,13 +76,13 @@ distributed actor ItemKeeper: Handover {
         try await decide(record)
     }
 
-    /// Ends the process if nobody took the item in time, or whoever completed it could not.
+    /// Stops the process if the item expires, or if its claimant completed it but failed to stop the process.
     func run() async throws {
         var wasCompleted = false
         while true {
             guard let record = try? self.record else { return }
             let rest = Duration.microseconds(record.until - WallTime.now)
-            // A claim that just came in time is decided by then.
+            // The extra second lets a last-moment claim finish.
             try await Task.sleep(for: min(max(rest, .zero) + .seconds(1), Self.round))
             guard let record = try? self.record else { return }
             if record.isCompleted, wasCompleted { return context.stop() }
@@ -100,10 +100,9 @@ distributed actor ItemKeeper: Handover {
     func alterHandoverState(_ received: ItemRecord) { decided = received }
 }
 
-/// Tells whether a claimant's node has died or left.
+/// Detects that a claimant's node has died or left.
 ///
-/// Members come and go in views that differ from node to node for moments, so a node that was never seen here may be one
-/// that is yet to be heard of.
+/// Views differ briefly between nodes. A node that was never seen here may have just joined, so it gets a grace period.
 struct Absence {
     private var seen: Claim?
     private var missed: (claim: Claim, since: ContinuousClock.Instant)?

@@ -3,7 +3,7 @@
 internal import Distributed
 internal import ProcessHub
 
-/// The process of one part of an item that is too large for one.
+/// The process that holds one page of a large item.
 distributed actor PageKeeper: HubProcess {
     struct Arguments: Codable, Sendable {
         var item: ChildID
@@ -23,7 +23,7 @@ distributed actor PageKeeper: HubProcess {
 
     distributed func read() -> [UInt8] { bytes }
 
-    /// Ends the process if its item is gone, or never came because the program died that left it.
+    /// Stops the process if its item is gone, or was never created because the leaving program died.
     func run() async throws {
         var wasThere = true
         while true {

@@ -6,11 +6,11 @@ internal import ServiceLifecycle
 internal import Synchronization
 
 extension StateHandoff {
-    /// Takes what waits, one item after the other, oldest first.
+    /// Claims waiting items one at a time, oldest first.
     struct Claimant: Sendable {
         private let handoff: StateHandoff
         private let shelf: any Shelf
-        /// What was there when it looked last, the oldest at the end.
+        /// The ids from the last scan, oldest last.
         private var seen: [String] = []
         private var lookedAt: ContinuousClock.Instant?
 
@@ -19,14 +19,14 @@ extension StateHandoff {
             self.shelf = shelf
         }
 
-        /// - Returns: `nil` if nothing is to be had now.
+        /// - Returns: `nil` if no item is available now.
         mutating func next() async throws(HandoffError) -> Item? {
             while true {
-                // What somebody let go of is older than what is left of the last look.
+                // Rescan every second: a released item is older than the remainder of the last scan.
                 let isNew = seen.isEmpty || (lookedAt.map { $0.duration(to: .now) > .seconds(1) } ?? true)
                 if isNew { look() }
                 while let id = seen.popLast() {
-                    // Another claimant may have it by now, and then the question is in vain.
+                    // Skip the call if another claimant has taken the item since the scan.
                     guard shelf.record(of: id).map(shelf.isFree) ?? false else { continue }
                     if let item = try await claim(id) { return item }
                 }
@@ -59,7 +59,7 @@ extension StateHandoff {
             }
         }
 
-        /// It is not tried again: this program will not learn to read it.
+        /// Skips an unreadable item permanently, since a retry would fail the same way.
         private func pass(over id: String, _ record: ItemRecord, because problem: String) {
             handoff.unread.insert(id)
             shelf.logger.tellUnread(record, of: shelf.label, because: problem)
@@ -73,16 +73,16 @@ extension StateHandoff {
 }
 
 extension StateHandoff.Claimant {
-    /// How long it takes at most until something is seen that another node let go of.
+    /// The polling interval, which bounds the time to notice an item released by another node.
     private static var round: Duration { .seconds(1) }
 
-    /// - Returns: `nil` if nothing comes any more.
+    /// - Returns: `nil` once the task is ending or the node has left.
     mutating func nextOrWait() async -> StateHandoff.Item? {
         while !isTaskEnding {
             let rings = shelf.bell.rings
             do throws(HandoffError) {
                 try await shelf.whenReady()
-                // What was claimed for a task that ends meanwhile is let go of.
+                // If the task started to end during the claim, dropping the item releases it.
                 if let item = try await next() { return isTaskEnding ? nil : item }
             } catch {
                 guard (try? await shelf.whenReady()) != nil else { return nil }
@@ -99,14 +99,14 @@ extension StateHandoff.Claimant {
     }
 }
 
-/// What one handoff could not read.
+/// The ids of items that a handoff could not decode.
 final class UnreadItems: Sendable {
     private let ids = Mutex<Set<String>>([])
 
     func insert(_ id: String) { ids.withLock { _ = $0.insert(id) } }
     func contains(_ id: String) -> Bool { ids.withLock { $0.contains(id) } }
 
-    /// Forgets what is gone.
+    /// Removes the ids of items that no longer exist.
     func keep(only records: [String: ItemRecord]) {
         ids.withLock { ids in ids = ids.filter { records[$0] != nil } }
     }

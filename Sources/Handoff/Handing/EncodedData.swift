@@ -2,9 +2,9 @@
 
 internal import ProcessHub
 
-/// Data as a program of another version left them.
+/// Encoded data left by a program with a different version.
 public struct EncodedData: Sendable {
-    /// The version of the ``StateHandoff`` that they were left through.
+    /// The version of the ``StateHandoff`` that left the data.
     public let version: Int
     private let bytes: [UInt8]
     private let codec: Codec
@@ -15,6 +15,6 @@ public struct EncodedData: Sendable {
         self.codec = codec
     }
 
-    /// Decodes them as the type that they had in that version.
+    /// Decodes the data as the type that it had in that version.
     public func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try codec.decode(type, from: bytes) }
 }

@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// Keeps an item for its claimant, and gives it back if that lets go of it.
+/// Holds the claim on an item, and releases it on deinit unless the item was completed.
 final class Hold: Sendable {
     let item: HeldItem
     private let shelf: any Shelf

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Data that were left for somebody else.
+/// A receipt for data that was left for a successor.
 public struct LeftItem: Sendable {
     public let id: String
-    /// How many nodes keep the data: 1 within a program, and on a node that is alone.
+    /// How many nodes hold the data: 1 for the local scope and for a single node.
     public let copies: Int
     private let record: ItemRecord
     private let shelf: any Shelf
@@ -15,10 +15,10 @@ public struct LeftItem: Sendable {
         self.shelf = shelf
     }
 
-    /// Waits until somebody has taken the data in.
+    /// Waits until a claimant has completed the item.
     ///
-    /// - Throws: ``HandoffError``: ``HandoffError/Code/unclaimed`` if nobody has within the time, ``HandoffError/Code/expired``
-    ///   if nobody ever will, and others.
+    /// - Throws: ``HandoffError``, including ``HandoffError/Code/unclaimed`` on timeout and
+    ///   ``HandoffError/Code/expired`` if the item has expired.
     public func completed(within time: Duration) async throws(HandoffError) {
         let end = ContinuousClock.now + time
         try await shelf.whenReady()
@@ -31,7 +31,7 @@ public struct LeftItem: Sendable {
                 throw HandoffError(.unclaimed, "nobody took over \(shelf.label) in \(time): \(holder)\(problem)")
             }
             await shelf.bell.wait(after: shelf.bell.rings, atMost: .milliseconds(50))
-            try await shelf.whenReady()  // A node that has left hears of nothing more.
+            try await shelf.whenReady()  // A node that has left gets no more updates.
         }
         if record.isOverdue { throw expired }
     }

@@ -4,17 +4,17 @@ internal import Logging
 internal import ProcessHub
 
 extension StateHandoff {
-    /// What waits now and what comes later, oldest first, one item after the other.
+    /// A sequence that claims current and future items one at a time, oldest first.
     ///
-    /// Any number of tasks may ask, each for a sequence of its own: an item goes to one of them. The sequence ends when its
-    /// task is cancelled or shuts down gracefully, so that a program that ends does not take back what it leaves, and when the
-    /// node has left. What cannot be read is passed over; the log and ``waiting()`` tell why.
+    /// Any number of tasks may each iterate their own sequence; an item goes to one of them. The sequence ends when the
+    /// node has left, or when its task is cancelled or shuts down gracefully, so a terminating program does not reclaim
+    /// its own items. Undecodable items are skipped; the log and ``waiting()`` give the reason.
     public var available: Items { Items(handoff: self) }
 
-    /// Claims everything that waits now, oldest first, and does not wait for more: for a service that takes in what there is
-    /// before it begins.
+    /// Claims all available items, oldest first, without waiting for more, so that a service can load them before it
+    /// starts.
     ///
-    /// - Throws: ``HandoffError`` if the cluster does not answer. What was claimed is offered again.
+    /// - Throws: ``HandoffError`` if the cluster does not respond. Items claimed so far are offered again.
     public func claimAll() async throws(HandoffError) -> [Item] {
         let shelf = try shelf.get()
         try await shelf.whenReady()
@@ -24,9 +24,9 @@ extension StateHandoff {
         return items
     }
 
-    /// Everything that waits under the label, oldest first, without claiming it.
+    /// Lists the items waiting under the label, oldest first, without claiming them.
     ///
-    /// - Throws: ``HandoffError`` if the node does not run any more.
+    /// - Throws: ``HandoffError`` if the node is no longer running.
     public func waiting() async throws(HandoffError) -> [WaitingItem] {
         let shelf = try shelf.get()
         try await shelf.whenReady()
@@ -34,12 +34,12 @@ extension StateHandoff {
             .map { WaitingItem($0.key, $0.value) }
     }
 
-    /// Data that were claimed.
+    /// A claimed item.
     public struct Item: Sendable {
         public let data: Data
-        /// Of the ``StateHandoff`` that it was left through.
+        /// The version of the ``StateHandoff`` that left the item.
         public let version: Int
-        /// For how long it had waited.
+        /// How long the item waited before it was claimed.
         public let age: Duration
         private let hold: Hold
 
@@ -50,14 +50,14 @@ extension StateHandoff {
             age = hold.item.record.age
         }
 
-        /// Says that the data are taken in: nobody is given them any more once this has returned.
+        /// Acknowledges the item, so that it is never offered again once this returns.
         ///
-        /// It does so to the end if the task is cancelled. An item that is let go of without it is offered again, and so is
-        /// that of a program that dies.
+        /// Task cancellation does not interrupt this call. An item is offered again if it is dropped without being
+        /// completed, or if its program dies.
         ///
-        /// - Throws: ``HandoffError``: ``HandoffError/Code/notHeld`` if the node was taken for dead and the item was given to
-        ///   somebody else, or is gone: take back what you merged; ``HandoffError/Code/unavailable`` if the cluster does not
-        ///   answer: try again.
+        /// - Throws: ``HandoffError``. ``HandoffError/Code/notHeld`` means that the item is gone, or went to another
+        ///   claimant because this node was declared dead: undo your merge. ``HandoffError/Code/unavailable`` means
+        ///   that the cluster did not respond: retry.
         public func complete() async throws(HandoffError) { try await hold.complete() }
     }
 
@@ -88,16 +88,16 @@ extension StateHandoff {
     }
 }
 
-/// An item that waits, or that somebody has.
+/// An item that is not completed yet, whether claimed or not.
 public struct WaitingItem: Hashable, Sendable {
     public let id: String
     public let version: Int
-    /// Of the data, encoded.
+    /// The size of the encoded data.
     public let bytes: Int
     public let age: Duration
-    /// The node whose program has it.
+    /// The node that has claimed the item, if any.
     public let claimant: String?
-    /// Why the last one who claimed it could not read it.
+    /// Why the last claimant could not decode the item.
     public let problem: String?
 
     init(_ id: String, _ record: ItemRecord) {

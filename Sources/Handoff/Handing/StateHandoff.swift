@@ -4,21 +4,21 @@ internal import Logging
 public import ProcessHub
 internal import ServiceLifecycle
 
-/// Hands the state of a service that ends to whichever comes next: on a deploy, say.
+/// Passes the state of a terminating service to its successor, for example during a deploy.
 ///
 /// ```swift
 /// let handoff = StateHandoff<Rooms>(on: node)
 ///
-/// for await item in handoff.available {  // what others left, until this service is to end
+/// for await item in handoff.available {  // ends when this service shuts down
 ///     rooms.merge(item.data)
 ///     try await item.complete()
 /// }
 /// try await handoff.leave(rooms)
 /// ```
 ///
-/// What is left waits, also if nobody asks for it yet. Each item goes to one claimant, who has it until it completes the
-/// item. If it dies first, the item is offered again. Values with the same scope and label hand over to each other, and any
-/// number of them may do so at the same time.
+/// An item waits even if there is no claimant yet. Each item goes to one claimant, which holds it until completion. If
+/// the claimant dies first, the item is offered again. Handoffs with the same scope and label share their items, and
+/// any number of them may be in use concurrently.
 public struct StateHandoff<Data: Codable & Sendable>: Sendable {
     let shelf: Result<any Shelf, HandoffError>
     let version: Int
@@ -28,16 +28,16 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
 
     /// Prepares a handoff; nothing is left or claimed yet.
     ///
-    /// Flaws are told by ``leave(_:)``.
+    /// Invalid settings are reported by ``leave(_:)``.
     ///
     /// - Parameters:
-    ///   - scope: how far apart those may be who hand over to each other.
-    ///   - label: what is handed over, in 1 to 64 UTF-8 bytes without control characters; by default the name of `Data`,
-    ///     with the types around it and without its module.
-    ///   - version: of `Data`. Raise it when the old form cannot be decoded any more. What a higher version left is never
-    ///     claimed: it waits for a program that knows it.
-    ///   - limits: for what is left through this value.
-    ///   - migrate: reads what a lower version left; by default it is decoded as `Data`.
+    ///   - scope: where items are shared.
+    ///   - label: names the data, in 1 to 64 UTF-8 bytes without control characters. Defaults to the name of `Data`,
+    ///     with its enclosing types and without its module.
+    ///   - version: the version of `Data`. Raise it when the old form can no longer be decoded. Items of a higher
+    ///     version are never claimed: they wait for a program that supports it.
+    ///   - limits: the limits for items left through this handoff.
+    ///   - migrate: converts items of a lower version. By default they are decoded as `Data`.
     public init(
         _ scope: HandoffScope, label: String? = nil, version: Int = 1, limits: HandoffLimits = HandoffLimits(),
         migrate: (@Sendable (EncodedData) throws -> Data)? = nil
@@ -52,8 +52,8 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
         self.migrate = migrate
     }
 
-    /// Prepares a handoff between the nodes of a cluster. Make it before the node runs, on each of them: only nodes that have
-    /// one keep what is left.
+    /// Prepares a handoff between the nodes of a cluster. Create it on every node before the node runs: only nodes with
+    /// a handoff store items.
     public init(
         on node: Node, label: String? = nil, version: Int = 1, limits: HandoffLimits = HandoffLimits(),
         migrate: (@Sendable (EncodedData) throws -> Data)? = nil
@@ -61,18 +61,18 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
         self.init(.cluster(node), label: label, version: version, limits: limits, migrate: migrate)
     }
 
-    /// Within this program, with the usual settings.
+    /// A handoff within this program, with default settings.
     public static var local: Self { Self(.local) }
 
-    /// Leaves data for whoever comes next, and returns when they are safe.
+    /// Leaves data for a successor, and returns once the data is safe.
     ///
-    /// In a cluster that is when another node has them too; from then on they survive the end of this one, however it ends. A
-    /// task that is cancelled, or shuts down gracefully, waits for that all the same.
+    /// In a cluster, the data is safe when a second node has a copy; it then survives a shutdown or crash of this node.
+    /// The call waits for that even if its task is cancelled or shuts down gracefully.
     ///
-    /// - Returns: what was left; it can tell whether somebody took it.
-    /// - Throws: ``HandoffError``: ``HandoffError/Code/tooLarge``, ``HandoffError/Code/tooMany``,
-    ///   ``HandoffError/Code/alone`` if this program ends and there is no other node, ``HandoffError/Code/unavailable``, and
-    ///   others. ``HandoffError/mayHaveHappened`` says whether the data may have been left all the same.
+    /// - Returns: a receipt with which you can wait for the item to be completed.
+    /// - Throws: ``HandoffError``, including ``HandoffError/Code/tooLarge``, ``HandoffError/Code/tooMany``,
+    ///   ``HandoffError/Code/unavailable``, and ``HandoffError/Code/alone`` if this program is ending and there is no
+    ///   other node. ``HandoffError/mayHaveHappened`` says whether the data may have been left anyway.
     @discardableResult
     public func leave(_ data: Data) async throws(HandoffError) -> LeftItem {
         let shelf = try shelf.get()
@@ -92,20 +92,20 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
     }
 }
 
-/// Whether the program or this part of it ends: then it takes nothing more.
+/// Whether the current task is cancelled or shutting down, and so must claim no more items.
 var isTaskEnding: Bool { Task.isCancelled || Task.isShuttingDownGracefully }
 
-/// How far apart those may be who hand over to each other.
+/// Where items are shared: within one program or across a cluster.
 public struct HandoffScope: Sendable {
     let shelf: @Sendable (_ label: String) throws(HandoffError) -> any Shelf
 
-    /// Within this program. What was left ends with it.
+    /// Shares items within this program. They are lost when it exits.
     public static let local = HandoffScope { label throws(HandoffError) in
         try Label.validate(label)
         return LocalShelf(label: label)
     }
 
-    /// All nodes of a cluster. What was left survives each of them, as long as there are two.
+    /// Shares items across a cluster. With at least two nodes, they survive the loss of any one.
     public static func cluster(_ node: Node) -> HandoffScope {
         HandoffScope { label throws(HandoffError) in
             try Label.validate(label)

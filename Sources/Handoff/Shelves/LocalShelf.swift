@@ -4,9 +4,9 @@ internal import Logging
 internal import ProcessHub
 internal import Synchronization
 
-/// Keeps items in the memory of this program, for whichever of its parts comes next.
+/// Stores items in this program's memory.
 struct LocalShelf: Shelf {
-    /// By label. One of which nothing waits takes no room.
+    /// Keyed by label. Empty boards are removed.
     private static let boards = Mutex<[String: Board]>([:])
     private static let sharedBell = Bell()
 
@@ -75,7 +75,7 @@ struct LocalShelf: Shelf {
     }
 }
 
-/// What waits under one label.
+/// The items of one label.
 private struct Board {
     struct Item {
         var record: ItemRecord
@@ -84,7 +84,7 @@ private struct Board {
 
     var items: [String: Item] = [:]
     private(set) var census = Census()
-    /// Before that, nothing is overdue.
+    /// No item expires before this time.
     private var due = Int64.max
 
     mutating func add(_ item: Item, as id: String) {
@@ -98,7 +98,7 @@ private struct Board {
         census.remove(item.record.byteCount)
     }
 
-    /// Whoever has an item may complete it still.
+    /// Removes expired items, except claimed ones, which may still be completed.
     mutating func dropOverdue() -> [ItemRecord] {
         guard due <= WallTime.now else { return [] }
         let overdue = items.filter { $0.value.record.isOverdue && $0.value.record.claim == nil }

@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// Wakes whoever waits for items.
+/// Wakes tasks that wait for items.
 final class Bell: Sendable {
     private struct State {
         var rings = 0
@@ -24,7 +24,7 @@ final class Bell: Sendable {
         for continuation in waiting.values { continuation.resume() }
     }
 
-    /// Waits until it has rung more often, the time is over or the task is cancelled.
+    /// Waits until the ring count exceeds `rings`, the timeout expires or the task is cancelled.
     func wait(after rings: Int, atMost time: Duration) async {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { try? await Task.sleep(for: time) }
@@ -42,7 +42,7 @@ final class Bell: Sendable {
         await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 let isOver = state.withLock { state in
-                    // Who is cancelled later finds the continuation.
+                    // Checked under the lock, so a later cancellation finds the continuation.
                     if state.rings != rings || Task.isCancelled { return true }
                     state.waiting[number] = continuation
                     return false

@@ -2,14 +2,14 @@
 
 internal import ProcessHub
 
-/// What went wrong with a handoff, in words, and whether it may have happened all the same.
+/// An error from a handoff operation.
 public struct HandoffError: Error, CustomStringConvertible, Sendable {
     public var code: Code
     public var message: String
-    /// Whether what failed may have happened, or may happen yet: an item may have been left or completed. If not, it is safe
-    /// to do it again.
+    /// Whether the operation may have taken effect, or still may: an item may have been left or completed. If `false`,
+    /// it is safe to retry.
     public var mayHaveHappened: Bool
-    /// The error underneath, if there was one.
+    /// The underlying error, if any.
     public var cause: (any Error)?
 
     init(_ code: Code, _ message: String, mayHaveHappened: Bool = false, cause: (any Error)? = nil) {
@@ -20,7 +20,7 @@ public struct HandoffError: Error, CustomStringConvertible, Sendable {
     }
 
     public var description: String {
-        // A foreign error is named, not shown: it may hold what was handed over.
+        // Print only the type of an unknown error: its description may contain handoff data.
         "\(code): \(message)" + (cause.map { ", because: \($0.named)" } ?? "")
             + (mayHaveHappened ? " (it may have happened all the same)" : "")
     }
@@ -36,37 +36,37 @@ public struct HandoffError: Error, CustomStringConvertible, Sendable {
         private init(_ wrapped: Wrapped) { self.wrapped = wrapped }
         public var description: String { "\(wrapped)" }
 
-        /// The label or a limit of the ``StateHandoff`` is none, or its node cannot take part.
+        /// The label or a limit of the ``StateHandoff`` is invalid, or its node cannot take part.
         public static let invalidSettings = Code(.invalidSettings)
         /// The data cannot be encoded.
         public static let unencodable = Code(.unencodable)
-        /// There is no room for the item: ``HandoffLimits/bytes``.
+        /// The item would exceed ``HandoffLimits/bytes``.
         public static let tooLarge = Code(.tooLarge)
-        /// Too many items wait already: ``HandoffLimits/items``.
+        /// The item would exceed ``HandoffLimits/items``.
         public static let tooMany = Code(.tooMany)
-        /// The program ends, and no other node is there to keep the item.
+        /// The program is shutting down, and there is no other node to hold the item.
         public static let alone = Code(.alone)
-        /// The cluster did not do it in time; the cause says more.
+        /// The cluster did not complete the operation in time; see the cause for details.
         public static let unavailable = Code(.unavailable)
-        /// The item is not this claimant's any more: its node was taken for dead, and the item was offered to others; or it is
-        /// gone.
+        /// The claim is no longer valid: the item is gone, or was offered again because the claimant's node was
+        /// declared dead.
         public static let notHeld = Code(.notHeld)
-        /// Nobody has completed the item in the time given; it waits still.
+        /// The item was not completed before the timeout, and is still waiting.
         public static let unclaimed = Code(.unclaimed)
-        /// Nobody completed the item in time, and it is gone: ``HandoffLimits/age``.
+        /// The item was dropped because it was not completed within ``HandoffLimits/age``.
         public static let expired = Code(.expired)
-        /// The task that waited was cancelled.
+        /// The waiting task was cancelled.
         public static let cancelled = Code(.cancelled)
     }
 }
 
 extension Error {
-    /// An error as it may be shown: of one that is not ours the type alone, and what it expected. Where in the data it lies may
-    /// tell what is in them.
+    /// A description that is safe to log. Errors from other code show only their type and the expected type or key,
+    /// because a coding path could reveal the data.
     var named: String {
         if let error = self as? HandoffError { return error.description }
         if let error = self as? HubError { return error.description }
-        // Of our own process, which has looked at nothing that was handed over.
+        // Thrown by a keeper process, which never decodes the data.
         if let error = self as? RemoteError { return error.description }
         switch self as? DecodingError {
         case .typeMismatch(let type, _), .valueNotFound(let type, _): return "DecodingError: something is no \(type)"

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What may wait under one label. Whoever leaves an item keeps to its own limits.
+/// Limits on the items under one label, enforced by the handoff that leaves an item.
 public struct HandoffLimits: Hashable, Sendable {
-    /// How many items; more are refused as ``HandoffError/Code/tooMany``.
+    /// The maximum number of items; more are rejected with ``HandoffError/Code/tooMany``.
     public var items: Int
-    /// How many bytes all of them have together, encoded; more are refused as ``HandoffError/Code/tooLarge``.
+    /// The maximum total encoded size; items beyond it are rejected with ``HandoffError/Code/tooLarge``.
     public var bytes: Int
-    /// How long an item waits. One that nobody completed by then is dropped, and the log says so.
+    /// How long an item may wait. If it is not completed by then, it is dropped and an error is logged.
     public var age: Duration
 
     /// - Parameters:
     ///   - items: 10 000 by default.
-    ///   - bytes: 64 MiB by default. In a cluster, each node keeps as much.
+    ///   - bytes: 64 MiB by default. In a cluster, every node holds a full copy.
     ///   - age: a day by default.
     public init(items: Int = 10_000, bytes: Int = 64 << 20, age: Duration = .seconds(86_400)) {
         self.items = items
@@ -29,7 +29,7 @@ public struct HandoffLimits: Hashable, Sendable {
     /// Ten years, in seconds.
     private static let longestAge = 315_360_000
 
-    /// - Throws: if an item finds no room beside those that wait.
+    /// - Throws: if adding the item would exceed a limit.
     func admit(_ byteCount: Int, under label: String, beside waiting: Census) throws(HandoffError) {
         guard waiting.items < items else {
             throw HandoffError(.tooMany, "\(waiting.items) items wait under \(label), and no more than \(items) may")
@@ -42,7 +42,7 @@ public struct HandoffLimits: Hashable, Sendable {
     }
 }
 
-/// How much waits under one label.
+/// The number and total size of the items under one label.
 struct Census: Hashable, Sendable {
     var items = 0
     var bytes = 0

@@ -6,19 +6,17 @@ internal import Synchronization
 
 /// Everything about an item but its data.
 struct ItemRecord: Codable, Hashable, Sendable {
-    /// Microseconds since 1970, on the clock of whoever left it. Later ones of one program are higher.
+    /// Microseconds since 1970 on the leaving program's clock, strictly increasing within that program.
     var leftAt: Int64
-    /// When it is dropped.
+    /// The expiry time.
     var until: Int64
     var version: Int
     var byteCount: Int
-    /// Parts that its data lie in, if those are kept apart from it.
+    /// The number of pages, or 0 if the data is stored inline.
     var pageCount = 0
-    /// Who has it.
     var claim: Claim?
-    /// By whoever has it.
     var isCompleted = false
-    /// Why the last one who claimed it could not read it.
+    /// Why the last claimant could not decode the item.
     var problem: String?
 
     init(version: Int, byteCount: Int, age: Duration) {
@@ -32,21 +30,21 @@ struct ItemRecord: Codable, Hashable, Sendable {
     var age: Duration { .microseconds(max(0, WallTime.now - leftAt)) }
 }
 
-/// The right of one claimant to an item, until it completes the item, lets go of it or dies.
+/// A claimant's exclusive hold on an item, until it completes the item, releases it or dies.
 struct Claim: Codable, Hashable, Sendable {
-    /// No two claims share one.
+    /// Unique to this claim.
     var token = String(UInt64.random(in: 0 ... .max), radix: 36)
     var node: NodeName
     var life: Incarnation
 }
 
-/// Time as calendars have it: programs that have only that in common compare it.
+/// Wall-clock time, the only clock that separate programs can compare.
 enum WallTime {
     private static let last = Mutex<Int64>(0)
 
     static var now: Int64 { Int64(Date().timeIntervalSince1970 * 1_000_000) }
 
-    /// Later than each one before it.
+    /// Returns a strictly increasing timestamp.
     static func next() -> Int64 {
         last.withLock { last in
             last = max(last + 1, now)
@@ -87,7 +85,7 @@ extension ItemRecord {
         return all
     }
 
-    /// - Returns: `nil` if they are those of something else.
+    /// - Returns: `nil` if the metadata does not describe an item.
     init?(_ metadata: [String: MetadataValue]) {
         guard case .integer(let leftAt) = metadata[Key.leftAt], case .integer(let until) = metadata[Key.until],
             case .integer(let version) = metadata[Key.version], case .integer(let bytes) = metadata[Key.bytes]

@@ -2,7 +2,7 @@
 
 /// The name under which items wait.
 enum Label {
-    /// What a hub takes as a tag.
+    /// The maximum length of a hub tag.
     static let mostBytes = 64
 
     static func validate(_ label: String) throws(HandoffError) {
@@ -14,9 +14,9 @@ enum Label {
         }
     }
 
-    /// The name of a type with those around it and without its module, so that it survives the move to another one.
+    /// The type's qualified name without its module, so that moving the type to another module keeps the label.
     static func of(_ type: Any.Type) -> String {
-        // Of a private type the full name tells a place in memory too, which is another one in each build.
+        // The full name of a private type includes a memory address, which differs between builds.
         let name = String(reflecting: type).replacing(#/\(unknown context at \$[0-9a-f]+\)\./#, with: "")
         let words = name.split(separator: ".", maxSplits: 1)
         let isPlain = words.count == 2 && words[0].allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" }

@@ -7,7 +7,7 @@ internal import HummingbirdCore
 internal import NIOCore
 package import ProcessHub
 
-/// Why a request was not done, as its sender is told.
+/// A request failure, as reported to the client.
 struct AdminFault: Error {
     var status: HTTPResponse.Status
     var code: String
@@ -30,7 +30,7 @@ struct AdminFault: Error {
 
     static func bad(_ message: String) -> AdminFault { AdminFault(.badRequest, "badRequest", message) }
 
-    /// Arguments are JSON, but not of the types that their kind or method takes.
+    /// The arguments are valid JSON but do not match the types that the kind or method takes.
     static func arguments(_ message: String) -> AdminFault { AdminFault(.badRequest, "undecodableArguments", message) }
 
     /// Decodes the arguments in a body that is known to be JSON.
@@ -38,7 +38,7 @@ struct AdminFault: Error {
         do {
             return try decode()
         } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
-            // Foundation reports 1.5 for an Int as broken JSON, without a place.
+            // Foundation reports 1.5 for an Int as malformed JSON, without a coding path.
             throw arguments("an argument does not fit its type: a fraction or too large a number, say")
         } catch let error as DecodingError {
             throw arguments(error.words)
@@ -76,7 +76,6 @@ extension Outcome {
 }
 
 extension HubError.Code {
-    /// What HTTP says for it.
     fileprivate var status: HTTPResponse.Status {
         switch self {
         case .unknownProcess: .notFound
@@ -105,7 +104,7 @@ extension DecodingError {
         }
     }
 
-    /// Decoders name a type of Swift where they want a list or an object.
+    /// Translates Swift collection type names into JSON terms.
     private static func word(for type: any Any.Type) -> String {
         let name = "\(type)"
         if name.hasPrefix("Dictionary<") { return "JSON object" }

@@ -2,7 +2,7 @@
 
 internal import ProcessHub
 
-// What the API answers, as the server writes it and `phub` reads it. `openapi.yaml` describes it.
+// Response bodies shared by the server and `phub`, and documented in `openapi.yaml`.
 
 package struct FaultAnswer: Codable, Sendable {
     package var error: Fault
@@ -29,7 +29,7 @@ package struct ShownNode: Codable, Hashable, Sendable {
     package var weight: Double
     /// `inService`, `draining`, `cordoned` or `damped`.
     package var service: String
-    /// How many it runs, and of which kinds.
+    /// The number of processes on the node, in total and by kind.
     package var processes: Int
     package var kinds: [String: Int]
     package var address: String?
@@ -40,7 +40,7 @@ package struct ProcessesAnswer: Codable, Sendable {
     package var processes: [ShownProcess]
     /// The last id, if more follow.
     @Nullable package var next: String?
-    /// How many match, on all pages.
+    /// The number of matches across all pages.
     package var total: Int
 }
 
@@ -48,26 +48,26 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var id: String
     package var kind: String
     package var hub: String
-    /// Where it runs, if it does.
+    /// The host, if the process is running.
     @Nullable package var node: String?
     @Nullable package var epoch: String?
     package var state: ProcessState
-    /// How often in a row it failed.
+    /// The number of consecutive failures.
     package var failures: Int
     package var tags: [String]
     package var metadata: [String: JSONValue]
 }
 
 package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
-    /// Calls go to it.
+    /// Accepting calls.
     case running
-    /// Nobody runs it just now: it is being started, moved or started again.
+    /// Not running at the moment: being started, moved or restarted.
     case waiting
-    /// Nobody runs it, because it failed; it is tried again.
+    /// Not running because it failed; it will be retried.
     case failing
 }
 
-/// What came of a change.
+/// The result of a mutating request.
 package struct ChangeAnswer: Codable, Sendable {
     package var outcome = "executed"
     package var process: ShownProcess?
@@ -77,9 +77,9 @@ package struct DrainAnswer: Codable, Sendable {
     package var outcome = "executed"
     /// How many processes moved.
     package var moved: Int
-    /// How many go on here.
+    /// How many processes remain on this node.
     package var left: Int
-    /// Some of those, and why.
+    /// The first of the remaining processes, with reasons.
     package var failed: [Failure]
 
     package struct Failure: Codable, Sendable {
@@ -89,7 +89,7 @@ package struct DrainAnswer: Codable, Sendable {
     }
 }
 
-/// `nil` is written as null, and not left out.
+/// Encodes `nil` as null instead of omitting the key.
 @propertyWrapper
 package struct Nullable<Value: Codable & Hashable & Sendable>: Codable, Hashable, Sendable {
     package var wrappedValue: Value?

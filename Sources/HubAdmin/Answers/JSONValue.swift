@@ -57,7 +57,7 @@ extension JSONValue {
         }
     }
 
-    /// As metadata, which have no null.
+    /// The value as metadata, or `nil` if it contains a null.
     var metadata: MetadataValue? {
         switch self {
         case .null: return nil

@@ -7,7 +7,7 @@ internal import HummingbirdCore
 internal import NIOCore
 
 extension Response {
-    /// A value as JSON. One that cannot be written is an error of the server.
+    /// A JSON response, or status 500 if the value cannot be encoded.
     static func json(
         _ value: some Encodable, status: HTTPResponse.Status = .ok, headers: HTTPFields = [:]
     ) -> Response {
@@ -28,7 +28,7 @@ extension Response {
 }
 
 extension JSONEncoder {
-    /// Dates as people write them, and numbers that JSON has no form for as text.
+    /// Encodes dates as ISO 8601 and non-finite numbers as strings.
     static var admin: JSONEncoder {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]

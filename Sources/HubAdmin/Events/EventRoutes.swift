@@ -8,7 +8,7 @@ internal import NIOCore
 internal import ProcessHub
 internal import Synchronization
 
-/// What happens in the node's hubs, as server-sent events.
+/// Streams the events of the node's hubs as server-sent events.
 final class EventRoutes: Sendable {
     private let hubs: KnownHubs
     private let readers = Atomic(0)
@@ -26,7 +26,7 @@ final class EventRoutes: Sendable {
         let answer = ResponseBody { writer in
             self.readers.add(1, ordering: .relaxed)
             defer { self.readers.subtract(1, ordering: .relaxed) }
-            // Ends with the connection, or with the node.
+            // Runs until the connection closes or the node stops.
             try? await body.consumeWithCancellationOnInboundClose { _ in
                 for await line in Self.lines(of: hubs) { try await writer.write(ByteBuffer(string: line)) }
             }
@@ -35,11 +35,11 @@ final class EventRoutes: Sendable {
         return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: answer)
     }
 
-    /// Events, and a sign of life in between.
+    /// Event lines, interleaved with heartbeats.
     private static func lines(of hubs: [Hub]) -> AsyncStream<String> {
         let (lines, source) = AsyncStream.makeStream(
             of: String.self, bufferingPolicy: .bufferingNewest(AdminLimits.unreadEvents))
-        // What happens from now on is told, not from when the task below begins.
+        // Subscribe now, so that no event is missed before the task below starts.
         let readers = hubs.map { ($0.id, $0.node.name, $0.events) }
         source.yield(": events of \(readers.count) hubs\n\n")
         let task = Task {

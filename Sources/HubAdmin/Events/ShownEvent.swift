@@ -3,11 +3,11 @@
 internal import Foundation
 internal import ProcessHub
 
-/// What hooks are told, as fields of JSON.
+/// A hook event as JSON fields.
 struct ShownEvent: Sendable {
     let fields: [String: JSONValue]
 
-    /// - Parameter node: the one that tells it, which is not always the one that it is about.
+    /// - Parameter node: the reporting node, which is not always the subject of the event.
     init(_ event: HookEvent, in hub: HubID, on node: NodeName, at time: Date = .now) {
         var fields = Self.fields(of: event.payload)
         fields["event"] = .string(event.key)
@@ -36,7 +36,7 @@ struct ShownEvent: Sendable {
         }
     }
 
-    /// Of an event about one process.
+    /// The fields of an event about one process.
     private static func fieldsOfOne(_ payload: any Sendable) -> [String: JSONValue]? {
         switch payload {
         case let child as RegisteredChild:
@@ -69,7 +69,7 @@ struct ShownEvent: Sendable {
         }
     }
 
-    /// Of an event about several.
+    /// The fields of an event about several processes.
     private static func fieldsOfMany(_ payload: any Sendable) -> [String: JSONValue]? {
         switch payload {
         case let start as ChildrenStart:
@@ -92,7 +92,7 @@ struct ShownEvent: Sendable {
         }
     }
 
-    /// The first of them, and how many there are.
+    /// The first ids and the total count.
     private static func ids(_ children: [ChildID]) -> [String: JSONValue] {
         [
             "ids": .array(children.prefix(AdminLimits.shownIDs).map { .string($0.rawValue) }),

@@ -5,12 +5,12 @@ internal import ProcessHub
 
 /// What the holder of a token may do.
 package enum AdminAccess: String, Hashable, Sendable, CaseIterable {
-    /// Look at everything, and change nothing.
+    /// Read-only access.
     case read
-    /// Whatever `phub` can do.
+    /// Full access.
     case all
 
-    /// The name of its token's file.
+    /// The name of the token file.
     var file: String {
         switch self {
         case .read: "read-token"
@@ -24,19 +24,19 @@ struct AdminTokens: Sendable {
     let all: AdminToken
     let read: AdminToken?
 
-    /// Reads the tokens of a directory, which are made if there are none.
+    /// Reads the tokens in a directory, creating missing ones.
     static func made(in directory: StatusDirectory, log: Logger) throws(HubError) -> AdminTokens {
         let all = try AdminToken.made(in: directory)
         do {
             return AdminTokens(all: all, read: try AdminToken.made(in: directory, for: .read))
         } catch {
-            // A directory that only has the other token, and that nobody can write to, was always enough.
+            // For compatibility, a read-only directory with only the full-access token must keep working.
             log.warning("there is no token that only reads", metadata: ["reason": "\(error.message)"])
             return AdminTokens(all: all, read: nil)
         }
     }
 
-    /// What a text lets its sender do; `nil` if it is no token.
+    /// The access that a token grants, or `nil` if it is invalid.
     func access(by text: some StringProtocol) -> AdminAccess? {
         if all.matches(text) { return .all }
         return read?.matches(text) == true ? .read : nil

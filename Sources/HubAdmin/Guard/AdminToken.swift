@@ -3,7 +3,7 @@
 internal import Foundation
 package import ProcessHub
 
-/// A secret that whoever asks the API has to know: a file in the directory of status files that only its owner can read.
+/// A bearer token for the API, stored in the status directory in a file that only its owner can read.
 package struct AdminToken: Sendable {
     package let text: String
 
@@ -11,9 +11,9 @@ package struct AdminToken: Sendable {
         "\(directory.path)/\(holder.file)"
     }
 
-    /// Reads the token of a directory.
+    /// Reads a token file.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if there is none, or others could read it.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if missing, malformed or readable by others.
     package init(file path: String) throws(HubError) {
         var status = stat()
         guard lstat(path, &status) == 0 else { throw Self.fault("\(path): there is no token; a node makes it") }
@@ -32,7 +32,7 @@ package struct AdminToken: Sendable {
         self.text = text
     }
 
-    /// Reads the token of a directory, which is made if there is none.
+    /// Reads the token in a directory, creating it if it is missing.
     static func made(in directory: StatusDirectory, for holder: AdminAccess = .all) throws(HubError) -> AdminToken {
         try directory.prepare()
         let path = path(in: directory, for: holder)
@@ -40,7 +40,7 @@ package struct AdminToken: Sendable {
         return try AdminToken(file: path)
     }
 
-    /// Whether a text is the token. Takes as long whatever is wrong with it.
+    /// Compares a string with the token in constant time.
     func matches(_ other: some StringProtocol) -> Bool {
         let (own, other) = (Array(text.utf8), Array(other.utf8))
         var difference = own.count ^ other.count
@@ -49,7 +49,7 @@ package struct AdminToken: Sendable {
     }
 
     private static func fresh() -> String {
-        // The system's generator is made for secrets.
+        // The system generator is cryptographically secure.
         var system = SystemRandomNumberGenerator()
         return (0..<4).map { _ in
             let digits = String(system.next() as UInt64, radix: 16)

@@ -4,16 +4,15 @@ internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
 
-/// What is known of a request beside what it says.
 struct AdminContext: RequestContext {
     var coreContext: CoreRequestContextStorage
-    /// What its token allows; `nil` where none is needed.
+    /// The access granted by the request's token; `nil` on routes that need none.
     var access: AdminAccess?
 
     init(source: Source) { coreContext = .init(source: source) }
 }
 
-/// Answers what was thrown as JSON that says what happened, and adds what browsers have to know about any answer.
+/// Turns thrown errors into JSON responses, and adds browser security headers to every response.
 struct FaultGuard: RouterMiddleware {
     func handle(
         _ request: Request, context: AdminContext, next: (Request, AdminContext) async throws -> Response
@@ -31,7 +30,7 @@ struct FaultGuard: RouterMiddleware {
     }
 }
 
-/// Lets in what is meant for this server and comes from no foreign web page.
+/// Rejects requests with an unknown `Host` or a foreign `Origin`.
 struct HostGuard: RouterMiddleware {
     let names: HostNames
 
@@ -51,11 +50,11 @@ struct HostGuard: RouterMiddleware {
     }
 }
 
-/// Lets in who knows a token, to what it allows, and not more of them than the node can bear.
+/// Authenticates, authorizes and rate-limits requests.
 struct TokenGuard: RouterMiddleware {
     private let tokens: AdminTokens
     private let requests = Throttle(rate: AdminLimits.requestRate, burst: AdminLimits.requestBurst)
-    /// Those who only look take nothing from those who act.
+    /// A separate limit, so that read-only clients cannot starve clients with full access.
     private let looks = Throttle(rate: AdminLimits.requestRate, burst: AdminLimits.requestBurst)
     private let refusals = Throttle(rate: AdminLimits.refusalRate, burst: AdminLimits.refusalBurst)
 

@@ -2,9 +2,9 @@
 
 internal import ProcessHub
 
-/// The names by which the API may be called.
+/// The host names that the API accepts.
 ///
-/// A web page can have its own name lead to this machine and make a browser ask there. The browser then says that name.
+/// Prevents DNS rebinding: a page can point its own name at this machine, but the browser sends that name as `Host`.
 struct HostNames: Hashable, Sendable {
     private let known: Set<String>
     private let scheme: String
@@ -14,13 +14,13 @@ struct HostNames: Hashable, Sendable {
         scheme = isSecure ? "https" : "http"
     }
 
-    /// Whether the `Host` of a request is one of them, or an address.
+    /// Whether a request's `Host` is a known name or an IP address.
     func contains(_ authority: String?) -> Bool {
         guard let host = authority.flatMap(Self.host) else { return false }
         return known.contains(host.lowercased()) || Self.isAddress(host)
     }
 
-    /// Whether an `Origin` is this very server: only pages that it served may ask it.
+    /// Whether an `Origin` is this server; only same-origin pages may call the API.
     func isOwn(_ origin: String, of authority: String?) -> Bool {
         guard let authority else { return false }
         return origin.lowercased() == "\(scheme)://\(authority)".lowercased()

@@ -3,12 +3,12 @@
 internal import Foundation
 package import ProcessHub
 
-/// A file that nobody but its owner can read.
+/// A file that only its owner can read.
 package enum SecretFile {
-    /// Writes a file in one step, and never over another one: of those who do so together one makes it, with all that is in
-    /// it, and the others find it.
+    /// Creates a file atomically and never overwrites one. If several callers race, one wins and the others see its
+    /// complete file.
     ///
-    /// - Returns: whether there was none.
+    /// - Returns: whether this call created the file.
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if it cannot be written.
     package static func make(_ text: String, at path: String) throws(HubError) -> Bool {
         let draft = "\(path).\(UInt64.random(in: 0 ... .max))"

@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// So many a second, and a few more at once.
+/// A rate limiter that allows `rate` requests per second, in bursts of up to `burst`.
 struct TokenBucket: Hashable, Sendable {
     let rate: Double
     let burst: Double
@@ -15,7 +15,7 @@ struct TokenBucket: Hashable, Sendable {
         left = burst
     }
 
-    /// Whether one more may come now.
+    /// Takes a token, and returns whether one was available.
     mutating func admits(at now: ContinuousClock.Instant) -> Bool {
         if let last { left = min(burst, left + max(0, last.duration(to: now) / .seconds(1)) * rate) }
         last = now
@@ -25,7 +25,7 @@ struct TokenBucket: Hashable, Sendable {
     }
 }
 
-/// A bucket that many ask.
+/// A thread-safe token bucket.
 final class Throttle: Sendable {
     private let bucket: Mutex<TokenBucket>
 

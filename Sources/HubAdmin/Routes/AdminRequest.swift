@@ -7,14 +7,13 @@ internal import NIOCore
 internal import NIOFoundationCompat
 internal import ProcessHub
 
-/// A request with what its route needs of it.
+/// A request with its path parameters and access level.
 struct AdminRequest: Sendable {
     let request: Request
-    /// What its token allows.
     let access: AdminAccess?
     private let parameters: Parameters
 
-    /// - Throws: ``AdminFault`` if the question names something that the route does not know.
+    /// - Throws: ``AdminFault`` if the query has a parameter that the route does not accept.
     init(_ request: Request, _ context: AdminContext, of route: AdminRoute) throws {
         self.request = request
         access = context.access
@@ -25,7 +24,7 @@ struct AdminRequest: Sendable {
         }
     }
 
-    /// A parameter behind the question mark; `nil` if it is not there or empty.
+    /// A query parameter; `nil` if it is missing or empty.
     subscript(name: String) -> String? {
         request.uri.queryParameters[name[...]].map(String.init).flatMap { $0.isEmpty ? nil : $0 }
     }
@@ -41,12 +40,12 @@ struct AdminRequest: Sendable {
 
     func hub() -> HubID? { self["hub"].map { HubID($0) } }
 
-    /// The body, with nothing in it that would be ignored.
+    /// Decodes the body, rejecting unknown keys.
     func body<Body: AdminBody>(_ type: Body.Type = Body.self) async throws -> Body {
         try Self.decode(type, from: await data())
     }
 
-    /// The names that a sender may have meant.
+    /// Lists the valid names for an error message.
     static func known(_ names: [String]) -> String {
         names.isEmpty ? "no names do" : "known are \(names.map { "\"\($0)\"" }.joined(separator: ", "))"
     }
@@ -86,17 +85,17 @@ struct AdminRequest: Sendable {
     }
 }
 
-/// What a request may say.
+/// A request body with a fixed set of allowed keys.
 protocol AdminBody: Decodable, Sendable {
     static var keys: [String] { get }
 }
 
-/// The body of a request that has nothing to say.
+/// An empty request body.
 struct NoBody: AdminBody {
     static let keys: [String] = []
 }
 
-/// The names in a JSON object.
+/// The keys of a JSON object.
 private struct KeyNames: Decodable {
     let names: [String]
 

@@ -4,14 +4,14 @@ internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
 
-/// One thing that can be asked of the API.
+/// An endpoint of the API.
 struct AdminRoute: Sendable {
     let method: HTTPRequest.Method
     /// As `openapi.yaml` writes it: `/v1/processes/{id}`.
     let path: String
-    /// What may stand behind the question mark; anything else is a mistake of the sender.
+    /// The allowed query parameters; any other is a client error.
     let query: [String]
-    /// Whether it is for everybody, and not for those alone who know a token.
+    /// Whether the route needs no token.
     let isOpen: Bool
     let answer: @Sendable (AdminRequest) async throws -> Response
 
@@ -36,7 +36,7 @@ struct AdminRoute: Sendable {
 }
 
 extension [AdminRoute] {
-    /// What answers all of them, behind the guards.
+    /// Builds a responder that serves these routes behind the guard middleware.
     func responder(names: HostNames, tokens: AdminTokens) -> RouterResponder<AdminContext> {
         let router = Router(context: AdminContext.self, options: .autoGenerateHeadEndpoints)
         router.add(middleware: FaultGuard())

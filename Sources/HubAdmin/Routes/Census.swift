@@ -4,11 +4,11 @@ internal import CoreMetrics
 internal import ProcessHub
 internal import Synchronization
 
-/// How much there is, as gauges that are set anew whenever somebody reads the metrics.
+/// Gauges for process and member counts, updated on every scrape.
 final class Census: Sendable {
     private let node: Node
     private let factory = MetricsSystem.factory
-    /// A kind that has no processes any more is told once more, as zero.
+    /// Every kind reported so far, so that its gauge drops to zero when it has no processes left.
     private let kinds = Mutex<Set<String>>([])
 
     init(of node: Node) { self.node = node }

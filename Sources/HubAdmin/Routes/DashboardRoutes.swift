@@ -4,7 +4,7 @@ internal import HTTPTypes
 internal import Hummingbird
 internal import NIOCore
 
-/// The page that shows the node in a browser. It holds no secret, and asks the API with the token that its link has.
+/// Serves the dashboard, which contains no secrets and calls the API with the token from its URL.
 enum DashboardRoutes {
     static let all: [AdminRoute] = [
         page("/", PackageResources.index_html, "text/html"),
@@ -12,7 +12,7 @@ enum DashboardRoutes {
         page("/dashboard.js", PackageResources.dashboard_js, "text/javascript"),
     ]
 
-    /// Nothing but these files and the API, whatever text the page shows; and no other page around it.
+    /// The content security policy: allows only these files and the API, and forbids framing.
     private static let policy = """
         default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src data:; base-uri 'none'; \
         form-action 'none'; frame-ancestors 'none'

@@ -3,7 +3,7 @@
 internal import HTTPTypes
 internal import ProcessHub
 
-/// The hubs of a node, for requests that may leave out which one they mean.
+/// Resolves the hub for requests, which may omit its name.
 struct KnownHubs: Sendable {
     let node: Node
 
@@ -17,7 +17,7 @@ struct KnownHubs: Sendable {
         return [hub]
     }
 
-    /// The child of an id, and its hub.
+    /// Finds a child and its hub.
     func find(_ id: ChildID, in name: HubID?) throws -> (Hub, ShownProcess) {
         let found = try named(name).compactMap { hub in hub.lookup(id).map { (hub, ShownProcess($0, in: hub.id)) } }
         guard found.count < 2 else {
@@ -30,14 +30,14 @@ struct KnownHubs: Sendable {
         return first
     }
 
-    /// The same, after a child that sleeps was woken.
+    /// Like `find`, but first wakes the child if it is asleep.
     func wake(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
         let hubs = try named(name)
         if hubs.allSatisfy({ $0.lookup(id) == nil }) { for hub in hubs { try await hub.wake(id) } }
         return try find(id, in: name)
     }
 
-    /// The hub that runs a kind, whose name may be written in small letters.
+    /// Finds the hub that runs a kind, falling back to a case-insensitive match of the kind's name.
     func hub(running name: String, named hub: HubID?) throws -> (Hub, ProcessKind) {
         let hubs = try named(hub)
         let all = hubs.flatMap { hub in hub.kinds.map { kind in (hub, kind) } }
@@ -55,7 +55,7 @@ struct KnownHubs: Sendable {
         return first
     }
 
-    /// What a change came to.
+    /// The response to a successful change.
     func changed(_ id: ChildID, in hub: Hub) -> ChangeAnswer {
         ChangeAnswer(process: hub.lookup(id).map { ShownProcess($0, in: hub.id) })
     }

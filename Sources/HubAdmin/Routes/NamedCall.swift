@@ -5,7 +5,7 @@ internal import Foundation
 internal import HTTPTypes
 internal import ProcessHub
 
-/// A call as JSON says it: the method by its name, with or without labels, and its arguments in order.
+/// A call described in JSON: a method name, with or without labels, and positional arguments.
 struct NamedCall: Sendable {
     private let process: ShownProcess
     private let hub: Hub
@@ -51,7 +51,7 @@ struct NamedCall: Sendable {
         return answer
     }
 
-    /// The method of a name that takes so many arguments.
+    /// Resolves a method by name and argument count.
     private func method(_ name: String, taking count: Int) throws -> (NamedMethod, [any Codable.Type]) {
         guard let methods = hub.methods(of: ProcessKind(process.kind)) else {
             throw AdminFault(
@@ -79,9 +79,9 @@ struct NamedCall: Sendable {
     }
 }
 
-/// The arguments of a request, each decoded as the method's own type.
+/// The arguments of a request, decoded as the method's parameter types.
 private struct TypedArguments: Decodable {
-    /// Under which a decoder is told the types.
+    /// The `userInfo` key for the parameter types.
     static let key = CodingUserInfoKey(rawValue: "process-hub.types").unsafelyUnwrapped
 
     let values: [any Codable]
@@ -95,8 +95,8 @@ private struct TypedArguments: Decodable {
     }
 }
 
-/// Types never change: they may go anywhere.
-private struct ParameterTypes: @unchecked Sendable {  // There is no other way to say so of `any Codable.Type`.
+/// Metatypes are immutable, so they are safe to share.
+private struct ParameterTypes: @unchecked Sendable {  // `any Codable.Type` cannot be declared Sendable.
     let all: [any Codable.Type]
 }
 

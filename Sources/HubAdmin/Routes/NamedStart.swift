@@ -4,7 +4,7 @@ internal import Distributed
 internal import Foundation
 internal import ProcessHub
 
-/// A start as JSON says it: the kind by its name, its arguments as the kind's type reads them.
+/// A start request in JSON: the name of a kind, and arguments to decode as that kind's argument type.
 struct NamedStart: Sendable {
     private struct Body: AdminBody {
         var id: String
@@ -43,14 +43,14 @@ struct NamedStart: Sendable {
             metadata: try metadata(), tags: Set(body.tags ?? []))
     }
 
-    /// Refuses a name in the arguments that their type does not have: it would be misspelt, and do nothing.
+    /// Rejects keys that the argument type does not have, so that a typo is not silently ignored.
     private func expectNoStranger(beside arguments: some Encodable) throws {
         let decoder = JSONDecoder.admin
         guard let given = try? decoder.decode(Typed<[String: JSONValue]>.self, from: data).arguments,
             let read = try? JSONEncoder.admin.encode(arguments),
             let known = try? decoder.decode([String: JSONValue].self, from: read)
         else { return }
-        // What is null there is left out here.
+        // Skip null values: re-encoding omits their keys.
         guard let stranger = given.filter({ $0.value != .null && known[$0.key] == nil }).keys.min() else { return }
         let names = AdminRequest.known(known.keys.sorted())
         throw AdminFault.arguments("\"\(stranger.prefix(64))\" means nothing to the kind \(kind); \(names)")

@@ -5,7 +5,7 @@ internal import Hummingbird
 internal import HummingbirdCore
 internal import ProcessHub
 
-/// The node that is asked, and its members.
+/// Routes for this node and the member list.
 struct NodeRoutes: Sendable {
     let node: Node
 
@@ -35,7 +35,7 @@ struct NodeRoutes: Sendable {
         guard standing == .serving else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is \(standing)")
         }
-        // A rollout would go on to end the nodes that hold the states.
+        // Reporting ready would let a rollout go on to stop the nodes that hold the state.
         if node.awaitsNameServer {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is alone, and its DNS names have no address")
         }

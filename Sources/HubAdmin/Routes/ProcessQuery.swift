@@ -2,7 +2,7 @@
 
 internal import ProcessHub
 
-/// Which processes are asked for, a page at a time.
+/// The filters and pagination of a process listing.
 struct ProcessQuery: Hashable, Sendable {
     var hub: HubID?
     var kind: String?
@@ -45,7 +45,7 @@ struct ProcessQuery: Hashable, Sendable {
         return page(of: found)
     }
 
-    /// The hub finds by tag or node what it would take long to look through.
+    /// Uses the hub's lookup by tag or node where possible, to avoid a full scan.
     private func candidates(in hub: Hub) -> [RegistryEntry] {
         if let tag { return hub.tagged(tag) }
         if let node { return hub.children(on: node) }
@@ -62,7 +62,7 @@ struct ProcessQuery: Hashable, Sendable {
             || entry.metadata.contains { "\($0.key)=\($0.value.words)".lowercased().contains(search) }
     }
 
-    /// By id. Processes of several hubs with one id are on one page, so that a page may be longer than asked.
+    /// Pages by id. Processes of different hubs with the same id stay on one page, which may then exceed the limit.
     private func page(of found: [(RegistryEntry, HubID)]) -> ProcessesAnswer {
         let rest = found.filter { entry, _ in after.map { $0 < entry.id } ?? true }
             .sorted { ($0.0.id, $0.1) < ($1.0.id, $1.1) }
@@ -75,7 +75,7 @@ struct ProcessQuery: Hashable, Sendable {
 }
 
 extension MetadataValue {
-    /// As people search for it.
+    /// The text that searches match against.
     fileprivate var words: String {
         switch self {
         case .string(let value): value

@@ -5,7 +5,7 @@ internal import Hummingbird
 internal import HummingbirdCore
 internal import ProcessHub
 
-/// What runs in the node's hubs, and how it is changed.
+/// Routes that inspect and change processes.
 struct ProcessRoutes: Sendable {
     let hubs: KnownHubs
 

@@ -9,28 +9,28 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     @Nullable package var node: String?
     package var state: ProcessState
     package var reason: Reason
-    /// Where the hub's rules have it run; null if it stays wherever it is.
+    /// The node that the placement rules choose; null if the process stays wherever it is.
     @Nullable package var place: String?
-    /// The nodes that were recorded for it: by a move, its start or the hub's distribution.
+    /// The nodes recorded for the process by a move, its start or the hub's distribution.
     package var recorded: [String]
     package var failures: Int
     /// The reason in plain words.
     package var why: String
 
     package enum Reason: String, Codable, Hashable, Sendable, CaseIterable {
-        /// Hashing of its id over the members that take processes names the node.
+        /// The node was chosen by hashing the id over the members that accept processes.
         case hashed
-        /// Somebody or something placed it there.
+        /// Placed by a move, its start or the hub's distribution.
         case placed
-        /// It runs, and is to run elsewhere.
+        /// Running, but due to move to another node.
         case moving
-        /// It stays where it is, though the rules would not have started it there.
+        /// Stays on its node, although the placement rules would not have started it there.
         case staying
-        /// Nobody runs it: it failed and is tried again.
+        /// Not running because it failed; it will be retried.
         case failing
-        /// Nobody runs it just now.
+        /// Not running at the moment.
         case waiting
-        /// This side of a split cluster may run nothing.
+        /// This side of a partition is not allowed to run processes.
         case partitioned
     }
 }

@@ -13,10 +13,10 @@ internal import ProcessHub
 struct AdminServer: Sendable {
     private let configuration: AdminConfiguration
     private let node: Node
-    /// The files of the certificate, if the API speaks TLS.
+    /// The certificate files, if the API uses TLS.
     private let tls: TLS?
 
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if others could listen in.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` for a non-loopback address without TLS.
     init(_ configuration: AdminConfiguration, of node: Node) throws(HubError) {
         self.configuration = configuration
         self.node = node
@@ -30,7 +30,7 @@ struct AdminServer: Sendable {
         }
     }
 
-    /// Everything that can be asked.
+    /// All API routes.
     static func routes(_ node: Node, metrics: (@Sendable () -> String)? = nil) -> [AdminRoute] {
         let hubs = KnownHubs(node: node)
         let routes = NodeRoutes(node: node).all + ProcessRoutes(hubs: hubs).all + EventRoutes(hubs: hubs).all
@@ -46,13 +46,13 @@ struct AdminServer: Sendable {
 
     /// Serves until the task is cancelled.
     ///
-    /// - Throws: ``HubError`` if it cannot begin.
+    /// - Throws: ``HubError`` if the server cannot start.
     func run() async throws(HubError) {
         let tokens = try AdminTokens.made(in: configuration.directory, log: node.log)
         let names = HostNames(
             configuration.hosts + [node.name.rawValue, configuration.listen.host], isSecure: tls != nil)
         let entry = DirectoryEntry(of: node, in: configuration.directory, authority: tls?.authority)
-        // What fails is thrown or answered; besides that the server would only log that it is ended.
+        // Failures are thrown or sent to the client; the server would otherwise log only its shutdown.
         var logger = node.log
         logger.logLevel = .critical
         let application = Application(
@@ -66,8 +66,8 @@ struct AdminServer: Sendable {
                 if let url = entry.publish(channel.localAddress) { configuration.onListening(url) }
             },
             logger: logger)
-        // A task of its own hears nothing of the end of the program that the node hears of: the node says when to end, which
-        // is once it has left.
+        // A detached task does not inherit graceful shutdown. The server keeps running until the node has left and
+        // cancels it.
         let server = Task.detached { try await application.run() }
         let result = await withTaskCancellationHandler {
             await server.result

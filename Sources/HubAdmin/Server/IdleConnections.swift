@@ -4,9 +4,9 @@ internal import NIOCore
 internal import NIOHTTPTypes
 internal import Synchronization
 
-/// Connections that wait for their clients. Where there are too many, the one that waited longest is closed.
+/// Tracks idle connections, and closes the oldest when there are too many.
 ///
-/// A server that is full accepts nothing, not even a liveness probe: silent clients would have the node killed.
+/// A full server cannot accept even a liveness probe, so idle clients could otherwise get the node killed.
 final class IdleConnections: Sendable {
     private let limit: Int
     private let channels = Mutex<[any Channel]>([])
@@ -23,13 +23,13 @@ final class IdleConnections: Sendable {
     }
 }
 
-/// Tells whether its connection has a whole request that is yet to be answered.
+/// Reports its connection as idle unless a complete request is awaiting a response.
 final class IdleWatch: ChannelDuplexHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPRequestPart
     typealias OutboundIn = HTTPResponsePart
 
     private let connections: IdleConnections
-    /// Below zero while a request still arrives that was refused already.
+    /// Negative while an already rejected request is still arriving.
     private var unanswered = 0
 
     init(_ connections: IdleConnections) { self.connections = connections }

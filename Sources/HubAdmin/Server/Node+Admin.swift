@@ -3,17 +3,17 @@
 public import ProcessHub
 
 extension Node {
-    /// Lets `phub`, and any program that has the token, see this node over HTTP, and start, stop, call and move what its
-    /// hubs run.
+    /// Serves the HTTP admin API, with which `phub` and other token holders can inspect this node and start, stop, call
+    /// and move its processes.
     ///
     /// ```swift
     /// try node.serveAdmin()
     /// ```
     ///
-    /// It answers from when the node listens until the node has left.
+    /// The API is available from the time the node starts listening until it has left.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node runs already, or others could listen in.
-    ///   That the address is taken, or a file cannot be used, ends the node when it runs: its `run()` throws it.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node is already running, or a
+    ///   non-loopback address has no TLS. If the address is in use or a file is unusable, the node's `run()` throws.
     public func serveAdmin(_ configuration: AdminConfiguration = AdminConfiguration()) throws(HubError) {
         _ = try AdminServer(configuration, of: self)
         try accompany { node throws(HubError) in try await AdminServer(configuration, of: node).run() }

@@ -3,7 +3,7 @@
 internal import NIOCore
 internal import NIOHTTPTypes
 
-/// Closes a connection whose request does not arrive in time: who sends a byte now and then keeps no place for long.
+/// Closes a connection whose request does not arrive in time, so that a slow sender cannot hold a slot.
 final class RequestTimer: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPRequestPart
 

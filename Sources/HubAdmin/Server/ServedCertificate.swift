@@ -7,7 +7,7 @@ internal import NIOSSL
 internal import ProcessHub
 internal import Synchronization
 
-/// The certificate of the API. Its files are read anew once they change, for connections that are made from then on.
+/// The API's certificate, reloaded for new connections when its files change.
 final class ServedCertificate: Sendable {
     private struct State {
         var watch: CertificateWatch
@@ -22,16 +22,16 @@ final class ServedCertificate: Sendable {
     init(_ files: TLS, log: Logger) throws {
         self.files = files
         self.log = log
-        // Changes count from before the files are read.
+        // Start watching before the read, so that no change is missed.
         let watch = CertificateWatch([files.certificateChain, files.privateKey])
         state = Mutex(State(watch: watch, settings: try Self.read(files)))
     }
 
-    /// For a server, which asks at each new connection.
+    /// A server configuration that checks for a new certificate on each connection.
     var settings: TLSConfiguration {
         var settings = state.withLock { $0.settings }
         settings.sslContextCallback = { [self] _, promise in
-            // Not on this thread: what OpenSSL finds wrong with a file, it would hold against the connection that is made here.
+            // Load on another thread: OpenSSL would attribute a file error on this one to the new connection.
             let loop = promise.futureResult.eventLoop
             promise.completeWith(
                 NIOSingletons.posixBlockingThreadPool.runIfActive(eventLoop: loop) { [self] in newest() })
@@ -46,7 +46,7 @@ final class ServedCertificate: Sendable {
                 state.settings = try Self.read(files)
                 return (state.settings, nil)
             } catch {
-                // Perhaps only one of the two is replaced yet: they are read again when the other one is.
+                // Only one of the two files may have been replaced so far. The next change triggers a retry.
                 return (state.settings, error)
             }
         }
@@ -65,7 +65,7 @@ final class ServedCertificate: Sendable {
             privateKey: .privateKey(try NIOSSLPrivateKey(file: files.privateKey, format: .pem)))
         settings.minimumTLSVersion = .tlsv12
         settings.shutdownTimeout = .seconds(AdminLimits.closingSeconds)
-        // This refuses a key that does not fit.
+        // Throws if the key does not match the certificate.
         _ = try NIOSSLContext(configuration: settings)
         return settings
     }

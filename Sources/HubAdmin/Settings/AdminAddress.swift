@@ -6,14 +6,14 @@ internal import NIOCore
 package import ProcessHub
 internal import Synchronization
 
-/// Where the API of a node of this machine is, in a file beside its status file: how `phub` finds it.
+/// The API address of a local node, written next to its status file so that `phub` can find it.
 package struct AdminAddress: Codable, Hashable, Sendable {
     package var cluster: String
     package var node: String
     package var process: Int32
     package var host: String
     package var port: Int
-    /// The authority of the API's certificate, a PEM file, if it speaks TLS.
+    /// The PEM file of the certificate authority, if the API uses TLS.
     package var authority: String?
 
     private static let ending = ".admin"
@@ -26,7 +26,7 @@ package struct AdminAddress: Codable, Hashable, Sendable {
         "\(directory.path)/\(process)-\(port)\(Self.ending)"
     }
 
-    /// Those of nodes that run, sorted by cluster and name.
+    /// The addresses of running nodes, sorted by cluster and name.
     package static func all(in directory: StatusDirectory) -> [AdminAddress] {
         files(in: directory).compactMap { file in
             FileManager.default.contents(atPath: file).flatMap { try? JSONDecoder().decode(Self.self, from: $0) }
@@ -52,7 +52,7 @@ package struct AdminAddress: Codable, Hashable, Sendable {
     func withdraw(from directory: StatusDirectory) { unlink(file(in: directory)) }
 }
 
-/// The file of one node's API, once the API listens.
+/// Publishes a node's address file while its API is listening.
 final class DirectoryEntry: Sendable {
     private let node: Node
     private let directory: StatusDirectory
@@ -68,7 +68,7 @@ final class DirectoryEntry: Sendable {
     /// - Returns: the URL of the API.
     func publish(_ socket: SocketAddress?) -> String? {
         guard let socket, let host = socket.ipAddress, let port = socket.port else { return nil }
-        // One that listens on every address is asked on this machine.
+        // Publish loopback in place of a wildcard address.
         let reached = host == "0.0.0.0" ? "127.0.0.1" : host == "::" ? "::1" : host
         let own = AdminAddress(
             cluster: node.clusterName.rawValue, node: node.name.rawValue, process: getpid(), host: reached, port: port,

@@ -2,24 +2,24 @@
 
 public import ProcessHub
 
-/// How a node is looked at and changed over HTTP.
+/// The configuration of a node's HTTP admin API.
 public struct AdminConfiguration: Sendable {
     /// Where the API listens: by default on a free port of 127.0.0.1, which `phub` finds by itself.
     ///
-    /// Every address but a loopback one needs TLS.
+    /// Non-loopback addresses require TLS.
     public var listen: Listen
-    /// The certificate and key of the API; those of the node if there are none here. On a loopback address without its own
-    /// files the API speaks plain HTTP. Files that change are read anew. Clients are known by a token and need no certificate.
+    /// The API's certificate and key. If `nil`, the API uses plain HTTP on a loopback address and the node's files
+    /// elsewhere. Changed files are reloaded. Clients authenticate with a token and need no certificate.
     public var tls: TLS?
-    /// Where the tokens lie, and where `phub` finds the node: `token` for everything, `read-token` for looking alone. They are
-    /// files that only their owner can read, made when the first node of the directory starts.
+    /// The directory in which `phub` finds the node and its tokens: `token` for full access, `read-token` for read-only
+    /// access. The first node to start creates both files, readable only by their owner.
     public var directory: StatusDirectory
-    /// Names by which the API is called, beside the node's own, `localhost` and addresses: of a service or a proxy before
-    /// it. Requests for other names are refused, so that no web page can make a browser send them.
+    /// Host names to accept besides the node's name, `localhost` and IP addresses, such as that of a service or proxy.
+    /// Requests for other names are rejected to prevent DNS rebinding.
     public var hosts: [String]
-    /// What `GET /metrics` answers, in the text format of Prometheus; without it there is no such page.
+    /// Produces the response to `GET /metrics` in the Prometheus text format; if `nil`, the route does not exist.
     public var metrics: (@Sendable () -> String)?
-    /// Told once where the API listens.
+    /// Called once with the URL of the API when it starts listening.
     package var onListening: @Sendable (String) -> Void = { _ in }
 
     public init(

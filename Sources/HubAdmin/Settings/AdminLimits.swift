@@ -1,37 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The bounds of the HTTP API.
 package enum AdminLimits {
-    /// Of a request: arguments may have half of it.
+    /// The maximum size of a request body; arguments may take half of it.
     static let bodyBytes = 1 << 20
-    /// Arrays and objects inside each other: the time to decode them grows with the square of that.
+    /// The maximum JSON nesting depth; decoding time is quadratic in it.
     static let bodyDepth = 72
-    /// For a request's body to arrive.
+    /// The timeout for receiving a request body.
     static let bodyTime: Duration = .seconds(10)
-    /// Until a connection is closed on which nothing is asked, or a request does not get on.
+    /// The timeout for an idle connection or a stalled request.
     static let idleSeconds: Int64 = 60
     static let headerBytes = 16 << 10
     static let headers = 100
     static let connections = 512
-    /// Of these, how many may have no whole request to be answered.
+    /// The maximum number of connections without a complete request awaiting a response.
     package static let idleConnections = 256
-    /// For a client to confirm the end of a TLS connection.
+    /// The TLS shutdown timeout.
     static let closingSeconds: Int64 = 1
-    /// Readers of events at a time.
+    /// The maximum number of concurrent event streams.
     static let streams = 32
-    /// Events that a slow reader has yet to see.
+    /// The number of events buffered for a slow reader.
     static let unreadEvents = 1_024
     static let heartbeat: Duration = .seconds(10)
-    /// Requests that come with the token, a second, and how many may come at once.
+    /// The rate per second and the burst size for authenticated requests.
     static let requestRate = 500.0
     static let requestBurst = 1_000.0
-    /// Requests without the token, or with a wrong one.
+    /// The same limits for requests with a missing or invalid token.
     static let refusalRate = 20.0
     static let refusalBurst = 100.0
-    /// Processes in one answer.
+    /// The default number of processes per page.
     package static let pageLength = 100
     package static let longestPage = 1_000
-    /// Ids that one event or receipt names.
+    /// The maximum number of ids listed in an event or receipt.
     static let shownIDs = 100
     static let drainSeconds = 25.0
     static let longestDrain = 3_600.0

@@ -3,7 +3,7 @@
 internal import NIOCore
 internal import Synchronization
 
-/// How many accepted connections are not admitted yet, known where they are accepted.
+/// The number of accepted connections that are not admitted yet, readable from the accepting event loop.
 final class UnfinishedCount: Sendable {
     private let count = Atomic<Int>(0)
 
@@ -12,8 +12,8 @@ final class UnfinishedCount: Sendable {
     func finish() { count.subtract(1, ordering: .relaxed) }
 }
 
-/// Stops accepting for a moment: when the evictions of a flood lag behind, because an unfinished TLS handshake costs
-/// memory; and when a connection could not be accepted, because without a descriptor trying again only burns a core.
+/// Pauses accepting when evictions lag behind a flood, because unfinished TLS handshakes use memory. Also pauses after
+/// a failed accept, because retrying without a free descriptor would spin.
 final class AcceptPause: ChannelInboundHandler {
     typealias InboundIn = any Channel
     typealias InboundOut = any Channel
@@ -45,7 +45,7 @@ final class AcceptPause: ChannelInboundHandler {
     private func pause(_ context: ChannelHandlerContext, for time: TimeAmount) {
         guard !isPaused else { return }
         isPaused = true
-        // Holding reads back would not do: after an error the socket stays registered and wakes the loop for ever.
+        // Withholding reads is not enough: after an error the socket stays registered and keeps waking the loop.
         try? context.channel.syncOptions?.setOption(.autoRead, value: false)
         goOn(context, in: time)
     }

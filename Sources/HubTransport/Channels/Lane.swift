@@ -4,20 +4,20 @@
 package enum Lane: Hashable, Sendable {
     /// Overtakes every queued call: probes, orders, cancellations.
     case control
-    /// Calls, replies and the definitions of methods.
+    /// Calls, replies and method definitions.
     case calls
     /// Large transfers, on a connection of their own.
     case bulk
 }
 
-/// What became of a frame that was to be sent.
+/// The result of queueing a frame.
 package enum SendResult: Hashable, Sendable {
-    /// It waits to be written. Whether it arrives, only an answer tells.
+    /// The frame is queued. Only a reply confirms delivery.
     case queued
-    /// The lane holds as many bytes as it may; nothing was queued.
+    /// The lane is at its byte limit; nothing was queued.
     case overloaded
     /// The connection is gone; nothing was queued.
     case closed
-    /// The body gave up; nothing was queued.
+    /// The closure that writes the frame gave up; nothing was queued.
     case abandoned
 }

@@ -4,7 +4,7 @@ internal import HubCore
 internal import HubWire
 internal import NIOCore
 
-// What the links order, and the handshake that leads to it.
+// Commands from the link state machine, and the handshake steps that precede them.
 
 extension LinkHandler {
     func established(certificateNames: [String]?) {
@@ -17,13 +17,13 @@ extension LinkHandler {
         if id.isDialed, let context { host.established(id, by: NIOLoopBound(self, eventLoop: context.eventLoop)) }
     }
 
-    /// Dialer: says hello.
+    /// Dialer: sends the hello.
     func greet(generation: UInt64) {
         guard phase == .greeting, let hello = handshake.greet(generation: generation) else { return }
         write(hello)
     }
 
-    /// Listener: answers the hello, and waits for the dialer to take it.
+    /// Listener: answers the hello, and waits for the dialer to confirm.
     func answer(generation: UInt64) {
         guard phase == .offered, let hello = handshake.answer(generation: generation) else { return }
         phase = .answered
@@ -32,7 +32,7 @@ extension LinkHandler {
         resume()
     }
 
-    /// The connection is up.
+    /// Completes the handshake and opens the connection for traffic.
     func admit() {
         guard phase == .offered || phase == .confirming, let greeting = handshake.admit() else { return }
         phase = .up
@@ -44,16 +44,16 @@ extension LinkHandler {
         resume()
     }
 
-    /// The peer has to show that it lives.
+    /// Pings the peer to check that it is alive.
     func challengePeer() {
         guard phase == .up || phase == .answered else { return }
         challenge = ping()
     }
 
-    /// Says goodbye after what is queued and waits, for a second at most, until the peer has read that and closes.
+    /// Sends a goodbye after the queued frames, and waits up to a second for the peer to close.
     ///
-    /// Not the other way round: a socket that is closed with bytes unread, and there may always be some, makes the system
-    /// drop what the peer has not read.
+    /// The peer must close first. There may always be unread bytes here, and closing such a socket makes the OS discard
+    /// data that the peer has not read yet.
     func leave() {
         guard phase == .up, lane == .main, let context else { return end(.shutdown, telling: .leaving) }
         queue.finish { writer in (try? writer.frame(.goodbye, Goodbye(.leaving))) != nil }
@@ -70,7 +70,7 @@ extension LinkHandler {
         context.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: writer.bytes)), promise: nil)
     }
 
-    /// From now on the peer is known, so it may send more at once.
+    /// Lifts the read limits that apply before admission.
     private func becomeFast() {
         guard let context else { return }
         if let guardContext = try? context.pipeline.syncOperations.context(handlerType: PreAdmissionGuard.self) {
@@ -103,7 +103,7 @@ extension LinkHandler {
         host.up(connection, toldOf: handshake.ownIncarnation)
     }
 
-    /// Where the peer can be dialed: where it was, or on the port it told, on the machine it came from.
+    /// The peer's listening address: the dialed address, or else its remote host with the port from its hello.
     private func listening(_ greeting: Greeting) -> PeerAddress? {
         if let dialed = remote.dialed { return dialed }
         return Self.place(context?.channel.remoteAddress, port: greeting.port)
@@ -122,14 +122,14 @@ extension LinkHandler {
         attachBulk()
     }
 
-    /// The first frame of a dialed bulk connection, before anything is queued on it.
+    /// Sends the first frame of a dialed bulk connection, before anything is queued on it.
     private func confirmBulk() {
         var writer = ByteWriter()
         guard (try? writer.frame(.ping, PingEnvelope(0, sentNanoseconds: 0))) != nil else { return }
         context?.writeAndFlush(wrapOutboundOut(ByteBuffer(bytes: writer.bytes)), promise: nil)
     }
 
-    /// Writes the bulk queue of this peer, if it is a bulk connection to it and no other does.
+    /// Starts writing the peer's bulk queue, if this is a bulk connection to that peer and the queue has no writer.
     func attachBulk(to node: NodeName) {
         if connection?.peer == node { attachBulk() }
     }
@@ -143,7 +143,7 @@ extension LinkHandler {
         connection.attachBulk(id) { loop.execute { bound.value.drain() } }
     }
 
-    /// Sends a ping before everything that is queued, and returns its number.
+    /// Sends a ping ahead of queued calls, and returns its number.
     func ping() -> UInt64 {
         pings += 1
         let envelope = PingEnvelope(pings, sentNanoseconds: now.nanoseconds)

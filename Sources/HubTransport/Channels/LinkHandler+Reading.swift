@@ -11,12 +11,12 @@ extension LinkHandler {
         heartbeat.hear()
         if !isReading {
             isReading = true
-            // What is sent while frames are handed on is written once, when all are.
+            // Frames sent during delivery are flushed together when the read completes.
             if phase == .up { queue.expectLoop() }
         }
         var buffer = unwrapInboundIn(data)
         if inbox.readableBytes > 0 {
-            // Out of `self` while frames are handed on, because their receiver may end the connection.
+            // Move the buffer out of `self` during delivery, because the receiver may close the connection.
             var all = inbox
             inbox = ByteBuffer()
             all.writeBuffer(&buffer)
@@ -36,7 +36,7 @@ extension LinkHandler {
         context.fireChannelReadComplete()
     }
 
-    /// Goes on with what was held back while the links decided.
+    /// Resumes reading, starting with the bytes buffered while the link state machine decided.
     func resume() {
         guard phase != .ended, let context else { return }
         try? context.channel.syncOptions?.setOption(.autoRead, value: true)
@@ -56,7 +56,7 @@ extension LinkHandler {
         try? context?.channel.syncOptions?.setOption(.autoRead, value: false)
     }
 
-    /// Hands on every whole frame and keeps the rest.
+    /// Delivers every complete frame and buffers the rest.
     private func consume(_ bytes: ByteBuffer) {
         var bytes = bytes
         let used = bytes.withUnsafeReadableBytes(frames)
@@ -169,7 +169,7 @@ extension LinkHandler {
         guard let notice = try? IncarnationNotice(from: &reader) else {
             return end(.garbage("an incarnation that is none"))
         }
-        // It may be told twice, when it is announced just as the connection comes up.
+        // The notice can be a duplicate if it was sent just as the connection came up.
         guard notice.new != connection.incarnation else { return }
         let old = connection.change(to: notice.new)
         host.announced(id, notice.new)

@@ -4,12 +4,12 @@ internal import HubCore
 internal import NIOCore
 
 extension LinkHandler {
-    /// Hands the channel what is queued: one slice at a time, because what the channel holds cannot be overtaken.
+    /// Writes queued frames one slice at a time, because control frames cannot overtake bytes in the channel.
     func drain() {
         guard phase == .up || phase == .answered, let context else { return }
         if drainLittle(context) { return }
         var turns = 0
-        // The loop has other connections too: after some slices, of a bulk transfer after one, it is their turn.
+        // Yield to the loop's other connections after a few slices, or after each slice of a bulk transfer.
         while outstanding == 0, turns < (lane == .bulk ? 1 : 8) {
             queue.take(into: &writes)
             guard !writes.isEmpty else { return }
@@ -21,7 +21,7 @@ extension LinkHandler {
         context.eventLoop.assumeIsolated().execute { self.drain() }
     }
 
-    /// Writes all that is queued, if that is little and nothing is before it: what a lone call needs, and no more.
+    /// The fast path for a single call: writes the whole queue at once if it is small and no write is pending.
     private func drainLittle(_ context: ChannelHandlerContext) -> Bool {
         guard outstanding == 0, writes.isEmpty else { return false }
         var buffer = ByteBuffer()
@@ -58,10 +58,10 @@ extension LinkHandler {
         isSynchronous = false
     }
 
-    /// Whether to write without being told when it is done, which costs a lone call more than the frame itself.
+    /// Whether to write without a promise, which costs more than the frame itself for a single call.
     ///
-    /// So the channel may hold a little that is not counted. What is written after that waits to be told, and that tells
-    /// of all before it; a write that fails closes the channel.
+    /// The channel may therefore hold a few uncounted bytes. The next write with a promise confirms all earlier ones,
+    /// and a failed write closes the channel.
     private func isSmall(_ length: Int) -> Bool {
         uncounted += length
         if uncounted <= Self.uncountedBytes, !isDraining { return true }
@@ -73,7 +73,7 @@ extension LinkHandler {
 
     private func wrote(_ length: Int, _ result: Result<Void, any Error>) {
         outstanding -= length
-        // After the end the queue may belong to another connection.
+        // After closing, the queue may belong to another connection.
         guard phase != .ended else { return }
         queue.wrote(length)
         lastProgress = now

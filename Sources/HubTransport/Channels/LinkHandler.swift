@@ -6,10 +6,10 @@ internal import NIOCore
 internal import NIOSSL
 internal import NIOTLS
 
-/// One connection on its event loop, from its first byte to its last.
+/// Handles one connection on its event loop.
 ///
-/// It does what the links decide, cuts frames out of what arrives and hands them on where they lie, and writes what is
-/// queued, control frames first.
+/// It executes the commands of the link state machine, delivers inbound frames without copying them, and writes queued
+/// frames, control frames first.
 final class LinkHandler: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
@@ -19,19 +19,18 @@ final class LinkHandler: ChannelInboundHandler {
         case opening
         /// Waits for a hello. → `offered`, `ended`
         case greeting
-        /// The links decide; nothing is read. → `answered`, `up`, `ended`
+        /// Waits for the link state machine; reading is paused. → `answered`, `up`, `ended`
         case offered
-        /// Our hello is out, as a listener's. → `confirming`, `ended`
+        /// The listener has sent its hello. → `confirming`, `ended`
         case answered
-        /// The dialer took it, the links are told; nothing is read. → `up`, `ended`
+        /// The dialer confirmed; reading is paused until the link state machine admits it. → `up`, `ended`
         case confirming
         /// Admitted. → `ended`
         case up
-        /// Over; nothing is handed on any more.
+        /// Closed; no more frames are delivered.
         case ended
     }
 
-    /// What a handler is made of.
     struct Parts {
         var id: LinkID
         var handshake: Handshake
@@ -40,9 +39,9 @@ final class LinkHandler: ChannelInboundHandler {
         var limits: LinkLimits
         var tls: NIOSSLHandler?
         var ownCertificate: NIOSSLCertificate?
-        /// What a main connection writes goes through it; a bulk connection writes its peer's bulk queue.
+        /// The outbound queue of a main connection; a bulk connection uses its peer's bulk queue instead.
         var queue: OutboundQueue
-        /// Counts an accepted connection until it is admitted or over.
+        /// Counts an accepted connection until it is admitted or closed.
         var unfinished: UnfinishedCount?
         var host: any LinkHost
     }
@@ -56,27 +55,27 @@ final class LinkHandler: ChannelInboundHandler {
     var handshake: Handshake
     private var isConnected = false
 
-    // What every frame touches is spared the run-time checks of exclusive access, each of which makes a lone call wait
-    // for more memory. They would find nothing: all of it is used on the loop alone, no access to one of them runs code of
-    // others, and what is longer than a load or a store is a call of the value's own functions, which do not come back.
+    // Properties used for every frame skip runtime exclusivity checks, whose memory accesses add call latency. This is
+    // safe: they are used only on the event loop, and every access is a load, a store, or a method of the value itself
+    // that neither runs outside code nor re-enters the handler.
     @exclusivity(unchecked) var lane: LinkLane
     @exclusivity(unchecked) var decoder = FrameDecoder()
     @exclusivity(unchecked) var phase = Phase.opening
     @exclusivity(unchecked) var context: ChannelHandlerContext?
-    /// The beginning of a frame whose rest has not come, or what waits for a decision.
+    /// An incomplete frame, or the bytes buffered while reading is paused.
     @exclusivity(unchecked) var inbox = ByteBuffer()
     @exclusivity(unchecked) var connection: PeerConnection?
-    /// Something was handed on since the last `readFinished`.
+    /// Whether a frame was delivered since the last `readFinished`.
     @exclusivity(unchecked) var hasDelivered = false
     @exclusivity(unchecked) var isReading = false
     @exclusivity(unchecked) var queue: OutboundQueue
     @exclusivity(unchecked) var writes = WriteQueue()
     /// Bytes that the channel holds.
     @exclusivity(unchecked) var outstanding = 0
-    /// Bytes that were written since something was, of which the end was to be told.
+    /// Bytes written since the last write with a promise.
     @exclusivity(unchecked) var uncounted = 0
     @exclusivity(unchecked) var lastProgress = Instant.zero
-    /// This node leaves: it said goodbye.
+    /// Whether this node has queued its goodbye.
     var isDraining = false
 
     @exclusivity(unchecked) var heartbeat: Heartbeat
@@ -102,7 +101,7 @@ final class LinkHandler: ChannelInboundHandler {
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }
     func handlerRemoved(context: ChannelHandlerContext) {
-        // Why an attempt to connect failed is known to whoever made it.
+        // The dialer reports a failed connection attempt itself, with the real reason.
         if isConnected || !id.isDialed { end(.closedByPeer) } else { phase = .ended }
         self.context = nil
     }
@@ -142,18 +141,18 @@ final class LinkHandler: ChannelInboundHandler {
     var now: Instant { Instant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
 }
 
-// MARK: - The end
+// MARK: - Closing
 
 extension LinkHandler {
-    /// Ends the connection; only the first call does something.
+    /// Closes the connection; later calls have no effect.
     ///
-    /// - Parameter reason: what the peer is told first, if it is told.
+    /// - Parameter reason: the refusal to send to the peer first, if any.
     func end(_ loss: LinkLoss, telling reason: HandshakeRefusal.Reason? = nil) {
         guard phase != .ended else { return }
-        // However the connection ends after a goodbye, it is the end that was asked for.
+        // After a goodbye, any close counts as the requested shutdown.
         let loss = isDraining ? .shutdown : loss
         let wasUp = phase == .up
-        // Before TLS stands nothing can be told, and a write would only wait.
+        // A refusal cannot be sent before TLS is established; the write would only be buffered.
         let wasTold = wasUp || phase == .opening ? nil : reason
         phase = .ended
         handshake.stop()
@@ -166,7 +165,7 @@ extension LinkHandler {
         disconnect(telling: wasTold)
     }
 
-    /// The handshake has ended, one way or the other.
+    /// Cleans up after the handshake, whether it succeeded or failed.
     func finishHandshake() {
         deadline?.cancel()
         unfinished?.finish()
@@ -200,7 +199,7 @@ extension LinkHandler {
         context.eventLoop.assumeIsolated().scheduleTask(in: .seconds(1)) { self.abort() }
     }
 
-    /// Closes the socket at once: a TLS farewell would wait for the peer.
+    /// Closes the socket immediately, because a TLS shutdown would wait for the peer.
     func abort() {
         guard let context else { return }
         let outermost = tls.flatMap { try? context.pipeline.syncOperations.context(handler: $0) }
@@ -208,7 +207,7 @@ extension LinkHandler {
     }
 
     private func refusalFrame(_ reason: HandshakeRefusal.Reason) -> ByteBuffer? {
-        // Only a node of this cluster is told who refuses it.
+        // Reveal this node's name only to nodes of the same cluster.
         let isKnown = remote.node != nil || reason == .wrongDestination
         var writer = ByteWriter()
         let refusal = RefusalEnvelope(HandshakeRefusal(reason, by: isKnown ? handshake.ownName : nil))
@@ -230,7 +229,7 @@ extension SocketAddress {
 
     var shown: String { place?.description ?? "unknown" }
 
-    /// The address; one of IPv4 that came over IPv6 as itself.
+    /// The IP address, with an IPv4-mapped address converted to plain IPv4.
     var plainHost: String? {
         guard let ipAddress else { return nil }
         return ipAddress.hasPrefix("::ffff:") ? String(ipAddress.dropFirst(7)) : ipAddress

@@ -3,29 +3,29 @@
 internal import HubCore
 internal import NIOCore
 
-/// Whom a connection's handler tells what happens to it; what is to be done comes back as orders.
+/// Receives the events of connection handlers, and responds by sending them commands.
 protocol LinkHost: AnyObject, Sendable {
     var receiver: any TransportReceiver { get }
-    /// A dialed connection stands, with TLS where there is TLS.
+    /// A dialed connection is established, including TLS if it is enabled.
     func established(_ id: LinkID, by handler: NIOLoopBound<LinkHandler>)
     /// The peer's hello is valid.
     func offered(_ id: LinkID, _ greeting: Greeting, from host: String?)
     /// The dialer of an answered connection sent its first frame.
     func confirmed(_ id: LinkID)
-    /// The peer refused in words.
+    /// The peer sent a refusal.
     func refused(_ id: LinkID, by refusal: HandshakeRefusal)
     /// The challenge was answered.
     func answered(_ id: LinkID)
-    /// The living peer has a new incarnation.
+    /// The peer took a new incarnation without restarting.
     func announced(_ id: LinkID, _ incarnation: Incarnation)
-    /// The connection is over; nothing of it is handed on any more.
+    /// The connection is closed and delivers no more frames.
     func closed(_ id: LinkID, _ remote: RemoteEnd, _ loss: LinkLoss, wasUp: Bool)
 
-    /// A main connection is up: it can be found from now on.
+    /// A main connection is up and must be registered.
     func up(_ connection: PeerConnection, toldOf incarnation: Incarnation)
-    /// A main connection is down: it can no longer be found.
+    /// A main connection is down and must be unregistered.
     func down(_ connection: PeerConnection, _ loss: LinkLoss)
-    /// The main connection that a bulk connection stands beside.
+    /// The main connection that a bulk connection belongs to.
     func mainConnection(to node: NodeName) -> PeerConnection?
     /// A bulk lane has something to write and no connection.
     func needsBulk(_ node: NodeName)

@@ -3,7 +3,7 @@
 package import HubCore
 package import HubWire
 
-/// The numbers that stand for methods on one connection's lane of calls: given on first use, never taken back.
+/// The method numbers of one connection's call lane, assigned on first use and never revoked.
 package struct OutboundMethods: Sendable {
     private struct Key: Hashable {
         let kind: ProcessKind
@@ -11,7 +11,7 @@ package struct OutboundMethods: Sendable {
     }
 
     private var numbers: [Key: UInt32] = [:]
-    /// The same by the sender's own ordinals, which cost no hashing.
+    /// A cache indexed by the sender's ordinals, to avoid hashing.
     private var numbersByOrdinal: [UInt32?] = []
     private var order: [Key] = []
 
@@ -19,10 +19,10 @@ package struct OutboundMethods: Sendable {
 
     package var count: Int { order.count }
 
-    /// The number of a method. The first use writes the frame that defines it, so the frame of the call comes after.
+    /// Returns a method's number. The first use writes its definition frame, which must precede the call.
     ///
-    /// - Returns: `nil` if the connection has given all its numbers, or a name is not valid.
-    /// - Parameter ordinal: the sender's own small number of the method, the same for as long as it runs.
+    /// - Returns: `nil` if the connection has run out of numbers, or a name is invalid.
+    /// - Parameter ordinal: the sender's local index of the method, stable while the sender runs.
     package mutating func number(
         of method: MethodName, kind: ProcessKind, ordinal: Int, definingIn writer: inout ByteWriter
     ) -> UInt32? {
@@ -34,9 +34,9 @@ package struct OutboundMethods: Sendable {
         return number
     }
 
-    /// The number of a method. The first use writes the frame that defines it, so the frame of the call comes after.
+    /// Returns a method's number. The first use writes its definition frame, which must precede the call.
     ///
-    /// - Returns: `nil` if the connection has given all its numbers, or a name is not valid.
+    /// - Returns: `nil` if the connection has run out of numbers, or a name is invalid.
     package mutating func number(
         of method: MethodName, kind: ProcessKind, definingIn writer: inout ByteWriter
     ) -> UInt32? {
@@ -54,7 +54,7 @@ package struct OutboundMethods: Sendable {
         return number
     }
 
-    /// Forgets the numbers from `count` on: the frames that defined them were taken back.
+    /// Removes the numbers from `count` on, after their definition frames were discarded.
     mutating func rollBack(to count: Int) {
         guard order.count > count else { return }
         while order.count > count { numbers[order.removeLast()] = nil }

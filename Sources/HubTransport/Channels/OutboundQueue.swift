@@ -5,16 +5,15 @@ internal import HubWire
 internal import NIOCore
 internal import Synchronization
 
-/// What one connection is to write, as whole frames: any thread appends, the event loop takes.
+/// The outbound frames of one connection: any thread appends, and the event loop drains.
 ///
-/// The first to append after the loop took everything wakes the loop; the others only append, so that many small frames
-/// make one write.
+/// Only the first append after a drain wakes the loop, so that many small frames share one write.
 final class OutboundQueue: Sendable {
     private struct State {
         var control = ByteWriter()
         var calls = ByteWriter()
         var methods = OutboundMethods()
-        /// The loop will look without being woken.
+        /// Whether a drain is already due, so that no wakeup is needed.
         var isExpected = false
         var isClosed = false
         var wake: (@Sendable () -> Void)?
@@ -70,10 +69,10 @@ final class OutboundQueue: Sendable {
         return result
     }
 
-    /// The loop promises to look soon; nobody needs to wake it.
+    /// Suppresses wakeups, because the loop is about to drain the queue.
     func expectLoop() { state.withLock { $0.isExpected = true } }
 
-    /// Moves what is queued into `writes`, as far as that is used up.
+    /// Moves queued frames into the lanes of `writes` that are empty.
     func take(into writes: inout WriteQueue) {
         state.withLock { state in
             state.isExpected = false
@@ -84,7 +83,7 @@ final class OutboundQueue: Sendable {
 
     /// Moves all that is queued into `buffer`, control frames first, if that is at most `limit` bytes.
     ///
-    /// - Returns: whether it was so little; nothing is moved if there is nothing.
+    /// - Returns: whether the queued bytes were within the limit, which is also true for an empty queue.
     func takeAll(into buffer: inout ByteBuffer, atMost limit: Int) -> Bool {
         state.withLock { state in
             let bytes = state.count
@@ -100,7 +99,7 @@ final class OutboundQueue: Sendable {
 
     func wrote(_ bytes: Int) { taken.subtract(bytes, ordering: .relaxed) }
 
-    /// Gives the queue a loop that writes it, or takes that away; what is queued stays.
+    /// Sets or clears the callback that wakes the writing loop, and keeps the queued frames.
     func attach(wake: (@Sendable () -> Void)?) {
         let now = state.withLock { state -> (@Sendable () -> Void)? in
             state.wake = wake
@@ -110,7 +109,7 @@ final class OutboundQueue: Sendable {
         now?()
     }
 
-    /// Drops what is queued and goes on empty: the connection is lost and there may be another.
+    /// Discards the queued frames of a lost connection, and stays open for a replacement.
     func drop(wake: (@Sendable () -> Void)?) {
         state.withLock { state in
             state.control = ByteWriter()
@@ -121,7 +120,7 @@ final class OutboundQueue: Sendable {
         taken.store(0, ordering: .relaxed)
     }
 
-    /// Accepts nothing after what `body` writes; what is queued is still to be written.
+    /// Appends a final frame and rejects further sends; queued frames are still written.
     func finish(_ body: (inout ByteWriter) -> Bool) {
         state.withLock { state in
             guard !state.isClosed else { return }
@@ -130,7 +129,7 @@ final class OutboundQueue: Sendable {
         }
     }
 
-    /// Nothing is accepted any more and what is queued is dropped.
+    /// Rejects further sends and discards the queued frames.
     func close() {
         state.withLock { state in
             state.isClosed = true

@@ -16,7 +16,7 @@ package final class PeerConnection: Sendable {
     /// Unique in the process.
     package let id: UInt64
     package let peer: NodeName
-    /// What both nodes can do.
+    /// The features that both nodes support.
     package let features: Features
     package let protocolVersion: UInt16
     package let remote: RemoteEnd
@@ -26,7 +26,7 @@ package final class PeerConnection: Sendable {
     package let ownListening: PeerAddress?
     let outbound: OutboundQueue
     let bulk: OutboundQueue
-    /// A peer that dialed and does not listen cannot be dialed back: what is for its bulk lane waits with the calls.
+    /// `false` if the peer dialed in and does not listen, so cannot be dialed back; bulk frames then use the call lane.
     private let hasBulkLane: Bool
     private let state: Mutex<State>
     private let closer: @Sendable (LinkLoss) -> Void
@@ -46,7 +46,6 @@ package final class PeerConnection: Sendable {
         state = Mutex(State(incarnation: parts.greeting.incarnation))
     }
 
-    /// What a connection is made of.
     struct Parts {
         var greeting: Greeting
         var remote: RemoteEnd
@@ -57,7 +56,7 @@ package final class PeerConnection: Sendable {
         var closer: @Sendable (LinkLoss) -> Void
     }
 
-    /// The life of the peer that it goes on under; a living peer may change it.
+    /// The peer's current incarnation, which can change while the connection is open.
     package var incarnation: Incarnation { state.withLock { $0.incarnation } }
 
     /// The receiver's own state of this connection.
@@ -81,10 +80,10 @@ package final class PeerConnection: Sendable {
         }
     }
 
-    /// Drops the connection: its user found that the peer breaks a rule, or gave the peer up.
+    /// Closes the connection, because the peer violated the protocol or the caller gave up on it.
     package func close(_ loss: LinkLoss) { closer(loss) }
 
-    /// Tells the peer that this node goes on under a new incarnation.
+    /// Announces this node's new incarnation to the peer.
     func announce(_ notice: IncarnationNotice) {
         send(.control) { writer, _ in (try? writer.frame(.incarnation, notice)) != nil }
     }
@@ -97,7 +96,7 @@ package final class PeerConnection: Sendable {
         }
     }
 
-    /// Lets a bulk connection write the bulk queue, if none does.
+    /// Makes a bulk connection the writer of the bulk queue, unless it already has one.
     func attachBulk(_ id: LinkID, wake: @escaping @Sendable () -> Void) {
         let isFirst = state.withLock { state in
             guard state.bulkWriter == nil || state.bulkWriter == id else { return false }
@@ -107,10 +106,10 @@ package final class PeerConnection: Sendable {
         if isFirst { bulk.attach(wake: wake) }
     }
 
-    /// Takes the bulk queue from a bulk connection that is lost, with all that is queued.
+    /// Detaches a lost bulk connection from the bulk queue, and discards the queued frames.
     ///
-    /// - Parameter wake: what the next use of the queue calls.
-    /// - Returns: whether this connection was the one that wrote it.
+    /// - Parameter wake: called on the next use of the queue.
+    /// - Returns: whether this connection was the queue's writer.
     func detachBulk(_ id: LinkID, wake: @escaping @Sendable () -> Void) -> Bool {
         let isWriter = state.withLock { state in
             guard state.bulkWriter == id else { return false }

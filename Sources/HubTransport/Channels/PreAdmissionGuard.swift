@@ -3,7 +3,7 @@
 internal import HubCore
 internal import NIOCore
 
-/// Bounds what a peer may send before it was admitted, TLS included; goes away with the admission.
+/// Limits the bytes that a peer may send before admission, including TLS; removed on admission.
 final class PreAdmissionGuard: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer

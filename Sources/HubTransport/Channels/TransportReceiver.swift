@@ -4,27 +4,27 @@ package import HubWire
 
 package import HubCore
 
-/// Who takes what the transport receives.
+/// The delegate that receives frames and events from the transport.
 ///
-/// All of it runs on the connection's event loop and must not block: everything about one connection comes from one
-/// loop, in order, except what arrives on its bulk lane, which may have a loop of its own.
+/// Methods run on the connection's event loop and must not block. Callbacks for one connection arrive in order on one
+/// loop, except those of its bulk lane, which may use another loop.
 package protocol TransportReceiver: AnyObject, Sendable {
-    /// The connection is admitted; nothing of it was received before.
+    /// The connection is admitted; called before its first frame is delivered.
     func linkUp(_ connection: PeerConnection)
     /// A frame, in memory that is reused after the call. Handshake, ping, pong and goodbye stay in the transport.
     func received(
         _ type: FrameType, stream: UInt64, payload: UnsafeRawBufferPointer, on connection: PeerConnection)
-    /// All that could be read at once was handed over: the moment to act on what was collected.
+    /// A batch of reads is complete, so accumulated work can be processed.
     func readFinished(on connection: PeerConnection)
-    /// The connection is gone; comes once, nothing of it is received afterwards.
+    /// The connection is closed; called once, and no frames follow.
     func linkDown(_ connection: PeerConnection, _ reason: LinkLoss)
-    /// What the bulk lane had queued is lost with its connection; the peer's main connection stands.
+    /// The bulk connection and its queued frames are lost; the main connection is still up.
     func bulkLost(on connection: PeerConnection, _ reason: LinkLoss)
-    /// The living peer took a new incarnation; the connection and its calls go on.
+    /// The peer took a new incarnation without restarting; the connection and its calls continue.
     func incarnationChanged(of connection: PeerConnection, from old: Incarnation)
-    /// An address was dialed in vain.
+    /// A connection attempt failed.
     ///
-    /// - Parameter node: whom it was to lead to; `nil` if anybody would have done.
+    /// - Parameter node: the node expected at the address; `nil` if any node was acceptable.
     func dialFailed(_ address: PeerAddress, expecting node: NodeName?, _ reason: LinkLoss)
     /// To be logged and counted.
     func report(_ event: TransportEvent)

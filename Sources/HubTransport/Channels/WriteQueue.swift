@@ -2,8 +2,8 @@
 
 internal import NIOCore
 
-/// The bytes that the event loop took and has not handed to the channel: cut into slices between frames, so that a
-/// control frame waits for one slice or one frame, never for all calls that are queued.
+/// Bytes that the event loop has dequeued but not yet written. They are sliced at frame boundaries, so a control frame
+/// waits for one slice or frame, never for all queued calls.
 struct WriteQueue {
     /// Whole frames in one piece of memory, written from the front.
     private struct Frames {
@@ -41,7 +41,7 @@ struct WriteQueue {
             offset += length
         }
 
-        /// Takes over what was queued and leaves its own used up memory for the next.
+        /// If empty, swaps buffers with `queued`, so that the memory is reused.
         mutating func refill(from queued: inout [UInt8]) -> Int {
             guard isEmpty, !queued.isEmpty else { return 0 }
             bytes.removeAll(keepingCapacity: bytes.capacity <= Self.keptCapacity)
@@ -56,19 +56,19 @@ struct WriteQueue {
 
     private var control = Frames()
     private var calls = Frames()
-    /// What is left of a frame that was begun: nothing else may come in between.
+    /// The remaining bytes of a partly written frame, which nothing may interrupt.
     private var begun = 0
     private var begunIsControl = false
 
     var isEmpty: Bool { control.isEmpty && calls.isEmpty }
     var count: Int { control.count + calls.count }
 
-    /// Takes over what is queued where its own is used up; returns how many bytes that were.
+    /// Refills the empty lanes, and returns the number of bytes taken.
     mutating func refill(control queuedControl: inout [UInt8], calls queuedCalls: inout [UInt8]) -> Int {
         control.refill(from: &queuedControl) + calls.refill(from: &queuedCalls)
     }
 
-    /// Moves up to `slice` bytes into `buffer`: the rest of a begun frame, then control frames, then calls.
+    /// Moves up to `slice` bytes into `buffer`: the rest of a partial frame, then control frames, then calls.
     mutating func fill(_ buffer: inout ByteBuffer, slice: Int) {
         while buffer.readableBytes < slice, !isEmpty {
             let room = slice - buffer.readableBytes

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// Which connection leads to which peer, and why others do not: read on every remote call, from any thread.
+/// The open connection or last failure of each peer; read on every remote call, from any thread.
 final class ConnectionTable: Sendable {
     private struct State {
         var connections: [NodeName: PeerConnection] = [:]
@@ -24,7 +24,7 @@ final class ConnectionTable: Sendable {
 
     func failure(at address: String) -> TransportEvent? { state.withLock { $0.failuresByAddress[address] } }
 
-    /// What went wrong last at addresses of which it is not known who is there, by address, at most three.
+    /// The last failures at up to three addresses whose node is unknown, sorted by address.
     var failuresOfUnknown: [TransportEvent] {
         let failures = state.withLock { $0.failuresByAddress }
         let unknown = failures.filter { _, event in
@@ -47,7 +47,7 @@ final class ConnectionTable: Sendable {
         }
     }
 
-    /// Remembers what went wrong; with too many peers everything older is forgotten.
+    /// Records a failure, first clearing the older ones if the table is full.
     func note(_ event: TransportEvent, with remote: RemoteEnd) {
         state.withLock { state in
             if let node = remote.node {

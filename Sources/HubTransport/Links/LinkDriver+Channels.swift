@@ -6,15 +6,15 @@ internal import NIOPosix
 internal import NIOSSL
 internal import Synchronization
 
-/// Why an address is not even dialed.
+/// The reason for rejecting an address before dialing it.
 struct DialRefusal: Error {
     let loss: LinkLoss
 }
 
-// The channels behind the links: dialed, accepted, listening.
+// Channel setup: dialing, listening and accepting.
 
 extension LinkDriver {
-    /// Connects to an address; the connection then speaks for itself.
+    /// Connects to an address; the connection's handler reports later events.
     func connect(
         _ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, _ lane: LinkLane
     ) -> EventLoopFuture<Void> {
@@ -37,7 +37,7 @@ extension LinkDriver {
             .map { _ in }
     }
 
-    /// Listens; every accepted connection then speaks for itself.
+    /// Starts listening; the handler of each accepted connection reports its events.
     func bind(_ address: ListenAddress) -> EventLoopFuture<any Channel> {
         settings.names.find(PeerAddress(host: address.host, port: address.port), on: loop).flatMap { places in
             guard let place = places.first else {
@@ -103,7 +103,7 @@ extension LinkDriver {
         }
     }
 
-    /// Until a peer is admitted it gets little memory.
+    /// Small read buffers limit the memory used by peers that are not admitted yet.
     private static var smallReads: any RecvByteBufferAllocator { FixedSizeRecvByteBufferAllocator(capacity: 4_096) }
 }
 

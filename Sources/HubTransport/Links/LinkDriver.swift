@@ -13,9 +13,9 @@ internal import NIOCore
 internal import NIOPosix
 internal import Synchronization
 
-/// Feeds the link machine with what happens on a node's connections and does what it decides.
+/// Feeds connection events to the link state machine and performs its actions.
 ///
-/// The machine lives on one event loop, so that its orders reach each connection in the order it gave them.
+/// The machine runs on one event loop, so its commands reach each connection in order.
 final class LinkDriver: Sendable {
     struct State {
         var machine: LinkMachine
@@ -50,7 +50,7 @@ final class LinkDriver: Sendable {
 
     var now: Instant { Instant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
 
-    /// Tells the machine that something happened, on its loop, and does what it says.
+    /// Applies an event to the machine on its loop, and performs the resulting actions.
     func step(_ event: @escaping @Sendable (inout LinkMachine, Instant) -> [LinkAction]) {
         loop.execute { self.handle(event) }
     }
@@ -88,7 +88,7 @@ final class LinkDriver: Sendable {
         }
     }
 
-    /// Takes note of a connection's handler; from now on it can be given orders.
+    /// Registers a connection's handler, so that it can receive commands.
     func register(_ handle: LinkHandle, _ id: LinkID) {
         loop.execute { self.state.value.handles[id] = handle }
     }
@@ -110,7 +110,7 @@ final class LinkDriver: Sendable {
 
     private func order(_ id: LinkID, _ body: @escaping @Sendable (LinkHandler) -> Void) {
         guard let handle = state.value.handles[id] else {
-            // It is still being connected: it ends as soon as it stands.
+            // Still connecting; the connection is closed as soon as it is established.
             return loop.execute { self.handle { machine, now in machine.closed(id, at: now) } }
         }
         handle.order(body)
@@ -134,7 +134,7 @@ struct LinkHandle: Sendable {
     }
 }
 
-// MARK: - What connections tell
+// MARK: - Connection events
 
 extension LinkDriver: LinkHost {
     func established(_ id: LinkID, by handler: NIOLoopBound<LinkHandler>) {
@@ -171,7 +171,7 @@ extension LinkDriver: LinkHost {
     func closed(_ id: LinkID, _ remote: RemoteEnd, _ loss: LinkLoss, wasUp: Bool) {
         loop.execute {
             self.state.value.handles[id] = nil
-            // An attempt and its channel both tell of their end.
+            // Both the dial attempt and its channel report the close.
             let isNews = !wasUp && self.state.value.machine.knows(id)
             let dialed = isNews ? self.state.value.machine.dialed(id) : nil
             if isNews, loss.isWorthTelling { self.tell(.failed(remote, loss), of: remote) }
@@ -187,7 +187,7 @@ extension LinkDriver: LinkHost {
 
     func up(_ connection: PeerConnection, toldOf incarnation: Incarnation) {
         table.add(connection)
-        // An announcement that came after the hello and before this found no connection to go out on.
+        // The peer has missed any incarnation change between the hello and now.
         let own = identity.withLock { $0.incarnation }
         if own != incarnation { connection.announce(IncarnationNotice(old: incarnation, new: own)) }
         receiver.linkUp(connection)
@@ -202,7 +202,7 @@ extension LinkDriver: LinkHost {
 
     func needsBulk(_ node: NodeName) {
         loop.execute {
-            // A bulk connection that the peer dialed, or that lost a race, will do.
+            // Reuse a bulk connection that the peer dialed or that lost a race.
             for handle in self.state.value.handles.values { handle.order { $0.attachBulk(to: node) } }
             self.handle { machine, now in machine.openBulk(to: node, at: now) }
         }
@@ -210,7 +210,7 @@ extension LinkDriver: LinkHost {
 }
 
 extension LinkLoss {
-    /// Why an address led to nobody.
+    /// Classifies a dial error.
     init(dialing error: any Error) {
         if let refusal = error as? DialRefusal {
             self = refusal.loss
@@ -234,7 +234,7 @@ extension LinkLoss {
         }
     }
 
-    /// Whether an operator should hear of it: that a pair keeps one connection, or a node stops, is as it should be.
+    /// Whether to report the loss to operators; closing a duplicate connection and shutting down are normal.
     fileprivate var isWorthTelling: Bool {
         switch self {
         case .duplicate, .shutdown, .forgotten, .goodbye, .refused(.duplicate), .refused(.ownAddress),

@@ -2,7 +2,7 @@
 
 internal import NIOPosix
 
-/// Threads for what blocks for a moment: files. They are not those that run tasks, nor the event loops.
+/// Runs short blocking work, such as file I/O, off the cooperative pool and the event loops.
 package enum BlockingWork {
     package static func start(_ body: @escaping @Sendable () -> Void) {
         NIOThreadPool.singleton.submit { _ in body() }

@@ -6,7 +6,7 @@ internal import NIOPosix
 
 /// A timer on an event loop of its own: it fires in time even while every other thread is kept busy.
 package enum LoopTimer {
-    /// Serves no connection and runs no turn, so that nothing a user does can stop a node's time. Ends with the process.
+    /// Runs no connections or turns, so user code cannot delay a node's timers. Never shut down.
     private static let clock = MultiThreadedEventLoopGroup(numberOfThreads: 1)
 
     /// Calls `body` on the thread that all nodes of the process share for their timers. It must not block.
@@ -14,11 +14,11 @@ package enum LoopTimer {
         _ = clock.next().scheduleTask(in: .nanoseconds(max(0, time.wholeNanoseconds)), body)
     }
 
-    /// Loops without connections: a loop that has some does not look at them while one task begins the next. Who goes on
-    /// there stays on its loop, whose core holds what it works on. They end with the process.
+    /// Separate from the I/O loops, which do not poll their sockets while tasks keep scheduling more tasks. Follow-up
+    /// work stays on the same loop for cache locality. Never shut down.
     private static let work = MultiThreadedEventLoopGroup(numberOfThreads: max(1, System.coreCount / 2))
 
-    /// Calls `body` soon, on a thread that no connection waits for.
+    /// Calls `body` soon, on a thread that serves no connections.
     package static func soon(_ body: @escaping @Sendable () -> Void) {
         work.any().execute(body)
     }

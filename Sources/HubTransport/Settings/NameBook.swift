@@ -5,21 +5,21 @@ package import NIOCore
 internal import NIOPosix
 internal import Synchronization
 
-/// Finds the addresses of host names, whatever name servers do.
+/// Resolves host names with a timeout.
 ///
-/// Each name is asked for once at a time, and who asks waits a while at most. An answer that comes when nobody waits any
-/// more is kept for who asks next: else a name whose first server is silent would never be found.
+/// Concurrent lookups of a name share one query. An answer that arrives after all callers have timed out is cached for
+/// the next one; otherwise a name whose first DNS server is down would never resolve.
 package final class NameBook: Sendable {
     package typealias Answer = Result<[PeerAddress], LookupFault>
-    /// Tells all addresses of a name, each with the port of the name, or why there are none.
+    /// Resolves a name to all its addresses, keeping the port.
     package typealias Lookup = @Sendable (PeerAddress, @escaping @Sendable (Answer) -> Void) -> Void
 
-    /// What nodes and connections ask; tests put another one in its place.
+    /// The resolver used by nodes and connections; tests replace it.
     @TaskLocal package static var current = NameBook()
 
     private struct Question {
         var waiting: [UInt64: @Sendable (Answer) -> Void] = [:]
-        /// Came too late for those who asked.
+        /// An answer that arrived after all callers had timed out.
         var late: Answer?
     }
 
@@ -33,7 +33,7 @@ package final class NameBook: Sendable {
         self.lookup = lookup
     }
 
-    /// - Parameter done: is told the answer, or after the limit that there is none yet.
+    /// - Parameter done: called with the answer, or with a failure on timeout.
     package func find(_ name: PeerAddress, _ done: @escaping @Sendable (Answer) -> Void) {
         let number = lastNumber.add(1, ordering: .relaxed).newValue
         let (late, isFirst) = questions.withLock { questions in
@@ -71,7 +71,7 @@ package final class NameBook: Sendable {
 }
 
 extension NameBook {
-    /// What a socket connects to, or listens on: a literal address at once, and without asking anybody.
+    /// Resolves to socket addresses; an IP literal is returned immediately, without a lookup.
     package func find(_ address: PeerAddress, on loop: any EventLoop) -> EventLoopFuture<[SocketAddress]> {
         if let literal = try? SocketAddress(ipAddress: address.host, port: Int(address.port)) {
             return loop.makeSucceededFuture([literal])
@@ -85,7 +85,7 @@ extension NameBook {
     }
 }
 
-/// Tells one dial where its host is, so that addresses of both families are tried.
+/// A NIO resolver for one dial, so that both IPv4 and IPv6 addresses are tried.
 final class DialResolver: Resolver, Sendable {
     private let found: EventLoopFuture<[SocketAddress]>
 

@@ -11,8 +11,8 @@ package import HubCore
 internal import NIOCore
 internal import NIOPosix
 
-/// Asks the system's resolver, which blocks: for minutes, if name servers are silent. So it has threads of its own, and
-/// keeps neither files nor event loops waiting.
+/// Calls the system resolver, which can block for minutes if DNS servers do not respond. It has its own threads, so
+/// that it delays neither file I/O nor event loops.
 package enum NameLookup {
     private static let threads: NIOThreadPool = {
         let threads = NIOThreadPool(numberOfThreads: Limits.lookups)
@@ -20,9 +20,9 @@ package enum NameLookup {
         return threads
     }()
 
-    /// Tells all addresses of a name, each with the port of `name`, in the system's order and each once.
+    /// Resolves a name to its distinct addresses in the system's order, each with the port of `name`.
     ///
-    /// - Parameter done: is told them, or why there are none, as the system says it.
+    /// - Parameter done: called with the addresses or the system's error.
     package static func resolve(
         _ name: PeerAddress, _ done: @escaping @Sendable (Result<[PeerAddress], LookupFault>) -> Void
     ) {

@@ -11,14 +11,13 @@ package import NIOCore
 internal import NIOPosix
 internal import Synchronization
 
-/// Knows when every event loop has read what had arrived.
+/// A barrier that waits until every event loop has read the data already received.
 ///
-/// A task on a loop does not tell: it may run before the loop looks at its sockets again. So each loop gets a pipe to read
-/// from. The system reports what is ready in the order in which it became ready, so whoever reads the pipe's end has
-/// first read every connection that had something before.
+/// Scheduling a task is not enough, because it may run before the loop polls its sockets. Instead, each loop reads from
+/// a pipe. The OS reports descriptors in the order they became ready, so a loop sees the pipe's EOF only after reading
+/// every connection that had data earlier.
 package enum ReadRound {
-    /// Calls `body`, on an event loop, once every loop of the group has handed on what its connections had received
-    /// until now.
+    /// Calls `body` on an event loop, once every loop of the group has delivered the data received so far.
     package static func after(
         on group: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton,
         _ body: @escaping @Sendable () -> Void
@@ -30,7 +29,7 @@ package enum ReadRound {
 
     private static func read(on loop: any EventLoop, _ round: Round) {
         var ends: [CInt] = [-1, -1]
-        // Without descriptors the loop is not waited for: late is worse than unsure.
+        // Out of descriptors: skip the barrier for this loop, because a delay is worse than the uncertainty.
         guard pipe(&ends) == 0 else { return loop.execute { round.finish() } }
         let (reader, writer) = (ends[0], ends[1])
         NIOPipeBootstrap(group: loop)
@@ -41,7 +40,7 @@ package enum ReadRound {
             }
             .takingOwnershipOfDescriptor(input: reader)
             .whenComplete { result in
-                // Only now, when the loop listens to it, does the pipe become ready: behind all that is.
+                // Close only after the pipe is registered, so that it becomes ready after all pending sockets.
                 close(writer)
                 if case .failure = result {
                     close(reader)
@@ -50,7 +49,7 @@ package enum ReadRound {
             }
     }
 
-    /// Counts the loops that are through.
+    /// Counts down the loops that have not finished.
     private final class Round: Sendable {
         private let left: Atomic<Int>
         private let body: @Sendable () -> Void
@@ -65,7 +64,7 @@ package enum ReadRound {
         }
     }
 
-    /// Reads the end of the pipe.
+    /// Waits for EOF on the pipe.
     private final class EndReader: ChannelInboundHandler {
         typealias InboundIn = ByteBuffer
 

@@ -8,7 +8,7 @@
     internal import Darwin
 #endif
 
-/// A text file as people and their editors save it: UTF-8 with a byte-order mark or without, or UTF-16.
+/// A text file in UTF-8 or UTF-16, with or without a byte-order mark.
 package struct SavedFile: Sendable {
     package let bytes: [UInt8]
 
@@ -26,12 +26,12 @@ package struct SavedFile: Sendable {
         self.init(bytes: bytes)
     }
 
-    /// Its text, without the byte-order mark; `nil` if the bytes are none in these encodings.
+    /// The text without its byte-order mark; `nil` if the bytes are not valid in these encodings.
     package var text: String? {
         switch (bytes.first, bytes.dropFirst().first) {
         case (0xFF, 0xFE): utf16(from: 2, isLittle: true)
         case (0xFE, 0xFF): utf16(from: 2, isLittle: false)
-        // Without a mark: what we read begins with ASCII, so the zero tells which half of a character comes first.
+        // No mark: these files start with ASCII, so the position of the zero byte gives the byte order.
         case (0, .some(1...)): utf16(from: 0, isLittle: false)
         case (.some(1...), 0): utf16(from: 0, isLittle: true)
         default: String(validating: bytes.dropFirst(bytes.starts(with: Self.mark) ? 3 : 0), as: UTF8.self)
@@ -50,7 +50,7 @@ package struct SavedFile: Sendable {
     }
 }
 
-/// Why the system did not do what it was asked for.
+/// A failed system call.
 package struct SystemFault: Error, Hashable, Sendable, CustomStringConvertible {
     /// An `errno`.
     let code: CInt

@@ -6,15 +6,15 @@ package import HubCore
 package enum TransportEvent: Sendable, CustomStringConvertible {
     /// An attempt to connect, or a connection that was never admitted, ended.
     case failed(RemoteEnd, LinkLoss)
-    /// Later connections use the certificates that were read anew.
+    /// The certificates were reloaded and apply to new connections.
     case certificatesReloaded
     /// The certificates on disk are not usable; the old ones stay.
     case certificatesKept(HubError)
-    /// Nobody has answered at a seed for a while; why, if that is known.
+    /// A seed has not responded for a while, with the reason if it is known.
     case seedMissed(PeerAddress, LinkLoss?)
     /// No connection could be accepted: out of descriptors, most likely.
     case acceptFailed(String)
-    /// The system closed the listener, or does not let it be opened again; it is tried until it stands.
+    /// The OS closed the listener, or reopening it failed; it is retried until it succeeds.
     case listenerClosed(String)
     case listenerReopened(PeerAddress)
 
@@ -32,7 +32,7 @@ package enum TransportEvent: Sendable, CustomStringConvertible {
         }
     }
 
-    /// A short constant word to count it under.
+    /// A short, stable label for metrics.
     package var word: String {
         switch self {
         case .failed(_, let loss): loss.word
@@ -45,7 +45,7 @@ package enum TransportEvent: Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether something was put right.
+    /// Whether the event reports a success or recovery.
     package var isGood: Bool {
         switch self {
         case .certificatesReloaded, .listenerReopened: true
@@ -63,15 +63,15 @@ package enum TransportEvent: Sendable, CustomStringConvertible {
 package struct RemoteEnd: Hashable, Sendable, CustomStringConvertible {
     /// Whether this node dialed it.
     package var isDialed: Bool
-    /// Its name: dialed for, or told in a valid hello.
+    /// The name expected by the dialer or received in a valid hello.
     package var node: NodeName?
-    /// Which life of the node it is, told in a valid hello.
+    /// The incarnation received in a valid hello.
     package var incarnation: Incarnation?
     package var address: String
     /// The address that was dialed.
     package var dialed: PeerAddress?
 
-    /// What it is remembered under: the address that was dialed, a name perhaps.
+    /// The key in the failure table: the dialed address, which may be a host name.
     var place: String { dialed?.description ?? address }
 
     package var description: String {

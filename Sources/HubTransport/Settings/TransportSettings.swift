@@ -4,18 +4,18 @@ package import HubCore
 package import NIOCore
 internal import NIOPosix
 
-/// What a node's transport is told once, before it starts.
+/// The configuration of a node's transport, fixed before it starts.
 package struct TransportSettings: Sendable {
     package var identity: NodeIdentity
     /// Where the node listens; `nil` if it only dials.
     package var listen: ListenAddress?
-    /// Where others are told to dial the node, if that is not where it listens.
+    /// The address advertised to peers, if it differs from the listening address.
     package var advertised: PeerAddress?
     /// Addresses that may lead to other nodes.
     package var seeds: [PeerAddress] = []
     /// Without it, both ends of every connection must be on loopback.
     package var tls: TLSFiles?
-    /// Whether a certificate that peers would refuse keeps the node from starting; else they find out themselves.
+    /// Whether startup fails if peers would reject this node's certificate.
     package var checksOwnCertificate = true
     package var limits = LinkLimits()
     package var names = NameBook.current
@@ -47,7 +47,7 @@ package struct ListenAddress: Hashable, Sendable, CustomStringConvertible {
     var isLoopback: Bool { PeerAddress(host: host, port: port).isLoopback }
 }
 
-/// The PEM files of a node: its certificate with those that link it to the authority, its key, the authority.
+/// The PEM files of a node: its certificate chain, its key, and the certificate authority.
 package struct TLSFiles: Hashable, Sendable {
     package var certificateChain: String
     package var key: String

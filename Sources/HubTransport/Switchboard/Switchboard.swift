@@ -11,7 +11,7 @@ package final class Switchboard: Sendable {
         var listener: (any Channel)?
         var hasStarted = false
         var isLeaving = false
-        /// What was wanted before the node listens, which its hello tells.
+        /// Requests deferred until the node is listening, because its hello includes the port.
         var early: [DesiredChild] = []
     }
 
@@ -29,11 +29,11 @@ package final class Switchboard: Sendable {
     }
 
     deinit {
-        // One that was told to leave fulfills its promise itself, while its loops are sure to run.
+        // After `leave()`, the shutdown fulfills the promise, while the event loops are known to be running.
         if !state.withLock({ $0.isLeaving }) { done.succeed() }
     }
 
-    /// Begins to listen, if an address was given, and to dial.
+    /// Starts dialing, and listening if an address was given.
     ///
     /// - Throws: ``HubError`` with ``HubError/Code/listenFailed``, ``HubError/Code/untrusted`` if the certificates are
     ///   not usable, ``HubError/Code/invalidConfiguration`` for an address that needs TLS; nothing was started.
@@ -63,12 +63,12 @@ package final class Switchboard: Sendable {
         }
     }
 
-    /// Adds an address that may lead to another node; it is dialed for ever.
+    /// Adds a seed address, which is retried indefinitely.
     package func add(seed: PeerAddress) {
         wish { machine, now in machine.add(seed: seed, at: now) }
     }
 
-    /// Dials the address no more; what is open to whoever is there stays.
+    /// Stops dialing a seed, and keeps existing connections.
     package func remove(seed: PeerAddress) {
         wish { machine, _ in
             machine.remove(seed: seed)
@@ -76,13 +76,12 @@ package final class Switchboard: Sendable {
         }
     }
 
-    /// Dials a node of which name and address are known, for ever.
+    /// Dials a node with a known name and address, retrying indefinitely.
     package func want(_ node: NodeName, at address: PeerAddress) {
         wish { machine, now in machine.want(node, at: address, now: now) }
     }
 
-    /// A node is no member any more: it is dialed no longer, and what is open to this life of it is closed. Seeds go on
-    /// being dialed.
+    /// Stops dialing a former member and closes the connections to this incarnation. Seeds are still dialed.
     package func forget(_ node: NodeName, _ incarnation: Incarnation) {
         wish { machine, _ in machine.forget(node, incarnation) }
     }
@@ -93,18 +92,18 @@ package final class Switchboard: Sendable {
     /// Every open connection, in no order.
     package var connections: [PeerConnection] { driver.table.connections }
 
-    /// What went wrong last with this node, unless it was connected since.
+    /// The last failure for this node, unless it has connected since.
     package func lastFailure(of node: NodeName) -> TransportEvent? { driver.table.failure(of: node) }
 
-    /// What went wrong last at this address, unless it led to a connection since.
+    /// The last failure at this address, unless a connection has succeeded since.
     package func lastFailure(at address: PeerAddress) -> TransportEvent? {
         driver.table.failure(at: address.description)
     }
 
-    /// What went wrong last at addresses of which it is not known which node is there; a few of them.
+    /// The last failures at a few addresses whose node is unknown.
     package var failuresOfUnknown: [TransportEvent] { driver.table.failuresOfUnknown }
 
-    /// Reads the certificates anew, for later connections.
+    /// Reloads the certificates for new connections.
     ///
     /// - Throws: ``HubError`` with ``HubError/Code/untrusted``; the old ones stay in use.
     package func reloadCertificates() throws(HubError) {
@@ -118,10 +117,10 @@ package final class Switchboard: Sendable {
         driver.receiver.report(.certificatesReloaded)
     }
 
-    /// When the node's certificates end, in seconds since 1970; `nil` without TLS.
+    /// When the node's certificates expire, in seconds since 1970; `nil` without TLS.
     package var certificateEnd: Int64? { driver.trust.withLock { $0?.end } }
 
-    /// The living node goes on under a new incarnation: tells every peer on its open connections.
+    /// Switches to a new incarnation and announces it on every open connection.
     package func announce(_ incarnation: Incarnation) {
         let old = driver.identity.withLock { identity in
             defer { identity.incarnation = incarnation }
@@ -135,7 +134,7 @@ package final class Switchboard: Sendable {
         for connection in connections { connection.announce(notice) }
     }
 
-    /// Says goodbye on every connection, writes what is queued, at most for a second, and closes everything.
+    /// Sends a goodbye on every connection, flushes queued frames for up to a second, and closes everything.
     package func shutdown() async {
         leave()
         try? await done.futureResult.get()
@@ -187,8 +186,8 @@ extension Switchboard {
         }
     }
 
-    /// Takes a channel that listens. Should the system close it, as it does after some errors of single connections, another
-    /// one is opened in its place.
+    /// Stores the listening channel, and reopens it if the OS closes it, as happens after some errors on individual
+    /// connections.
     private func keep(_ channel: any Channel) {
         let isLeaving = state.withLock { state in
             state.listener = channel
@@ -218,7 +217,6 @@ extension Switchboard {
         }
     }
 
-    /// What listens now.
     var listener: (any Channel)? { state.withLock { $0.listener } }
 
     private func leave() {

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a certificate says of itself, as far as it explains why a peer refuses it.
+/// The certificate fields needed to explain why a peer rejects it.
 struct CertificateFacts: Hashable {
-    /// What a certificate may be used for, if it says so at all.
+    /// An extended key usage.
     enum Purpose: Hashable {
         case servers, clients
     }
 
-    /// Whose it is and who signed it, in words: `CN=a, O=example`.
+    /// Distinguished names, such as `CN=a, O=example`.
     var subject: String
     var issuer: String
     /// In seconds since 1970.
@@ -18,16 +18,16 @@ struct CertificateFacts: Hashable {
 }
 
 extension CertificateFacts {
-    /// Reads the certificate itself; its dates are known.
+    /// Parses a certificate whose validity dates are already known.
     ///
-    /// - Returns: `nil` for what is no certificate.
+    /// - Returns: `nil` if the bytes are not a certificate.
     init?(der bytes: [UInt8], begin: Int64, end: Int64) {
         var file = DERReader(bytes[...])
         guard var certificate = file.next(DERReader.Tag.sequence).map(DERReader.init),
             var fields = certificate.next(DERReader.Tag.sequence).map(DERReader.init)
         else { return nil }
         _ = fields.next(DERReader.Tag.version)
-        // Its number, how it is signed, by whom, when it holds, whose it is, and the key.
+        // Serial number, signature algorithm, issuer, validity, subject and public key.
         guard fields.next(DERReader.Tag.integer) != nil, fields.next(DERReader.Tag.sequence) != nil,
             let issuer = fields.next(DERReader.Tag.sequence), fields.next(DERReader.Tag.sequence) != nil,
             let subject = fields.next(DERReader.Tag.sequence), fields.next(DERReader.Tag.sequence) != nil
@@ -39,7 +39,7 @@ extension CertificateFacts {
         }
     }
 
-    /// A name is a list of sets of pairs: what is told, and the text.
+    /// Formats a distinguished name, which is a sequence of sets of type-value pairs.
     private static func words(of name: ArraySlice<UInt8>) -> String {
         var sets = DERReader(name)
         var words: [String] = []
@@ -65,7 +65,7 @@ extension CertificateFacts {
         guard var list = outer.next(DERReader.Tag.sequence).map(DERReader.init) else { return nil }
         while var one = list.next(DERReader.Tag.sequence).map(DERReader.init) {
             guard one.next(DERReader.Tag.identifier).map(Array.init) == [0x55, 0x1D, 0x25] else { continue }
-            // A flag may come before the value.
+            // The `critical` flag may precede the value.
             while let (tag, content) = one.next() {
                 guard tag == DERReader.Tag.octets else { continue }
                 return usages(in: content)

@@ -13,11 +13,11 @@ internal import HubCore
 enum CertificateFault: Hashable {
     case expired(CertificateFacts)
     case notYetValid(CertificateFacts)
-    /// The certificate of its signer is in neither file.
+    /// The issuer's certificate is in neither file.
     case unknownSigner(CertificateFacts)
-    /// One end of a connection may use it, or none, and a node is either.
+    /// The certificate is not valid for both servers and clients, and a node is both.
     case oneSided(CertificateFacts)
-    /// An authority has the right name and another key.
+    /// An authority has the right name but a different key.
     case wrongSignature(CertificateFacts)
 
     /// Follows the chain upwards from the node's certificate.
@@ -30,7 +30,7 @@ enum CertificateFault: Hashable {
     ) -> CertificateFault? {
         guard let own = chain.first else { return nil }
         var one = own
-        // A chain that leads in a circle ends as well.
+        // Bounded, in case the chain has a cycle.
         for _ in 0...(chain.count + authorities.count) {
             if one.end < now { return .expired(one) }
             if one.begin > now { return .notYetValid(one) }

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Reads values of DER, the form in which certificates are signed, one after another. What does not fit ends it.
+/// Reads consecutive values of DER, the encoding of certificates, and stops at malformed input.
 struct DERReader {
-    /// The sorts of values that are looked for.
     enum Tag {
         static let integer: UInt8 = 0x02
         static let octets: UInt8 = 0x04
@@ -32,7 +31,7 @@ struct DERReader {
         return (tag, bytes.prefix(length))
     }
 
-    /// The next value, if it is of this sort; else nothing is read.
+    /// Reads the next value only if it has this tag.
     mutating func next(_ tag: UInt8) -> ArraySlice<UInt8>? {
         var ahead = self
         guard let value = ahead.next(), value.tag == tag else { return nil }

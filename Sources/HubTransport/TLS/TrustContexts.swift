@@ -10,19 +10,19 @@
 internal import HubCore
 internal import NIOSSL
 
-/// A node's certificates, ready for both ends of a connection: TLS 1.3 only, and each end must show a certificate.
+/// A node's client and server contexts for mutual TLS, version 1.3 only.
 struct TrustContexts: Sendable {
     let listener: NIOSSLContext
     let dialer: NIOSSLContext
     /// The node's own certificate, to explain why a peer refused it.
     let own: NIOSSLCertificate?
-    /// When the first certificate of the node's chain ends, in seconds since 1970.
+    /// The earliest expiry in the node's chain, in seconds since 1970.
     let end: Int64?
 
-    /// Reads the files anew.
+    /// Loads the files.
     ///
-    /// - Parameter node: whose certificate it has to be, and peers that trust the same authority have to take it; `nil`
-    ///   if they shall find out themselves.
+    /// - Parameter node: if given, checks that the certificate names this node and that peers with the same authority
+    ///   would accept it.
     /// - Throws: ``HubError`` with ``HubError/Code/untrusted``, which names the file and the reason.
     init(files: TLSFiles, of node: NodeName?) throws(HubError) {
         let chain = try TrustFile(files.certificateChain).certificates()
@@ -46,7 +46,7 @@ struct TrustContexts: Sendable {
         if let node { try check(chain, authorities, files, of: node) }
     }
 
-    /// The chain is checked by TLS, the name by the hello: a host name says nothing about a node.
+    /// TLS verifies the chain and the hello verifies the name, because a host name does not identify a node.
     private static func context(
         _ configuration: TLSConfiguration, _ authority: [NIOSSLCertificate]
     ) throws -> NIOSSLContext {
@@ -57,7 +57,7 @@ struct TrustContexts: Sendable {
         return try NIOSSLContext(configuration: configuration)
     }
 
-    /// Says now what peers would say later.
+    /// Fails early if peers would reject the certificate.
     private func check(
         _ chain: [NIOSSLCertificate], _ authorities: [NIOSSLCertificate], _ files: TLSFiles, of node: NodeName
     ) throws(HubError) {

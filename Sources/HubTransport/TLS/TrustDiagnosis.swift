@@ -11,12 +11,12 @@ internal import HubCore
 internal import NIOCore
 internal import NIOSSL
 
-/// Says in the words of an operator why TLS failed.
+/// Translates TLS errors into reasons that an operator can act on.
 ///
-/// The end that refuses a certificate is only told that its check failed; the certificate itself is there and its dates
-/// tell the rest. The end that is refused gets an alert, in TLS 1.3 after its own handshake was complete.
+/// The rejecting side learns only that verification failed, so it infers the reason from the certificate's dates. The
+/// rejected side gets an alert, which in TLS 1.3 arrives after its own handshake has completed.
 enum TrustDiagnosis {
-    /// The loss behind an error of a connection; `peer` and `own` are the certificates, where they are known.
+    /// Classifies a connection error; `peer` and `own` are the certificates, if known.
     static func loss(
         _ error: any Error, peer: NIOSSLCertificate?, own: NIOSSLCertificate?, isEstablished: Bool
     ) -> LinkLoss {
@@ -36,8 +36,7 @@ enum TrustDiagnosis {
         return error is ChannelError && isEstablished ? .closedByPeer : .failed(text)
     }
 
-    /// Whether the system says that the other end is gone: a process that ends with something unread resets its
-    /// connections.
+    /// Whether the error means that the peer is gone; a process that exits with unread data resets its connections.
     static func isEnd(_ error: any Error) -> Bool {
         guard let code = (error as? IOError)?.errnoCode else { return false }
         return code == ECONNRESET || code == EPIPE

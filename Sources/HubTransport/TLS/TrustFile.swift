@@ -4,13 +4,13 @@ internal import Foundation
 internal import HubCore
 internal import NIOSSL
 
-/// One of the files with which a node proves who it is: PEM, whichever way an editor saved it.
+/// A PEM certificate or key file, in any common text encoding.
 struct TrustFile {
     let path: String
     private let bytes: [UInt8]
     /// With the line ends and the encoding that the parser expects.
     private let text: String
-    /// What the file holds, in the words of its own first lines: `CERTIFICATE`, `EC PRIVATE KEY`.
+    /// The labels of the PEM blocks, such as `CERTIFICATE` or `EC PRIVATE KEY`.
     private let labels: [String]
 
     /// - Throws: ``HubError`` with ``HubError/Code/untrusted``, which names the file and why it cannot be read.
@@ -23,7 +23,7 @@ struct TrustFile {
             throw .unusable(path, "\(error)", cause: error)
         }
         bytes = file.bytes
-        // What stands around the blocks may be in any encoding.
+        // Text outside the PEM blocks may be in any encoding.
         let lines = (file.text ?? String(decoding: bytes, as: UTF8.self)).split(whereSeparator: \.isNewline)
             .map { $0.trimmingCharacters(in: .whitespaces) }
         text = lines.joined(separator: "\n") + "\n"
@@ -61,7 +61,7 @@ struct TrustFile {
         }
     }
 
-    /// What the file is in place of what belongs there, and how to make PEM of it.
+    /// Describes what the file contains instead of `label`, and how to convert it to PEM.
     private func misfit(for label: String) -> String {
         guard labels.isEmpty else { return "holds \(labels.joined(separator: ", ").escaped), and no \(label)" }
         guard bytes.contains(where: { !Character(UnicodeScalar($0)).isWhitespace }) else { return "is empty" }

@@ -4,11 +4,11 @@ internal import NIOCore
 internal import NIOEmbedded
 internal import NIOSSL
 
-/// A connection of a node with itself, in memory: what a peer with the same authority will say to its certificate.
+/// An in-memory TLS handshake of a node with itself, to test whether peers will accept its certificate.
 ///
-/// The library that judges is the one that peers use, so nothing is refused here that they would take.
+/// Peers use the same TLS library, so this rejects nothing that a peer with the same authority would accept.
 enum TrustRehearsal {
-    /// - Returns: why one of the ends refused the other.
+    /// - Returns: the handshake error, if any.
     static func fault(with trust: TrustContexts) -> (any Error)? {
         let (dialer, listener) = (EmbeddedChannel(), EmbeddedChannel())
         defer { for end in [dialer, listener] { finish(end) } }
@@ -25,7 +25,7 @@ enum TrustRehearsal {
         }
     }
 
-    /// Carries what each end writes to the other, until both are silent.
+    /// Forwards bytes between the channels until neither has output.
     private static func exchange(_ one: EmbeddedChannel, _ other: EmbeddedChannel) throws {
         var isBusy = true
         while isBusy {
@@ -39,7 +39,7 @@ enum TrustRehearsal {
         }
     }
 
-    /// Ends a channel at once: nobody is there for a goodbye.
+    /// Closes a channel without waiting for a TLS shutdown.
     private static func finish(_ end: EmbeddedChannel) {
         end.pipeline.fireChannelInactive()
         end.close(promise: nil)

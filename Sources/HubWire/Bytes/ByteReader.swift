@@ -6,7 +6,7 @@
 package struct ByteReader {
     private let memory: UnsafeRawBufferPointer
     private let end: Int
-    /// How many bytes into the memory the next read begins; what a ``WireFault`` reports.
+    /// The position of the next read, as reported in a ``WireFault``.
     package private(set) var offset: Int
 
     /// A reader of `memory` that begins after its first `start` bytes.
@@ -101,30 +101,30 @@ extension ByteReader {
 }
 
 extension ByteReader {
-    /// The next `count` bytes, where they lie.
+    /// The next `count` bytes, without copying.
     package mutating func raw(_ count: Int) throws(WireFault) -> UnsafeRawBufferPointer {
         let start = try advance(by: count)
         return UnsafeRawBufferPointer(rebasing: memory[start..<offset])
     }
 
-    /// A varint length not above `limit`, then so many bytes, where they lie.
+    /// Reads a varint length of at most `limit`, and returns that many bytes without copying.
     package mutating func prefixed(limit: Int = .max) throws(WireFault) -> UnsafeRawBufferPointer {
         try raw(try length(limit: limit))
     }
 
-    /// A varint length not above `limit`, then a reader of so many bytes; this reader moves past them.
+    /// Reads a varint length of at most `limit`, and returns a reader of that many bytes, which this one skips.
     package mutating func prefixedReader(limit: Int = .max) throws(WireFault) -> ByteReader {
         let start = try advance(by: try length(limit: limit))
         return ByteReader(memory, start..<offset)
     }
 
-    /// Everything up to the end, where it lies.
+    /// All remaining bytes, without copying.
     package mutating func rest() -> UnsafeRawBufferPointer {
         defer { offset = end }
         return UnsafeRawBufferPointer(rebasing: memory[offset..<end])
     }
 
-    /// A varint length not above `limit`, then so many bytes of UTF-8.
+    /// Reads a varint length of at most `limit`, then that many bytes of UTF-8.
     package mutating func text(limit: Int = .max) throws(WireFault) -> String {
         let start = offset
         let source = try prefixed(limit: limit)
@@ -132,7 +132,7 @@ extension ByteReader {
         return text
     }
 
-    /// A text of any length, of which at most `limit` bytes are kept, cut between scalars.
+    /// Reads a string of any length, and truncates it to `limit` bytes at a scalar boundary.
     package mutating func text(cutTo limit: Int) throws(WireFault) -> String {
         try text().cut(toBytes: limit)
     }

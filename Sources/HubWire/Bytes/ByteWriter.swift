@@ -6,18 +6,16 @@ package struct ByteWriter: Sendable {
 
     package init() { bytes = [] }
 
-    /// A writer whose first `capacity` bytes cost no allocation.
     package init(capacity: Int) {
         bytes = []
         bytes.reserveCapacity(max(0, capacity))
     }
 
-    /// Goes on where `bytes` ends.
     package init(appendingTo bytes: consuming [UInt8]) { self.bytes = bytes }
 
     package var count: Int { bytes.count }
 
-    /// Forgets what was written and keeps the memory.
+    /// Clears the bytes and keeps the capacity.
     package mutating func removeAll() { bytes.removeAll(keepingCapacity: true) }
 }
 
@@ -76,8 +74,8 @@ extension ByteWriter {
 extension ByteWriter {
     /// What `body` writes, preceded by its length as a varint.
     ///
-    /// One byte is kept for the length; only a body of 128 bytes or more is moved, within the same memory.
-    /// If `body` throws, the writer is as it was.
+    /// One byte is reserved for the length, so only a body of 128 bytes or more has to be shifted. If `body` throws,
+    /// the writer is unchanged.
     @inline(__always)
     package mutating func lengthPrefixed(
         _ body: (inout ByteWriter) throws(WireFault) -> Void
@@ -114,20 +112,20 @@ extension ByteWriter {
         }
     }
 
-    /// Keeps a place for a `u32` that ``patch(_:at:)`` fills in.
+    /// Reserves space for a `u32` that ``patch(_:at:)`` fills in.
     package mutating func reserveLength() -> Int {
         let mark = bytes.count
         u32(0)
         return mark
     }
 
-    /// Fills in a place that ``reserveLength()`` gave.
+    /// Fills in the space reserved by ``reserveLength()``.
     package mutating func patch(_ value: UInt32, at mark: Int) {
         guard mark >= 0, mark <= bytes.count - 4 else { return }
         bytes.withUnsafeMutableBytes { $0.storeBytes(of: value.bigEndian, toByteOffset: mark, as: UInt32.self) }
     }
 
-    /// Forgets everything after the first `count` bytes.
+    /// Discards everything after the first `count` bytes.
     package mutating func truncate(to count: Int) {
         let surplus = bytes.count - max(0, count)
         if surplus > 0 { bytes.removeLast(surplus) }

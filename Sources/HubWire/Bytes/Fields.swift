@@ -6,7 +6,7 @@ internal import HubCore
 // of newer versions, each a tag, a length and bytes, that an older node skips.
 
 extension ByteWriter {
-    /// The byte length of what `body` writes, then what it writes: known fields in their order.
+    /// Writes the known fields from `body`, prefixed with their byte length.
     @inline(__always)
     package mutating func fields(
         _ body: (inout ByteWriter) throws(WireFault) -> Void
@@ -25,9 +25,9 @@ extension ByteReader {
     /// A reader of the fields that follow; this reader moves past them, to the payload.
     package mutating func fields() throws(WireFault) -> ByteReader { try prefixedReader() }
 
-    /// Moves past a field that older versions skip, if it comes next.
+    /// Consumes the extension field with this tag, if it comes next.
     ///
-    /// - Returns: whether it did.
+    /// - Returns: whether the field was present.
     package mutating func takesExtensionField(_ tag: UInt64) throws(WireFault) -> Bool {
         var ahead = self
         guard !ahead.isAtEnd, try ahead.varint() == tag else { return false }
@@ -36,7 +36,7 @@ extension ByteReader {
         return true
     }
 
-    /// The text in a field that older versions skip, if it comes next.
+    /// Reads the string in the extension field with this tag, if it comes next.
     package mutating func text(ofExtensionField tag: UInt64) throws(WireFault) -> String? {
         var ahead = self
         guard !ahead.isAtEnd, try ahead.varint() == tag else { return nil }

@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// What the UTF-8 bytes of a name are, by the rule of ``HubCore/TextName/validate()``: 1 to 255 of them, and no control
-/// character.
+/// Classifies a name's bytes by the rule of ``HubCore/TextName/validate()``: 1 to 255 UTF-8 bytes without control
+/// characters.
 enum NameBytes {
     /// A valid name that is ASCII, as nearly all are.
     case ascii
-    /// A valid name, if it is UTF-8 at all.
+    /// A non-ASCII name, valid if it is well-formed UTF-8.
     case other
     /// Empty, too long, or with a control character.
     case invalid
@@ -24,7 +24,7 @@ enum NameBytes {
         }
     }
 
-    /// Eight bytes at a time, the last eight overlapping the ones before: two names are read with every call.
+    /// Checks eight bytes at a time, with an overlapping last word, because every call decodes two names.
     private static func isPrintableASCII(_ bytes: UnsafeRawBufferPointer) -> Bool {
         guard bytes.count >= 8 else { return bytes.allSatisfy { $0 >= 0x20 && $0 < 0x7F } }
         var offset = 0
@@ -35,7 +35,7 @@ enum NameBytes {
         return isPrintableASCII(bytes.loadUnaligned(fromByteOffset: bytes.count - 8, as: UInt64.self))
     }
 
-    /// Adding 1 carries 7F, and adding 60 carries everything from 20 on, into the high bit of the same byte.
+    /// Adding 0x01 sets a byte's high bit only for 0x7F; adding 0x60 sets it for 0x20 and above.
     private static func isPrintableASCII(_ word: UInt64) -> Bool {
         let high: UInt64 = 0x8080_8080_8080_8080
         guard word & high == 0 else { return false }

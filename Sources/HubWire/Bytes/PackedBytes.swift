@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// A few words put together on the stack: appending each of them to an array costs more than encoding it.
+/// A stack buffer that batches a few fields, because appending each to an array costs more than encoding it.
 struct PackedBytes: ~Copyable {
     private let memory: UnsafeMutableRawBufferPointer
     private(set) var count = 0
 
-    /// More than any use of it writes.
+    /// Larger than any caller needs.
     static let capacity = 96
 
     fileprivate init(_ memory: UnsafeMutableRawBufferPointer) { self.memory = memory }

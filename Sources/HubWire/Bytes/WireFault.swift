@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Bytes that break a rule of the wire: which rule, and where.
+/// A violation of the wire format, and its position.
 package struct WireFault: Error, Hashable, Sendable, CustomStringConvertible {
     package var rule: Rule
     /// How many bytes into the frame or buffer the reader was.
@@ -17,7 +17,7 @@ package struct WireFault: Error, Hashable, Sendable, CustomStringConvertible {
 extension WireFault {
     /// The rules of frames and envelopes.
     package enum Rule: String, Hashable, Sendable, CaseIterable {
-        /// Something was announced that the bytes do not hold.
+        /// The input ends before the announced data.
         case truncated
         /// Bytes follow where nothing may follow.
         case trailingBytes
@@ -31,7 +31,7 @@ extension WireFault {
         case overLimit
         /// A name is empty, too long or holds a control character.
         case invalidName
-        /// A field has a value that no version gives it.
+        /// A field has a value that no version defines.
         case invalidField
         /// A frame is shorter than its own type and stream id.
         case frameTooShort
@@ -39,11 +39,11 @@ extension WireFault {
         case frameTooLong
         /// A frame has a type that may not be skipped and is not known.
         case unknownFrame
-        /// A frame came that only an admitted peer may send.
+        /// A peer that is not admitted yet sent a frame that requires admission.
         case notAdmitted
         /// A `Hello` does not begin with the magic bytes.
         case wrongMagic
-        /// What was stored is of a version that only a later release knows.
+        /// Stored data has a format version from a later release.
         case laterVersion
     }
 }

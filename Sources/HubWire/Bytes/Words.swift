@@ -2,7 +2,7 @@
 
 package import HubCore
 
-// How the words of the vocabulary are packed, in envelopes and messages alike.
+// The encoding of core types, shared by envelopes and messages.
 
 extension ByteWriter {
     /// - Throws: ``WireFault`` with ``WireFault/Rule/invalidName`` for a name that no peer would accept.
@@ -21,7 +21,7 @@ extension ByteWriter {
         return true
     }
 
-    /// `nil` as an empty text, which is no name.
+    /// Writes `nil` as an empty string, which is never a valid name.
     package mutating func optionalName(_ name: (some TextName)?) throws(WireFault) {
         guard let name else { return u8(0) }
         try self.name(name)
@@ -106,7 +106,7 @@ extension ByteReader {
 }
 
 extension TextName {
-    /// A name as its bytes came.
+    /// Validates and decodes a name.
     init(wire bytes: UnsafeRawBufferPointer, at start: Int) throws(WireFault) {
         switch NameBytes(bytes) {
         case .ascii:
@@ -121,7 +121,7 @@ extension TextName {
 }
 
 extension String {
-    /// A string of bytes that are known to be ASCII; below 16 of them nothing is allocated, nor anything checked again.
+    /// Creates a string from known ASCII bytes; fewer than 16 need no allocation or revalidation.
     fileprivate init(ascii source: UnsafeRawBufferPointer) {
         self.init(unsafeUninitializedCapacity: source.count) { text in
             UnsafeMutableRawBufferPointer(text).copyMemory(from: source)

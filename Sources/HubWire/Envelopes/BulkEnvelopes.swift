@@ -5,7 +5,7 @@ package struct BulkChunk: Hashable, Sendable {
     package var transfer: UInt64
     /// Counts the chunks of a transfer from 0, without a gap.
     package var index: UInt64
-    /// The size of the whole transfer, in each chunk the same.
+    /// The size of the whole transfer, repeated in each chunk.
     package var totalBytes: UInt64
     package var isLast: Bool
 
@@ -39,7 +39,7 @@ extension BulkChunk: Envelope {
     private static let lastBit: UInt8 = 1
 }
 
-/// How far the receiver of a bulk transfer is.
+/// The receiver's progress in a bulk transfer.
 package struct BulkAcknowledgement: Hashable, Sendable {
     package var transfer: UInt64
     /// The number of chunks received without a gap.
@@ -57,7 +57,7 @@ package struct BulkAcknowledgement: Hashable, Sendable {
         case goOn = 0
         /// Everything arrived.
         case complete = 1
-        /// The receiver does not want it; also what a verdict of a newer version is read as.
+        /// The receiver rejects the transfer; unknown verdicts from newer versions also decode as this.
         case refused = 2
     }
 }

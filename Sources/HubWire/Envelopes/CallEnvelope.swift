@@ -2,7 +2,7 @@
 
 package import HubCore
 
-/// A call or a cast: to whom, which method, under which id, and how long its caller waits. The arguments follow it.
+/// The header of a call or cast: target, method, request id and timeout. The arguments follow it.
 package struct CallEnvelope: Hashable, Sendable {
     package var hub: HubID
     package var child: ChildID
@@ -10,15 +10,15 @@ package struct CallEnvelope: Hashable, Sendable {
     package var method: UInt32
     package var request: RequestID
     package var mode: CallMode
-    /// How long the caller still waits; at most ``HubCore/Limits/remainingTimeNanoseconds``, never negative.
+    /// The time until the caller's deadline, from 0 to ``HubCore/Limits/remainingTimeNanoseconds``.
     package var remainingNanoseconds: Int64
     /// The turns that wait for this call.
     package var chain: [TurnID]
     /// A receiver ignores bits it does not know.
     package var flags: UInt8
-    /// The call is for the copy of the process that waits there to take over.
+    /// The call is addressed to the passive replica on the receiving node.
     package static var forCopy: UInt8 { 1 }
-    /// The caller's tracing context, if it has one. A node that knows no tracing skips it.
+    /// The caller's tracing context, if any. Nodes without tracing support skip it.
     package var trace: [UInt8] = []
     private static var traceField: UInt64 { 2 }
 
@@ -77,7 +77,7 @@ extension CallEnvelope: Envelope {
     }
 }
 
-/// The byte in front of a mode's epochs, of which it says what need not be written.
+/// Flags that precede a call mode's epochs and say which of them are present.
 private struct ModeBits: OptionSet {
     let rawValue: UInt8
     /// Without it the mode is `first`, and only the hint can follow.

@@ -2,10 +2,10 @@
 
 package import HubCore
 
-/// A ping, and the pong that gives it back unchanged.
+/// A ping, or the pong that echoes it.
 package struct PingEnvelope: Hashable, Sendable {
     package var number: UInt64
-    /// The pinging node's own elapsed time; it means nothing to the other.
+    /// The pinging node's monotonic time, opaque to the peer.
     package var sentNanoseconds: Int64
 
     package init(_ number: UInt64, sentNanoseconds: Int64) {
@@ -30,18 +30,16 @@ extension PingEnvelope: Envelope {
     }
 }
 
-/// Says which machine of a node the message that follows is for.
+/// Identifies the state machine that the following message is for.
 package struct MachineEnvelope: Hashable, Sendable {
     package var machine: Machine
 
     package init(_ machine: Machine) { self.machine = machine }
 
     package enum Machine: Hashable, Sendable {
-        /// The one of the node.
         case node
-        /// The one of this hub.
         case hub(HubID)
-        /// One that only a newer version has; its messages are counted and dropped.
+        /// A machine known only to newer versions; its messages are counted and dropped.
         case other(UInt8)
     }
 }
@@ -68,13 +66,13 @@ extension MachineEnvelope: Envelope {
         case 1: machine = .hub(try fields.name())
         case let number:
             machine = .other(number)
-            return  // How its fields go on is not known, only where they end.
+            return  // Unknown layout: skip the remaining fields.
         }
         try fields.skipExtensionFields()
     }
 }
 
-/// The living sender was declared dead and goes on under a new incarnation; the ids of its calls stay as they are.
+/// The sender was wrongly declared dead and continues under a new incarnation; its request ids are unchanged.
 package struct IncarnationNotice: Hashable, Sendable {
     package var old: Incarnation
     package var new: Incarnation
@@ -101,10 +99,10 @@ extension IncarnationNotice: Envelope {
     }
 }
 
-/// The last frame of a connection that its sender closes in good order.
+/// The last frame of a gracefully closed connection.
 package struct Goodbye: Hashable, Sendable {
     package var reason: Reason
-    /// For people: at most 512 bytes, escaped.
+    /// Human-readable and escaped, at most 512 bytes.
     package var text: String
 
     package init(_ reason: Reason, text: String = "") {
@@ -118,13 +116,13 @@ package struct Goodbye: Hashable, Sendable {
         case unspecified = 0
         /// The node is shutting down.
         case leaving = 1
-        /// A newer connection of the pair takes the place of this one.
+        /// A newer connection between the same nodes replaces this one.
         case superseded = 2
         /// The peer broke a rule of the protocol.
         case fault = 3
         /// The connection was not used.
         case idle = 4
-        /// Another living node has the peer's name.
+        /// Another running node has the peer's name.
         case nameTaken = 5
         /// The peer's incarnation was declared dead.
         case deadIncarnation = 6

@@ -2,27 +2,27 @@
 
 internal import HubCore
 
-/// The packed part at the beginning of a frame's payload; what follows it in the frame is a value and is left alone.
+/// The header at the start of a frame's payload; the rest of the payload is an opaque value.
 ///
 /// Known fields in a fixed order after a byte length, then fields of newer versions, which are skipped.
 package protocol Envelope: Hashable, Sendable {
     /// Appends the envelope.
     ///
-    /// - Throws: ``WireFault`` if a peer would refuse it (a name or a list is out of bounds); what was appended until
-    ///   then may remain, unless a frame is being written, which takes all of itself back.
+    /// - Throws: ``WireFault`` if a name or list is out of bounds, so that a peer would reject it. Partial output may
+    ///   remain, except within a frame, which is rolled back as a whole.
     func encode(into writer: inout ByteWriter) throws(WireFault)
 
     /// Reads the envelope and leaves the reader at what follows it.
     ///
-    /// - Throws: ``WireFault``; the connection is beyond repair.
+    /// - Throws: ``WireFault``; the connection must then be closed.
     init(from reader: inout ByteReader) throws(WireFault)
 }
 
 extension ByteWriter {
     /// Appends a frame of an envelope and the bytes that follow it.
     ///
-    /// - Throws: ``WireFault`` if the frame is longer than `limit` or a peer would refuse the envelope; the writer is
-    ///   then as it was.
+    /// - Throws: ``WireFault`` if the frame is longer than `limit` or a peer would reject the envelope; the writer is
+    ///   then unchanged.
     package mutating func frame(
         _ type: FrameType, stream: UInt64 = 0, limit: Int = Limits.frameBytes, _ envelope: some Envelope,
         payload: [UInt8] = []

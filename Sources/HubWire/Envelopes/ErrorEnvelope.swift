@@ -2,9 +2,9 @@
 
 package import HubCore
 
-/// The call of this stream id failed. What follows it is the error's own bytes if its type is registered.
+/// Reports that the call with this stream id failed. The encoded error follows if its type is registered.
 package struct ErrorEnvelope: Hashable, Sendable {
-    /// Of the activation that answered; none if no activation did.
+    /// The epoch of the activation that answered, or `.none` if none did.
     package var epoch: Epoch
     package var failure: Failure
 
@@ -14,7 +14,7 @@ package struct ErrorEnvelope: Hashable, Sendable {
     }
 
     package enum Failure: Hashable, Sendable {
-        /// The gate, or the node, did not execute the sending or cannot say whether it did.
+        /// The gate or the node did not execute this attempt, or cannot tell whether it did.
         case refusal(Refusal)
         /// The library failed.
         case hub(HubFailure)
@@ -99,7 +99,7 @@ extension ErrorEnvelope.Failure {
         }
     }
 
-    /// What a newer version adds at the end of `details` is left unread.
+    /// Ignores any fields that newer versions append to `details`.
     fileprivate init(kind: UInt8, from details: inout ByteReader) throws(WireFault) {
         switch kind {
         case 0:
@@ -115,7 +115,7 @@ extension ErrorEnvelope.Failure {
             let type = try details.text(cutTo: Limits.errorTypeBytes)
             self = .described(type: type, text: try details.text(cutTo: Limits.errorTextBytes))
         default:
-            // A kind of failure that a newer version knows: whether the call was executed cannot be told.
+            // A failure kind from a newer version, so the call's outcome is unknown.
             self = .hub(
                 HubFailure(
                     code: HubError.Code.refused.number, outcome: .unknown,

@@ -44,7 +44,7 @@ extension Hello: Envelope {
 /// The answer to a `Hello` that is not admitted.
 package struct RefusalEnvelope: Hashable, Sendable {
     package var refusal: HandshakeRefusal
-    /// For people: at most 512 bytes, and escaped, because it comes from a peer that was not admitted.
+    /// Human-readable, at most 512 bytes, and escaped because it comes from a peer that was not admitted.
     package var text: String
 
     package init(_ refusal: HandshakeRefusal, text: String = "") {

@@ -2,7 +2,7 @@
 
 package import HubCore
 
-/// Gives a method of a kind the number under which calls on this connection name it.
+/// Assigns the number by which calls on this connection refer to a method.
 package struct MethodDefinition: Hashable, Sendable {
     /// Below ``HubCore/Limits/methodsPerConnection``.
     package var number: UInt32

@@ -33,7 +33,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// A refusal; one that only a newer version knows is `unknown`, which promises nothing.
+    /// Reads a refusal; one from a newer version becomes `unknown`, which makes no claim about execution.
     mutating func refusal() throws(WireFault) -> Refusal {
         switch try u8() {
         case 1: .redirect(try route())

@@ -4,7 +4,7 @@ package import HubCore
 
 /// The call of this stream id was executed. The result follows it.
 package struct ReplyEnvelope: Hashable, Sendable {
-    /// Of the activation that answered.
+    /// The epoch of the activation that answered.
     package var epoch: Epoch
     /// No bit has a meaning yet; a receiver ignores those it does not know.
     package var flags: UInt8

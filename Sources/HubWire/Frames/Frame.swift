@@ -2,7 +2,7 @@
 
 /// What a frame carries. The numbers never change.
 package enum FrameType: UInt8, Hashable, Sendable, CaseIterable {
-    /// Who I am; the first frame of either side.
+    /// Identifies the sender; the first frame from each side.
     case hello = 1
     /// The handshake is refused: code and text.
     case refusal = 2
@@ -18,15 +18,15 @@ package enum FrameType: UInt8, Hashable, Sendable, CaseIterable {
     case cancel = 7
     case ping = 8
     case pong = 9
-    /// Gives a kind and a method a number for as long as this connection lives; comes before the number is used.
+    /// Assigns a number to a method for the lifetime of the connection; sent before the number is used.
     case defineMethod = 10
     case bulkChunk = 11
     case bulkAcknowledgement = 12
     /// A message between the machines of two nodes.
     case machine = 13
-    /// The living sender took a new incarnation.
+    /// The sender took a new incarnation without restarting.
     case incarnation = 14
-    /// The sender closes in good order, and says why.
+    /// The sender is closing gracefully, and gives a reason.
     case goodbye = 15
 
     /// Types that a receiver skips if it does not know them; every other unknown type ends the connection.

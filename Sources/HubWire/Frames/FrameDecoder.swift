@@ -2,32 +2,32 @@
 
 internal import HubCore
 
-/// Cuts frames out of bytes: `u32 length, u8 type, varint stream id, payload`, the length counting what follows it.
+/// Decodes frames: `u32 length, u8 type, varint stream id, payload`, where the length excludes itself.
 ///
-/// It keeps no bytes. Whoever reads the connection keeps what was not consumed, which a limit bounds: length and type
-/// are judged as soon as they are there, before the rest is awaited.
+/// The caller buffers unconsumed bytes. That buffer is bounded, because the length and type are validated as soon as
+/// they arrive, before the rest of the frame.
 package struct FrameDecoder: Hashable, Sendable {
     /// Whether the peer was admitted. Until then only a `hello` or a `refusal` of 4 KiB is decoded.
     package var admitted: Bool
 
     package init(admitted: Bool = false) { self.admitted = admitted }
 
-    /// What the beginning of the bytes holds.
+    /// The result of one decoding step.
     package enum Step {
         /// A frame, and how many bytes it took.
         case frame(Frame, consumed: Int)
         /// A whole frame of a type that is skipped, and how many bytes it took.
         case skipped(type: UInt8, consumed: Int)
-        /// Nothing whole: at least so many bytes are missing.
+        /// The frame is incomplete: at least this many bytes are missing.
         case needMore(Int)
     }
 
-    /// The most bytes that one frame may count, its length field aside.
+    /// The maximum frame size, excluding the length field.
     package var limit: Int { admitted ? Limits.frameBytes : Limits.handshakeFrameBytes }
 
     /// Decodes the first frame of `bytes`.
     ///
-    /// - Throws: ``WireFault``; the connection is beyond repair.
+    /// - Throws: ``WireFault``; the connection must then be closed.
     package func next(in bytes: UnsafeRawBufferPointer) throws(WireFault) -> Step {
         guard bytes.count >= Self.lengthBytes else { return .needMore(Self.lengthBytes - bytes.count) }
         var reader = ByteReader(bytes)
@@ -45,7 +45,7 @@ package struct FrameDecoder: Hashable, Sendable {
         return .frame(Frame(type: type, stream: stream, payload: body.rest()), consumed: whole)
     }
 
-    /// The type of a number, `nil` for one to be skipped.
+    /// Validates a frame type, and returns `nil` if the frame is to be skipped.
     private func judge(_ number: UInt8) throws(WireFault) -> FrameType? {
         if let type = FrameType(rawValue: number) {
             guard admitted || type.precedesAdmission else { throw WireFault(.notAdmitted, at: Self.lengthBytes) }

@@ -6,7 +6,7 @@ extension ByteWriter {
     /// Appends a frame whose payload `body` writes.
     ///
     /// - Throws: ``WireFault`` with ``WireFault/Rule/frameTooLong`` if it exceeds `limit`, or what `body` throws; the
-    ///   writer is then as it was.
+    ///   writer is then unchanged.
     package mutating func frame(
         _ type: FrameType, stream: UInt64, limit: Int = Limits.frameBytes,
         body: (inout ByteWriter) throws(WireFault) -> Void
@@ -21,9 +21,9 @@ extension ByteWriter {
         try endFrame(from: mark, limit: limit)
     }
 
-    /// Writes the head of a frame whose length ``endFrame(from:limit:)`` will know.
+    /// Writes a frame header, whose length ``endFrame(from:limit:)`` fills in.
     ///
-    /// - Returns: Where the frame begins; to be given up, it is ``truncate(to:)``.
+    /// - Returns: The frame's offset; pass it to ``truncate(to:)`` to discard the frame.
     mutating func beginFrame(_ type: FrameType, stream: UInt64) -> Int {
         let mark = count
         packed { head in
@@ -34,7 +34,7 @@ extension ByteWriter {
         return mark
     }
 
-    /// Fills in the length of a frame, or takes the frame back if that is above `limit`.
+    /// Fills in a frame's length, or discards the frame if it exceeds `limit`.
     mutating func endFrame(from mark: Int, limit: Int) throws(WireFault) {
         let length = count - mark - 4
         guard length <= limit else {

@@ -2,11 +2,11 @@
 
 internal import HubCore
 
-// Rows go over the wire in columns: what lies beside each other in a column is alike, so that little has to be said.
-// Each column begins with its byte length and may end with fields of a newer version.
+// Rows are sent as columns, because adjacent values in a column are similar and encode compactly. Each column starts
+// with its byte length and may end with extension fields.
 //
-// Columns are written straight from the rows, and read side by side, row by row: most messages have one row, and an array
-// for each of its columns would cost more than all else.
+// Columns are written directly from the rows and read in lockstep. Most messages have one row, so allocating an array
+// per column would dominate the cost.
 
 extension ByteWriter {
     /// A column of `values`, each written by `body`.
@@ -18,7 +18,7 @@ extension ByteWriter {
         }
     }
 
-    /// No rows: of all their columns the lengths alone, each nothing.
+    /// Writes an empty table: a row count of zero and a zero length for each column.
     mutating func noRows(columns: Int) {
         packed { words in
             words.u8(UInt8(columns) + 1)
@@ -26,7 +26,7 @@ extension ByteWriter {
         }
     }
 
-    /// A count, then columns of so many rows.
+    /// Writes the row count that precedes the columns.
     mutating func rowCount(_ count: Int) throws(WireFault) {
         guard count <= Limits.peerRows else { throw WireFault(.overLimit, at: self.count) }
         varint(UInt64(count))
@@ -34,7 +34,7 @@ extension ByteWriter {
 
     mutating func names(_ names: [some TextName]) throws(WireFault) { try self.names(of: names) { $0 } }
 
-    /// Names of rows, each as how many bytes it shares with the one before, and the rest.
+    /// Writes each name as the length of the prefix shared with the previous one, and the suffix.
     mutating func names<Row>(of rows: [Row], _ name: (Row) -> some TextName) throws(WireFault) {
         var previous = ""
         try column(rows) { writer, row throws(WireFault) in
@@ -47,7 +47,7 @@ extension ByteWriter {
         }
     }
 
-    /// - Returns: whether it is a name; else nothing was written.
+    /// - Returns: whether the name is valid; if not, nothing was written.
     private mutating func shorten(_ name: UnsafeRawBufferPointer, after previous: UnsafeRawBufferPointer) -> Bool {
         guard NameBytes(name) != .invalid else { return false }
         let most = min(name.count, previous.count)
@@ -61,7 +61,7 @@ extension ByteWriter {
 
     mutating func stamps(_ stamps: [Stamp]) throws(WireFault) { try self.stamps(of: stamps) { $0 } }
 
-    /// Stamps of those rows that have one, each as how far it is from the one before, and whose it is.
+    /// Writes each non-nil stamp as a time delta from the previous one, and its incarnation.
     mutating func stamps<Row>(of rows: [Row], _ stamp: (Row) -> Stamp?) throws(WireFault) {
         var minters = ShortIndex<Incarnation>()
         var previous: UInt64 = 0
@@ -90,7 +90,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// A column of so many values.
+    /// Reads a column of `count` values.
     mutating func column<Value>(
         _ count: Int, _ body: (inout ByteReader) throws(WireFault) -> Value
     ) throws(WireFault) -> [Value] {
@@ -102,13 +102,13 @@ extension ByteReader {
         return values
     }
 
-    /// Whether nothing follows but columns of nothing, and no fields of a newer version.
+    /// Whether only empty columns follow, without extension fields.
     func holdsNoRows() -> Bool {
         var ahead = self
         return ahead.rest().allSatisfy { $0 == 0 }
     }
 
-    /// How many rows the columns that follow have: each takes at least a byte in each.
+    /// Reads the row count, which cannot exceed the remaining bytes because each row takes at least one.
     mutating func rowCount() throws(WireFault) -> Int { try count(limit: Limits.peerRows) }
 
     mutating func names<Name: TextName>(_ count: Int) throws(WireFault) -> [Name] {
@@ -130,12 +130,12 @@ extension ByteReader {
     }
 }
 
-/// Names as they are read one after the other.
+/// Reads a column of prefix-compressed names.
 struct NameColumn {
     var reader: ByteReader
-    /// The bytes of the name before where they came, if it shared none with the one before it.
+    /// The previous name in the input buffer, if it had no shared prefix.
     private var whole: UnsafeRawBufferPointer?
-    /// Else what it shared, and its rest; as long as the longest name once it is needed.
+    /// Otherwise the reassembled previous name; allocated on first use, at the maximum name length.
     private var built: [UInt8] = []
     private var length = 0
 
@@ -168,7 +168,7 @@ struct NameColumn {
     }
 }
 
-/// Stamps as they are read one after the other.
+/// Reads a column of delta-encoded stamps.
 struct StampColumn {
     var reader: ByteReader
     private var minters = ShortIndex<Incarnation>()
@@ -190,7 +190,7 @@ struct StampColumn {
     }
 }
 
-/// Numbers as they are read one after the other.
+/// Reads a column of delta-encoded numbers.
 struct NumberColumn {
     var reader: ByteReader
     private var previous: UInt64 = 0
@@ -203,14 +203,14 @@ struct NumberColumn {
     }
 }
 
-/// What a column writes once, and by its place from then on. Mostly that is one thing, or a few: they are compared, and
-/// only more are hashed.
+/// Interns values that a column writes once and then refers to by index. There are usually few, so it searches linearly
+/// and switches to hashing only when there are many.
 struct ShortIndex<Key: Hashable> {
     private var first: Key?
     private var others: [Key] = []
-    /// Of all, once they are many.
+    /// The index of every key, built once there are more than `few`.
     private var places: [Key: Int] = [:]
-    /// Of the row before, which is mostly that of the next.
+    /// The previous row's index, which the next row usually shares.
     private var last = 0
 
     private static var few: Int { 8 }
@@ -220,10 +220,10 @@ struct ShortIndex<Key: Hashable> {
     /// - Precondition: below ``count``.
     subscript(place: Int) -> Key { place == 0 ? first ?? others[0] : others[place - 1] }
 
-    /// In the order of their places.
+    /// In index order.
     var keys: [Key] { first.map { [$0] + others } ?? [] }
 
-    /// The place of a key, which is put at the end if it has none.
+    /// Returns the index of a key, appending the key if it is new.
     mutating func place(of key: Key) -> (place: Int, isNew: Bool) {
         if let known = find(key) {
             last = known
@@ -238,7 +238,7 @@ struct ShortIndex<Key: Hashable> {
         return (last, true)
     }
 
-    /// Without a look whether it has a place: for who only asks for the keys of places.
+    /// Appends without checking for duplicates; for readers, which look up only by index.
     mutating func append(_ key: Key) {
         if first == nil { first = key } else { others.append(key) }
     }
@@ -252,7 +252,7 @@ struct ShortIndex<Key: Hashable> {
     }
 }
 
-/// A difference as a number that is small if the difference is, whichever its sign.
+/// ZigZag encoding: maps small differences of either sign to small unsigned numbers.
 private func zigzag(_ difference: UInt64) -> UInt64 {
     (difference << 1) ^ UInt64(bitPattern: Int64(bitPattern: difference) >> 63)
 }

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// Wishes as columns: ids, stamps, origins, and of the running ones kinds, arguments and what few of them have.
+// Desired children as columns: ids, stamps, origins, and for running ones kinds, arguments and optional fields.
 
 extension ByteWriter {
     mutating func wishes(_ wishes: [DesiredChild]) throws(WireFault) {
@@ -24,14 +24,14 @@ extension ByteWriter {
         }
     }
 
-    /// In a field that older versions skip, and that is left out where no child has one.
+    /// Writes revisions as an extension field, which callers omit if no child has one.
     mutating func revisions(of children: [Child]) {
         var field = ByteWriter()
         for child in children { field.varint(UInt64(max(0, child.revision))) }
         extensionField(RevisionColumn.tag, field.bytes)
     }
 
-    /// After the revisions, in a field that is left out where no child has such a time.
+    /// Writes idle timeouts as an extension field after the revisions, unless no child has one.
     mutating func idleTimes(of children: [Child]) {
         guard children.contains(where: { $0.idle != nil }) else { return }
         var field = ByteWriter()
@@ -39,7 +39,7 @@ extension ByteWriter {
         extensionField(IdleColumn.tag, field.bytes)
     }
 
-    /// Kinds once each and then by place, arguments, and for those that have any metadata, tags and a shutdown time.
+    /// Writes the distinct kinds, then each child's kind index, arguments, and any metadata, tags and shutdown time.
     mutating func children(_ children: [Child]) throws(WireFault) {
         var kinds = ShortIndex<ProcessKind>()
         for child in children { _ = kinds.place(of: child.kind) }
@@ -128,7 +128,7 @@ extension ByteReader {
     }
 }
 
-/// Revisions of children as they are read one after the other.
+/// Reads a column of child revisions.
 struct RevisionColumn {
     static let tag: UInt64 = 19
     private var reader: ByteReader
@@ -144,7 +144,7 @@ struct RevisionColumn {
     mutating func next() throws(WireFault) -> Int { Int(clamping: try reader.varint()) }
 }
 
-/// How long children may go without a call, as it is read one after the other.
+/// Reads a column of idle timeouts.
 struct IdleColumn {
     static let tag: UInt64 = 20
     private var reader: ByteReader
@@ -164,7 +164,7 @@ struct IdleColumn {
     }
 }
 
-/// Children as they are read one after the other.
+/// Reads children from their columns.
 struct ChildColumns {
     private let kinds: [ProcessKind]
     private var chosen: ByteReader
@@ -198,7 +198,7 @@ struct ChildColumns {
     }
 }
 
-/// What a wish is and has, in a byte.
+/// Flags for a desired child's state and optional fields.
 struct DesiredTraits: OptionSet {
     let rawValue: UInt8
 
@@ -230,7 +230,7 @@ struct DesiredTraits: OptionSet {
         if wish.hasSince { insert(.hasSince) }
     }
 
-    /// A policy that only a newer version knows restarts always, as the default does.
+    /// An unknown policy from a newer version decodes as the default, `permanent`.
     var restart: RestartPolicy { RestartPolicy(rawValue: rawValue >> 1 & 3) ?? .permanent }
 }
 

@@ -5,7 +5,7 @@ package import HubCore
 extension HubMessage {
     /// Appends the message.
     ///
-    /// - Throws: ``WireFault`` if a peer would refuse it; what was appended until then remains.
+    /// - Throws: ``WireFault`` if a peer would reject the message; partial output remains.
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
             switch self {
@@ -43,13 +43,13 @@ extension HubMessage {
 
     /// Reads a message and leaves the reader at what follows it.
     ///
-    /// - Throws: ``WireFault``; the connection is beyond repair.
+    /// - Throws: ``WireFault``; the connection must then be closed.
     package init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let tag = try fields.u8()
         guard let known = try Self.known(tag, &fields) else {
-            self = .unknown(tag <= Self.lastTag ? .max : tag)  // the largest stands for a part of a known sort
-            return  // How its fields go on is not known, only where they end.
+            self = .unknown(tag <= Self.lastTag ? .max : tag)  // `.max`: a known tag with an unknown inner message
+            return  // Unknown layout: skip the remaining fields.
         }
         self = known
         try fields.skipExtensionFields()

@@ -2,8 +2,8 @@
 
 internal import HubCore
 
-// Each answer has a length of its own: what a newer version says of a child, in a way that this one does not know, is left
-// out, as if it had been lost. The asking node asks again, and at its deadline it says that nobody knows.
+// Each answer is length-prefixed, so an unknown one from a newer version is skipped as if it had been lost. The
+// requesting node retries, and reports an unknown outcome at its deadline.
 
 extension ItemAnswer {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
@@ -21,7 +21,7 @@ extension ItemAnswer {
         }
     }
 
-    /// `nil` for what only a newer version knows.
+    /// Returns `nil` for an answer known only to newer versions.
     init?(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let place = try fields.u8()

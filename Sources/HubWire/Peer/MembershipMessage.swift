@@ -19,7 +19,7 @@ extension MembershipMessage {
     package init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let refutation = try fields.varint()
-        // A standing of a newer version serves nothing that this one knows of.
+        // Treat an unknown standing from a newer version as not serving.
         let standing = Standing(rawValue: try fields.u8()) ?? .joining
         let sender = Sender(refutation: refutation, standing: standing, digest: try fields.u64())
         var inner = try fields.fields()
@@ -108,7 +108,7 @@ extension MembershipMessage.Body {
             self = .verdict(number: number, MembershipMessage.Verdict(rawValue: try reader.u8()) ?? .unknown)
         default:
             self = .unknown(tag)
-            return  // How its fields go on is not known, only where they end.
+            return  // Unknown layout: skip the remaining fields.
         }
         try reader.skipExtensionFields()
     }

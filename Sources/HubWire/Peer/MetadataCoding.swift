@@ -2,10 +2,10 @@
 
 internal import HubCore
 
-// Metadata and tags, as they travel with a wish. Keys are written in their order, so that equal metadata are equal bytes.
+// The metadata and tags of a desired child. Keys are sorted, so that equal metadata encodes to equal bytes.
 
 extension ByteWriter {
-    /// - Throws: ``WireFault`` with ``WireFault/Rule/overLimit`` for more than any child may have.
+    /// - Throws: ``WireFault`` with ``WireFault/Rule/overLimit`` if the metadata is too large or too deep.
     mutating func metadata(_ metadata: [String: MetadataValue]) throws(WireFault) {
         let start = count
         try fields { writer throws(WireFault) in try writer.entries(metadata, depth: Limits.metadataDepth) }

@@ -35,7 +35,7 @@ extension MoveMessage {
         try fields.skipExtensionFields()
     }
 
-    /// About an instance that is made in secret; nodes that make none skip it.
+    /// Marks a move whose new instance is created in advance; nodes without that feature skip the field.
     private static let hiddenField: UInt64 = 16
 }
 
@@ -59,7 +59,7 @@ extension HandedState {
         }
     }
 
-    /// Of an instance that met another one; nodes that merge none skip it, and the state with it.
+    /// Marks the state of a conflicting instance; nodes that cannot merge ignore the field and the state.
     fileprivate static let rivalField: UInt64 = 16
 
     init(from reader: inout ByteReader) throws(WireFault) {

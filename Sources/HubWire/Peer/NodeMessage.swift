@@ -5,7 +5,7 @@ package import HubCore
 extension NodeMessage {
     /// Appends the message.
     ///
-    /// - Throws: ``WireFault`` if a peer would refuse it; what was appended until then remains.
+    /// - Throws: ``WireFault`` if a peer would reject the message; partial output remains.
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
             switch self {
@@ -20,7 +20,7 @@ extension NodeMessage {
 
     /// Reads a message and leaves the reader at what follows it.
     ///
-    /// - Throws: ``WireFault``; the connection is beyond repair.
+    /// - Throws: ``WireFault``; the connection must then be closed.
     package init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         switch try fields.u8() {
@@ -28,7 +28,7 @@ extension NodeMessage {
             self = .membership(try MembershipMessage(from: &fields))
             try fields.skipExtensionFields()
         case let tag:
-            self = .unknown(tag)  // How its fields go on is not known, only where they end.
+            self = .unknown(tag)  // Unknown layout: skip the remaining fields.
         }
     }
 }

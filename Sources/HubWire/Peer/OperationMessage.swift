@@ -31,7 +31,7 @@ extension OperationMessage {
         }
     }
 
-    /// Where a child is to run; an older node that decides changes nothing then.
+    /// The target node of a move; an older deciding node ignores it and changes nothing.
     private static let hostField: UInt64 = 16
 
     /// `nil` for a message, or a sort of work, that only a newer version knows.
@@ -62,7 +62,7 @@ extension OperationMessage {
     }
 }
 
-// The chain came later: in a field that older versions skip.
+// The call chain is an extension field, which older versions skip.
 extension OperationRequest {
     private static var chainField: UInt64 { 17 }
 
@@ -83,7 +83,7 @@ extension OperationRequest {
     }
 }
 
-// So did the nodes that a strategy named: an older node that decides names an owner of its own.
+// The nodes chosen by a strategy are an extension field; an older deciding node picks the owner itself.
 extension OperationRequest {
     private static var placementField: UInt64 { 18 }
 
@@ -182,7 +182,7 @@ extension OperationRequest {
         self.isDeclared = isDeclared
     }
 
-    /// In the place of a policy for existing children; versions that do not know it refuse those.
+    /// Sent in place of the existing-child policy; older versions read it as `refuse`.
     private static var declared: UInt8 { 2 }
 
     private static var longestNanoseconds: UInt64 { UInt64(Limits.remainingTimeNanoseconds) }
@@ -220,7 +220,7 @@ extension ChangeItem {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.name(child)
         writer.stamp(known)
-        // Versions that know no restart change nothing.
+        // Older versions ignore the restart bit.
         writer.u8((metadata == nil ? 0 : 1) | (tags == nil ? 0 : 2) | (isRestart ? 4 : 0))
         if let metadata { try writer.metadata(metadata) }
         if let tags { try writer.tags(tags) }

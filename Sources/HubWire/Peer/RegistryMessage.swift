@@ -82,7 +82,7 @@ extension RegistryMessage.Body {
         case 9: self = .relayAsked(try reader.name())
         default:
             self = .unknown(tag)
-            return  // How its fields go on is not known, only where they end.
+            return  // Unknown layout: skip the remaining fields.
         }
         try reader.skipExtensionFields()
     }
@@ -137,7 +137,7 @@ extension Receipt {
 }
 
 extension ByteWriter {
-    /// Of these there are thousands: some are packed at a time.
+    /// Packs several digests per append, because there are thousands.
     fileprivate mutating func digests(_ buckets: [BucketDigest]) throws(WireFault) {
         let most = PackedBytes.capacity / 13
         try fields { writer in

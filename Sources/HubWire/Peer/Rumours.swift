@@ -108,7 +108,7 @@ extension ByteReader {
         var fields = try fields()
         var statement = Statement(life: try fields.life(), born: try fields.stamp())
         let flags = try fields.u8()
-        // A newer version may set others: what those bring along comes after all that is known here.
+        // Newer versions may set other flags, whose data follows all known fields.
         statement.isDraining = flags & 1 != 0
         statement.isClosed = flags & 8 != 0
         if flags & 2 != 0 { statement.succeeds = try fields.incarnation() }

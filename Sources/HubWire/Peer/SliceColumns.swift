@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// Ranges of a slice and keys of wishes as columns.
+// The column encoding of slice ranges and of the keys of desired children.
 
 extension ByteWriter {
     mutating func hubLife(_ life: HubLife) throws(WireFault) {
@@ -110,8 +110,8 @@ extension ByteReader {
         case 4: .passive
         case 5: .starting
         case 6: .idle
-        // What a newer version does with it keeps others from starting it, and sends nobody there. What it has to say of
-        // a new status comes in a column of its own, after those that are known.
+        // An unknown status from a newer version keeps others from starting the child, but attracts no calls. Any data
+        // for a new status goes in its own column, after the known ones.
         default: .idle
         }
     }
@@ -144,7 +144,7 @@ extension ByteReader {
 }
 
 extension StampColumn {
-    /// From when a wish of this stamp counts: never later than its stamp.
+    /// Reads the `since` of a desired child, clamped to its stamp.
     mutating func nextStart(of stamp: Stamp) throws(WireFault) -> Stamp {
         let start = try next()
         return start > .zero ? min(start, stamp) : stamp
@@ -152,13 +152,13 @@ extension StampColumn {
 }
 
 extension DesiredKey {
-    /// Beside what is desired: the stamp from which the wish counts is not its own, and among those that follow.
+    /// Set in the desired-state byte if `since` differs from the stamp and is in the next column.
     fileprivate static let sinceBit: UInt8 = 128
     fileprivate var hasSince: Bool { version.since != version.stamp }
 }
 
 extension SliceRow {
-    /// In the place of a status: there is no copy any more.
+    /// The status code of a removed copy.
     fileprivate static let gone: UInt8 = 255
 }
 

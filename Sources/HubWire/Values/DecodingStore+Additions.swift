@@ -1,26 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Items that the bytes do not hold in the form in which a type asks for them: they are added behind the others, and
-/// whoever reads them finds nothing special.
+/// Synthesized items, for when a type requests a form that the input does not have. They are appended to the tape and
+/// read like any other item.
 extension DecodingStore {
     struct Additions {
         struct Addition {
-            /// Its place on the tape.
+            /// Its index on the tape.
             let first: Int
-            /// What it stands for, or the map in which the key is missing.
+            /// The original item, or the map in which the key is missing.
             let source: Int
             let key: (any CodingKey)?
         }
 
         fileprivate var all: [Addition] = []
-        /// Byte strings that were listed, by their places.
+        /// Maps the index of a byte string to that of its synthesized array.
         fileprivate var lists: [Int: Int] = [:]
 
-        /// The addition that a place is in; `nil` if it is of the bytes.
+        /// The addition that contains an index; `nil` if the item is from the input.
         func last(upTo place: Int) -> Addition? { all.last { $0.first <= place } }
     }
 
-    /// A byte string as an array of numbers: so is a sequence read that was written as `[UInt8]` or `Data`.
+    /// Expands a byte string into an array, so that other sequences can decode a `[UInt8]` or `Data`.
     func listed(_ place: Int) throws -> Int {
         if let known = additions.lists[place] { return known }
         let (string, offset) = (item(place), tape.offset(of: place))
@@ -34,7 +34,7 @@ extension DecodingStore {
         return array
     }
 
-    /// A null in the place of a value that a map does not have.
+    /// Synthesizes a null for a missing key.
     func missing(_ key: any CodingKey, in map: Int) -> Int {
         guard map < tape.items.count else { return map }
         additions.all.append(Additions.Addition(first: tape.items.count, source: map, key: key))

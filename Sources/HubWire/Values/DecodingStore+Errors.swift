@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Inside a type's `init(from:)` errors are the standard library's, since types catch those. Each carries the
-/// `ValueError` that the caller of the codec gets.
+/// Errors inside `init(from:)` are `DecodingError`s, because types catch those. Each wraps the `ValueError` that the
+/// codec's caller receives.
 extension DecodingStore {
     @inline(never)
     func mismatch(_ type: Any.Type, at index: Int) -> DecodingError {
@@ -25,13 +25,13 @@ extension DecodingStore {
     @inline(never)
     func context(_ reason: ValueError.Reason, at index: Int, key: (any CodingKey)? = nil) -> DecodingError.Context {
         let path = path(to: index)
-        // A key that is missing belongs to the error's text, while the context's path ends where it was looked for.
+        // The error's text includes a missing key, but the context's path ends at its container.
         let full = key.map { path + [$0] } ?? path
         let error = ValueError(reason, offset: tape.offset(of: index), path: PathKey.text(full))
         return DecodingError.Context(codingPath: path, debugDescription: error.description, underlyingError: error)
     }
 
-    /// The keys and indices that lead to a place: found by walking down from the whole value, only when somebody asks.
+    /// Computes an item's coding path on demand, by walking down from the root.
     func path(to target: Int) -> [any CodingKey] {
         guard target < tape.items.count else { return [] }
         if let addition = additions.last(upTo: target) {
@@ -62,7 +62,7 @@ extension DecodingStore {
         return element
     }
 
-    /// Gives the value's place also for a place inside the key: the walk ends there.
+    /// Returns the value's index even if the target is inside the key, which ends the walk.
     private func stepIntoMap(_ map: Int, _ target: Int, _ steps: inout [any CodingKey]) -> Int {
         var key = map &+ 1
         while Int(item(Int(item(key).next)).next) <= target { key = Int(item(Int(item(key).next)).next) }

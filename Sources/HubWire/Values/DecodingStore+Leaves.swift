@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension DecodingStore {
-    /// Reads any value: directly if its type is one item, else as the type says.
+    /// Reads a leaf type directly, and any other type through its `init(from:)`.
     ///
-    /// `unsafeBitCast` is safe where the two types have just been found to be the same. Nothing here is a `T?`: the run
-    /// time would look that type up at each call.
+    /// `unsafeBitCast` is safe because the types were just compared. `T?` is avoided, because the runtime would look up
+    /// its metadata on every call.
     @inline(__always)
     func readValue<T: Decodable>(_ type: T.Type, at index: Int) throws -> T {
-        // No type below is larger: most structs are through after one comparison.
+        // All types below fit in 16 bytes, so most structs skip them with one comparison.
         if MemoryLayout<T>.size <= 16 {
             if T.self == Int.self { return unsafeBitCast(try integer(index) as Int, to: T.self) }
             if T.self == String.self { return unsafeBitCast(try text(index), to: T.self) }
@@ -34,13 +34,13 @@ extension DecodingStore {
         return try readListed(type, at: index)
     }
 
-    /// Bytes, which may also stand there as a list of numbers: other sequences of them are written so.
+    /// Reads a byte string or an array of numbers, which is how other byte sequences are encoded.
     private func bytes(_ index: Int, for type: Any.Type) throws -> [UInt8] {
         if item(content(index)).kind == .array { return try elements(index, integer) }
         return [UInt8](try byteString(index, for: type))
     }
 
-    /// The elements of an array that are one item each.
+    /// Reads an array of scalars.
     private func elements<E>(_ index: Int, _ read: (Int) throws -> E) throws -> [E] {
         let array = try container(.array, at: index)
         var elements: [E] = []

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Values that are one item. The places are of the tape.
+/// Decoding of scalars. Indices refer to the tape.
 ///
-/// Numbers are taken as JSON has them, which knows only one sort: a whole one from a float that is exactly that, a float
-/// from any number, rounded.
+/// As in JSON, number types are interchangeable: an integer decodes from a float with exactly that value, and a float
+/// decodes from any number, with rounding.
 extension DecodingStore {
     func integer<T: FixedWidthInteger>(_ index: Int) throws -> T {
         let place = content(index)
@@ -26,7 +26,7 @@ extension DecodingStore {
         throw unfit(at: place)
     }
 
-    /// The number that the bytes under a tag are; `nil` if it does not fit.
+    /// Decodes a bignum; `nil` if it does not fit.
     private func bignum<T: FixedWidthInteger>(_ index: Int, for type: Any.Type) throws -> T? {
         let string = item(index &+ 1)
         guard string.isBytes else { throw mismatch(type, at: index) }
@@ -57,7 +57,7 @@ extension DecodingStore {
         return rounded
     }
 
-    /// The float that is next to a whole number.
+    /// Converts an integer to the nearest float.
     private func float<F: BinaryFloatingPoint>(_ place: Int) throws -> F {
         let item = item(place)
         let value: F

@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One value being decoded: its tape, shared by all containers that types hold.
+/// The state for decoding one value, shared by all its containers.
 ///
-/// The tape points into the input. When the call ends it is emptied, and whoever still holds a container finds nothing.
+/// The tape points into the input. It is cleared when decoding ends, so an escaped container finds no items.
 final class DecodingStore {
     let leaves: [LeafTable.Leaf]
     let limits: ValueLimits
     private let sharedInfo: UserInfo
     private(set) lazy var userInfo: [CodingUserInfoKey: Any] = sharedInfo().mapValues { $0 }
-    // Unchecked for speed: every access is one load or store, and no code of a type runs within one.
+    // Unchecked for speed: every access is one load or store, and runs no user code.
     @exclusivity(unchecked) var tape: Tape
     @exclusivity(unchecked) private var scopes = 0
     @exclusivity(unchecked) private var stack = StackFloor()
-    /// What types asked for and the bytes do not hold as such.
     var additions = Additions()
 
     init(
@@ -28,9 +27,9 @@ final class DecodingStore {
 
     // MARK: Values
 
-    /// Lets the type read itself.
+    /// Calls the type's `init(from:)`.
     func readScope<T: Decodable>(_ type: T.Type, at index: Int) throws -> T {
-        // A type may ask for itself in its own place for ever; the stack is finite.
+        // A type can recurse on the same item indefinitely, so guard against stack overflow.
         guard scopes < limits.depth &* 4 &+ 4, !stack.isReached(afterTypes: scopes) else {
             throw refusal(.tooDeep, at: index)
         }
@@ -39,7 +38,7 @@ final class DecodingStore {
         return try T(from: ValueReader(store: self, index: index))
     }
 
-    // MARK: Places
+    // MARK: Items
 
     @inline(__always)
     func checked(_ index: Int) throws -> Int {
@@ -49,7 +48,7 @@ final class DecodingStore {
 
     func item(_ index: Int) -> Tape.Item { tape.items.base[index] }
 
-    /// The item under all tags but those that make a byte string an integer.
+    /// Skips all tags except bignum tags, and returns the index of the item under them.
     @inline(__always)
     func content(_ index: Int) -> Int {
         var index = index
@@ -79,7 +78,7 @@ final class DecodingStore {
         throw mismatch(kind == .map ? [String: Any].self : [Any].self, at: place)
     }
 
-    /// The key of a map that has one, if it is text.
+    /// The key of a single-entry map, if it is a string.
     func onlyName(in map: Int) -> String? {
         guard map < tape.items.count, item(map).count == 1, item(map &+ 1).isText else { return nil }
         return tape.string(item(map &+ 1))
@@ -89,7 +88,7 @@ final class DecodingStore {
         guard map < tape.items.count else { return }
         let end = Int(tape.items.base[map].next)
         var key = map &+ 1
-        // The body makes a user's key, and a key that holds the decoder could outlive it.
+        // `body` creates a user-defined key, which could keep the decoder beyond its lifetime.
         while key < end, key < tape.items.count {
             let item = tape.items.base[key]
             if item.isText { body(tape.string(item)) }

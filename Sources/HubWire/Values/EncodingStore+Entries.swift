@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Entries: a pair of a map, an element of an array, the one value of an open place.
+/// Writing entries: map pairs, array elements and single values.
 extension EncodingStore {
-    /// Writes a key and then, at the tail, what the closure writes: exactly one item.
+    /// Writes a key and its value; the closure must write exactly one item at the tail.
     @inline(__always)
     func putPair(_ handle: Handle, _ name: String, _ write: (_ frame: Int, _ place: Int32) throws -> Void) throws {
         let gap = try enter(handle)
@@ -22,7 +22,7 @@ extension EncodingStore {
         if gap >= 0 { splice(from: before.start, to: gap, replacing: 0, of: index) }
     }
 
-    /// Writes what the closure writes, exactly one item, behind the last element of an array.
+    /// Appends an array element; the closure must write exactly one item.
     @inline(__always)
     func putElement(_ handle: Handle, _ write: (_ frame: Int, _ place: Int32) throws -> Void) throws {
         let gap = try enter(handle)
@@ -39,13 +39,13 @@ extension EncodingStore {
         if gap >= 0 { splice(from: before.start, to: gap, replacing: 0, of: index) }
     }
 
-    /// Writes what the closure writes, exactly one item, into a place that has no value yet.
+    /// Fills an open frame; the closure must write exactly one item.
     @inline(__always)
     func putSingle(_ handle: Handle, _ write: (_ frame: Int, _ place: Int32) throws -> Void) throws {
         let gap = try enter(handle)
         let index = Int(handle.index)
         guard frames.base[index].kind == .open else { throw error(.placeTaken, in: index) }
-        // At the tail, the byte that keeps the place is the last one.
+        // At the tail, the last byte is the placeholder.
         if gap < 0 { bytes.count &-= 1 }
         let before = mark
         do {
@@ -59,7 +59,7 @@ extension EncodingStore {
         if gap >= 0 { splice(from: before.start, to: frames.base[index].head, replacing: 1, of: index) }
     }
 
-    /// Makes an open place a map or an array, or finds that it is one already.
+    /// Turns an open frame into a map or array, unless it already is one.
     func openPlace(_ handle: Handle, as kind: Frame.Kind) -> Handle {
         guard isLive(handle) else {
             fail(.containerClosed)
@@ -94,7 +94,7 @@ extension EncodingStore {
         return opened(nested)
     }
 
-    /// A frame that was just added: if it is at the tail, it is written to without moving anything.
+    /// Makes a new frame current if it is at the tail, so that writing to it moves nothing.
     func opened(_ nested: Handle) -> Handle {
         let index = Int(nested.index)
         if frames.base[index].end == bytes.count { current = index }
@@ -111,7 +111,7 @@ extension EncodingStore {
         return index >= scope && index >= 0 && index < frames.count && frames.base[index].serial == handle.serial
     }
 
-    /// Prepares a frame for an entry: −1 when the tail is its end, else where its end is.
+    /// Prepares a frame for an entry, and returns its end offset, or −1 if it ends at the tail.
     @inline(__always)
     private func enter(_ handle: Handle) throws -> Int {
         let index = Int(handle.index)
@@ -126,7 +126,7 @@ extension EncodingStore {
         var walk = current
         while walk > index { walk = Int(frames.base[walk].parent) }
         guard walk == index else { return frames.base[index].end }
-        // Its children that are at the tail are left behind.
+        // Its descendants are about to leave the tail, so record where they end.
         walk = current
         while walk != index {
             frames.base[walk].end = bytes.count
@@ -136,7 +136,7 @@ extension EncodingStore {
         return -1
     }
 
-    /// Moves the bytes from `start` to the tail's end to where they belong, over so many bytes that are there.
+    /// Moves the bytes from `start` onward to `gap`, replacing `removed` bytes there.
     private func splice(from start: Int, to gap: Int, replacing removed: Int, of frame: Int) {
         let added = bytes.count &- start
         let piece = UnsafeMutablePointer<UInt8>.allocate(capacity: Swift.max(added, 1))

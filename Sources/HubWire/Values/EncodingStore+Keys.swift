@@ -16,10 +16,10 @@ extension EncodingStore {
         frames.base[frame].lastKey = Int32(truncatingIfNeeded: keys.count &- 1)
     }
 
-    /// Maps of up to so many keys compare each with each.
+    /// Maps with up to this many keys are checked for duplicates pairwise.
     static let few = 16
 
-    /// Whether a map got a key twice.
+    /// Whether a map has duplicate keys.
     func hasRepeats(_ frame: Int) -> Bool {
         let count = frames.base[frame].count
         if count < 2 { return false }
@@ -27,7 +27,7 @@ extension EncodingStore {
         return mayHaveDuplicate(frame) && hasDuplicateAmongFew(frame)
     }
 
-    /// Whether two keys fall into one of 64 boxes; if not, which is likely, no two are equal.
+    /// A quick filter: if no two keys share one of 64 buckets, which is likely, there are no duplicates.
     private func mayHaveDuplicate(_ frame: Int) -> Bool {
         var boxes: UInt64 = 0
         var index = Int(frames.base[frame].lastKey)
@@ -74,7 +74,7 @@ extension EncodingStore {
 
     // MARK: Coding paths
 
-    /// The keys and indices that lead to a frame; only made when somebody asks.
+    /// Computes a frame's coding path on demand.
     func path(of frame: Int) -> [any CodingKey] {
         var steps: [any CodingKey] = []
         var index = frame

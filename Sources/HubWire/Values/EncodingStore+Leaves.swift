@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension EncodingStore {
-    /// Writes the value if it is of a type that is one item, and says whether it was.
+    /// Writes the value if it has a leaf type, and returns whether it did.
     ///
-    /// Types are told apart by their metatypes: a cast through `Any` would cost more than the writing. `unsafeBitCast`
-    /// is safe where the two types have just been found to be the same.
+    /// Compares metatypes, because a cast through `Any` would cost more than the write. `unsafeBitCast` is safe because
+    /// the types were just compared.
     @inline(__always)
     func writeLeaf<T>(_ value: T) throws -> Bool {
-        // No type below is larger: most structs are through after one comparison.
+        // All types below fit in 16 bytes, so most structs skip them with one comparison.
         if MemoryLayout<T>.size <= 16 {
             if T.self == Int.self {
                 try writeSigned(Int64(unsafeBitCast(value, to: Int.self)))

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What happens when a type uses a key again: a value replaces the one before, a container goes on with the one that is
-/// there. That is what Foundation's encoders do, and what a class and its superclass with a key in common count on.
+/// Repeated keys: a value replaces the previous one, and a container continues the existing one. This matches
+/// Foundation's encoders, and a class that shares a key with its superclass relies on it.
 extension EncodingStore {
-    /// The keys of a wide map, as far as they were looked at.
+    /// An incrementally built index of a large map's keys.
     struct WideKeys {
         var numbers: [[UInt8]: Int] = [:]
         var newest = -1
@@ -11,7 +11,7 @@ extension EncodingStore {
 
     // MARK: Containers
 
-    /// The container that stands under a key already, if any does.
+    /// Reopens the existing container for a key, if there is one.
     func openAgain(_ name: String, in handle: Handle, as kind: Frame.Kind) -> Handle? {
         guard failure == nil, isLive(handle), frames.base[Int(handle.index)].lastKey >= 0 else { return nil }
         let map = Int(handle.index)
@@ -32,7 +32,7 @@ extension EncodingStore {
         }
         let serial = frames.base[map].serial
         var known = wideKeys[serial] ?? WideKeys()
-        wideKeys[serial] = nil  // One owner, so that nothing is copied.
+        wideKeys[serial] = nil  // Avoids copy-on-write.
         var index = Int(frames.base[map].lastKey)
         while index > known.newest {
             known.numbers.merge([Array(keyBytes(index)): index], uniquingKeysWith: Swift.max)
@@ -47,7 +47,7 @@ extension EncodingStore {
         UnsafeBufferPointer(start: bytes.base + keys.base[index].offset, count: Int(keys.base[index].length))
     }
 
-    /// A copy of the finished map or array under a key, open for more; it replaces the finished one.
+    /// Replaces the finished map or array under a key with a copy that accepts more entries.
     private func continued(_ key: Int, _ name: String, in handle: Handle, as kind: Frame.Kind) -> Handle {
         let value = keys.base[key].offset &+ Int(keys.base[key].length)
         let head = Head.read(bytes.base + value)
@@ -103,7 +103,7 @@ extension EncodingStore {
         for key in 0..<keys.count where keys.base[key].offset > offset { keys.base[key].offset &+= distance }
     }
 
-    /// Takes the older pairs out of a map that has keys twice; all that it holds is finished.
+    /// Removes the older pairs of duplicate keys from a map whose contents are all finished.
     private func removeReplaced(in map: Int) {
         var seen: Set<[UInt8]> = []
         var replaced: [Range<Int>] = []
@@ -133,7 +133,7 @@ extension EncodingStore {
         return offset &- Head.length(UInt64(truncatingIfNeeded: length))..<end(ofItem: offset &+ length)
     }
 
-    /// Behind a finished item that was written here.
+    /// The end offset of a finished item.
     private func end(ofItem start: Int) -> Int {
         var offset = start
         var left = 1

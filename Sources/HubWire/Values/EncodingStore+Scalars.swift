@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Values that are one item without any container. All are written at the tail.
+/// Encoding of scalars, which are always written at the tail.
 extension EncodingStore {
-    /// Writes any value: directly if it is one item, else as its type says.
+    /// Writes a leaf type directly, and any other type through its `encode(to:)`.
     @inline(__always)
     func writeValue<T: Encodable>(_ value: T, in frame: Int, place: Int32) throws {
         if try writeLeaf(value) { return }
@@ -32,7 +32,7 @@ extension EncodingStore {
     }
 
     private func writeBignum(_ tag: UInt64, _ value: UInt128, in frame: Int) throws {
-        // A tag is a level, and the byte string under it an item of its own.
+        // The tag counts as a nesting level, and its byte string as another item.
         if frames.base[frame].level >= limits.depth { throw error(.tooDeep, in: frame) }
         try countItems(1)
         try writeHead(Head.tag, tag)
@@ -101,7 +101,7 @@ extension EncodingStore {
         bytes.count &+= 1
     }
 
-    /// Room for so many bytes, unless the value grows beyond its limit.
+    /// Reserves `more` bytes, or throws if the value would exceed the size limit.
     @inline(__always)
     private func reserve(_ more: Int) throws {
         if bytes.capacity &- bytes.count < more { try grow(more) }
@@ -109,7 +109,7 @@ extension EncodingStore {
 
     @inline(never)
     private func grow(_ more: Int) throws {
-        // Up to a head's length too early would be wrong by a few bytes; the end is checked to the byte.
+        // Reservations overestimate by up to one head, so allow for that; the final check is exact.
         guard more <= limits.bytes &- bytes.count &+ Head.longest else { throw error(.tooLarge) }
         bytes.reserve(more)
     }

@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One value being encoded: its bytes so far and the containers that types still hold.
+/// The state for encoding one value: the output so far and the open containers.
 ///
-/// Everything is written at the tail, in the order in which it is asked for. A container begins as one byte that becomes
-/// its head when the type is done and the count is known. A write to a container that is no longer at the tail, because
-/// a sibling was opened since, goes to the tail too and is then moved into place (`splice`).
+/// All writes go to the tail, in call order. A container starts as a placeholder byte, which becomes its head once the
+/// count is known. If a container is no longer at the tail because a sibling was opened, a write to it is appended and
+/// then moved into place (`splice`).
 final class EncodingStore {
-    /// A container, or the place of a value whose type has not yet said what it is.
+    /// A container, or a slot for a value that has not chosen a container yet.
     struct Frame {
         enum Kind: UInt8 { case open, finished, map, array }
 
         var kind: Kind
-        /// The containers around what is in here, this one included.
+        /// The nesting depth, including this container.
         var level: Int32
         var parent: Int32
-        /// Tells it from earlier and later frames at the same index.
+        /// Distinguishes frames that reuse the same index.
         var serial: UInt32
         /// The newest key, or −1.
         var lastKey: Int32 = -1
-        /// Where it stands in its parent: which of `keys`, or which element.
+        /// The position in the parent: an index into `keys`, or an element index.
         var place: Int32
         var count = 0
-        /// Where its first byte is.
+        /// The start offset.
         var head: Int
-        /// Behind its last byte; only kept while the frame is not at the tail.
+        /// The end offset, maintained only while the frame is not at the tail.
         var end: Int
     }
 
@@ -35,7 +35,7 @@ final class EncodingStore {
         var previous: Int32
     }
 
-    /// A frame as types hold it, who may hold it for too long.
+    /// A reference to a frame, which user code may keep after the frame is closed.
     struct Handle {
         var index: Int32
         var serial: UInt32
@@ -48,24 +48,24 @@ final class EncodingStore {
     private let sharedInfo: UserInfo
     private(set) lazy var userInfo: [CodingUserInfoKey: Any] = sharedInfo().mapValues { $0 }
 
-    // The run-time checks of exclusive access would cost a third of all time. They would find nothing: every access below
-    // is one load, store or append, and no code of a type runs within one.
+    // Runtime exclusivity checks would take a third of the encoding time. Skipping them is safe: every access is one
+    // load, store or append, and runs no user code.
     @exclusivity(unchecked) var bytes: Scratch<UInt8>
     @exclusivity(unchecked) var frames: Scratch<Frame>
     @exclusivity(unchecked) var keys: Scratch<Key>
-    /// Where the three rows above begin: most values never need more.
+    /// The initial storage of the three buffers above, enough for most values.
     private let room: UnsafeMutableRawPointer
     /// The deepest frame at the tail; it and its parents can be written to without moving anything.
     @exclusivity(unchecked) var current = -1
-    /// The frame of the value whose `encode(to:)` runs; frames before it are not to be touched meanwhile.
+    /// The frame of the value whose `encode(to:)` is running; earlier frames must not be modified.
     @exclusivity(unchecked) var scope = -1
     @exclusivity(unchecked) private var scopes = 0
     @exclusivity(unchecked) private var items = 0
     @exclusivity(unchecked) private var serial: UInt32 = 0
-    /// Keys of wide maps that had containers opened in them, by the serial numbers of the frames.
+    /// Key indexes of large maps with nested containers, by frame serial number.
     var wideKeys: [UInt32: WideKeys] = [:]
     @exclusivity(unchecked) private var stack = StackFloor()
-    /// What went wrong where nothing could be thrown.
+    /// An error deferred from a non-throwing method.
     @exclusivity(unchecked) var failure: ValueError?
 
     init(leaves: LeafTable, userInfo: @escaping UserInfo, limits: ValueLimits) {
@@ -91,9 +91,9 @@ final class EncodingStore {
 
     // MARK: Scopes
 
-    /// Lets the type write itself, in a frame of its own at the tail.
+    /// Calls the value's `encode(to:)` with a new frame at the tail.
     func writeScope<T: Encodable>(_ value: T, in parent: Int, place: Int32) throws {
-        // A value wrapped in single-value containers nests without adding bytes; the stack is finite all the same.
+        // Single-value containers nest without adding bytes, but can still overflow the stack.
         guard scopes < limits.depth &* 4 &+ 4, !stack.isReached(afterTypes: scopes) else { throw error(.tooDeep) }
         let outer = (scope: scope, current: current, keys: keys.count)
         let handle = pushFrame(.open, in: parent, place: place)
@@ -112,7 +112,7 @@ final class EncodingStore {
         closeFrames()
     }
 
-    /// Adds a frame whose only byte is at the tail. The byte is an empty map, which is what stays if nothing is written.
+    /// Adds a frame with a placeholder byte at the tail, which encodes an empty map if nothing is written.
     func pushFrame(_ kind: Frame.Kind, in parent: Int, place: Int32) -> Handle {
         serial &+= 1
         let above = parent < 0 ? 0 : frames.base[parent].level
@@ -161,7 +161,7 @@ final class EncodingStore {
         if items > limits.elements { throw error(.tooManyElements) }
     }
 
-    /// Where everything stood before an entry was begun.
+    /// A checkpoint taken before writing an entry.
     struct Mark {
         fileprivate let bytes: Int
         fileprivate let keys: Int
@@ -174,7 +174,7 @@ final class EncodingStore {
 
     var mark: Mark { Mark(bytes: bytes.count, keys: keys.count, frames: frames.count, items: items) }
 
-    /// Forgets what was written since, so that a type may catch an error and go on.
+    /// Rolls back to a checkpoint, so that a type can catch an error and continue.
     func rewind(to mark: Mark) {
         bytes.count = mark.bytes
         keys.count = mark.keys
@@ -187,7 +187,7 @@ final class EncodingStore {
         ValueError(reason, offset: bytes.count, path: PathKey.text(path(of: frame ?? current)))
     }
 
-    /// Remembers the first thing that went wrong; whatever is encoded after that throws.
+    /// Records the first error; all later writes throw it.
     func fail(_ reason: ValueError.Reason) {
         if failure == nil { failure = error(reason) }
     }

@@ -71,7 +71,7 @@ enum Head {
         return 9
     }
 
-    /// Reads one that `write` wrote, or a float, whose bits are the argument then.
+    /// Reads a head produced by `write`, or a float, whose bits are returned as the argument.
     static func read(_ source: UnsafePointer<UInt8>) -> (major: UInt8, argument: UInt64, length: Int) {
         let information = source[0] & 0x1F
         let width = information < 24 ? 0 : 1 << Int(information &- 24)

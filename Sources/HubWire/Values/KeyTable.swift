@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Finds the keys of a wide map: numbers of keys under their hashes, with open addressing.
+/// An open-addressing hash table of key indices, for large maps.
 ///
-/// The hash is seeded anew in each process, so that nobody can choose keys that collide.
+/// The hash is seeded per process, which prevents hash flooding.
 struct KeyTable {
     private var slots: [UInt32]
     private let mask: Int
@@ -20,7 +20,7 @@ struct KeyTable {
         return hasher.finalize()
     }
 
-    /// Adds a key unless an equal one is there, which it returns.
+    /// Inserts a key, or returns the existing equal key.
     mutating func insert(_ key: Int, hash: Int, isEqual: (Int) -> Bool) -> Int? {
         var slot = hash & mask
         while slots[slot] != 0 {

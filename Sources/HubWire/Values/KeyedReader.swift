@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A map being decoded. Keys that are asked for in the order of the bytes are found without searching.
+/// A map being decoded. Keys requested in encoded order are found without a search.
 struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let store: DecodingStore
     let map: Int
@@ -8,7 +8,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     var codingPath: [any CodingKey] { store.path(to: map) }
 
     var allKeys: [Key] {
-        // Enums with payloads ask for the keys of maps that have one; `append` would look up the array's type again.
+        // Fast path for enums with payloads, which have one key; `append` would look up the array's type again.
         if let name = store.onlyName(in: map) {
             guard let key = Key(stringValue: name) else { return [] }
             return [key]
@@ -53,7 +53,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     func superDecoder(forKey key: Key) -> any Decoder { superDecoder(under: key) }
 
     private func superDecoder(under key: any CodingKey) -> any Decoder {
-        // A superclass that wrote nothing is null, and may well be able to read that.
+        // A superclass that encoded nothing gets a null, which it may be able to decode.
         let index = store.find(key.stringValue, in: map, consume: true) ?? store.missing(key, in: map)
         return ValueReader(store: store, index: index)
     }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Types that travel as one byte string instead of as their `Codable` conformance says.
+/// Types that are encoded as one byte string, bypassing their `Codable` conformance.
 ///
-/// It lets an upper layer add types of libraries that this module does not know. Meant for a handful of types: it is
-/// searched from its beginning.
+/// Higher layers use it to add types from libraries that this module does not import. Lookup is linear, so keep it to a
+/// few types.
 package struct LeafTable: Sendable {
-    /// A value's address, then what takes its bytes.
+    /// Takes a pointer to the value and a closure that consumes its bytes.
     typealias Write = @Sendable (UnsafeRawPointer, (UnsafeRawBufferPointer) throws -> Void) throws -> Void
-    /// The bytes, then uninitialized memory for the value.
+    /// Takes the bytes and uninitialized memory for the value.
     typealias Read = @Sendable (UnsafeRawBufferPointer, UnsafeMutableRawPointer) throws -> Void
 
     struct Leaf: Sendable {
@@ -18,12 +18,12 @@ package struct LeafTable: Sendable {
 
     private(set) var leaves: [Leaf] = []
 
-    /// No types but those the codec knows.
+    /// Only the codec's built-in types.
     package static let none = LeafTable()
 
     package init() {}
 
-    /// Adds a type, or replaces how it travels. Each closure sees bytes that are valid only while it runs.
+    /// Adds a type or replaces its encoding. The bytes passed to a closure are valid only during the call.
     package mutating func add<T>(
         _ type: T.Type,
         encode: @escaping @Sendable (T, (UnsafeRawBufferPointer) throws -> Void) throws -> Void,

@@ -15,10 +15,10 @@ struct PathKey: CodingKey {
         self.intValue = intValue
     }
 
-    /// The key under which a superclass stands when none is given.
+    /// The default key for a superclass.
     static let superclass = PathKey(stringValue: "super")
 
-    /// The path as one text, as in `lines[3].name`. Long and unprintable keys are cut down: they may come from a peer.
+    /// Formats a path, as in `lines[3].name`. Keys are truncated and sanitized, because they may come from a peer.
     static func text(_ path: [any CodingKey]) -> String {
         var text = ""
         for key in path.prefix(longest) {

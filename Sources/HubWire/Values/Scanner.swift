@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Reads one data item with all that it holds onto a tape and checks everything on the way, in one pass and without
-/// recursion: form, lengths, limits, UTF-8, duplicate keys.
+/// Parses one data item onto a tape in a single pass without recursion, validating structure, lengths, limits, UTF-8
+/// and key uniqueness.
 struct Scanner: ~Copyable {
-    /// Marks an open container of indefinite length. No definite one has so many items: each takes a byte.
+    /// Marks an open container of indefinite length. No real count is this high, since each item takes a byte.
     private static let indefinite = UInt32.max
     private static let none = UInt32.max
 
@@ -16,7 +16,7 @@ struct Scanner: ~Copyable {
     private var open = Scanner.none
     private var depth = 0
 
-    /// Reads the item that begins at the offset and moves the offset behind it.
+    /// Parses the item at `offset` and advances the offset past it.
     static func scan(_ input: UnsafeRawBufferPointer, at offset: inout Int, limits: ValueLimits) throws -> Tape {
         guard offset >= 0, offset < input.count, let base = input.baseAddress else {
             throw ValueError(.truncated, offset: Swift.max(0, Swift.min(offset, input.count)))
@@ -30,7 +30,7 @@ struct Scanner: ~Copyable {
 
     private init(_ input: UnsafePointer<UInt8>, from offset: Int, to end: Int, _ limits: ValueLimits) {
         self.input = input
-        // Places are kept in 32 bits, so nothing beyond the largest value is looked at.
+        // Offsets are stored in 32 bits, so ignore input beyond that range.
         self.end = Swift.min(end, ValueLimits.largest)
         self.limits = limits
         self.offset = offset
@@ -99,7 +99,7 @@ struct Scanner: ~Copyable {
         offset &+= length
     }
 
-    /// A declared length, if there are so many bytes.
+    /// Checks a declared length against the remaining input.
     @inline(__always)
     private func takeLength(_ argument: UInt64) throws -> Int {
         guard argument <= UInt64(truncatingIfNeeded: end &- offset) else { throw error(.lengthBeyondEnd) }
@@ -141,7 +141,7 @@ struct Scanner: ~Copyable {
             if initial == Head.stop { break }
             guard initial & 0xE0 == major, initial & 0x1F < 28 else { throw error(.wrongChunk) }
             let length = try takeLength(takeArgument(initial & 0x1F))
-            // Each piece of a text must be text by itself.
+            // Each chunk must be valid UTF-8 by itself.
             if major == Head.text, !TextBytes.isUTF8(input + offset, length) { throw error(.invalidUTF8) }
             tape.joined.append(input + offset, length)
             offset &+= length
@@ -161,7 +161,7 @@ struct Scanner: ~Copyable {
         try finishItem()
     }
 
-    // MARK: Containers. While one is open, `count` is the items it got and `cursor` how many it will get.
+    // MARK: Containers. While one is open, `count` is the items read and `cursor` the total expected.
 
     private mutating func openDefinite(_ kind: Tape.Item.Kind, _ start: Int, _ argument: UInt64) throws {
         let left = UInt64(truncatingIfNeeded: end &- offset)
@@ -194,7 +194,7 @@ struct Scanner: ~Copyable {
         if depth > limits.depth { throw error(.tooDeep) }
     }
 
-    /// Counts an item in the container around it, and the containers that it completes in those around them.
+    /// Counts an item in its container, and closes every container that this completes.
     @inline(__always)
     private mutating func finishItem() throws {
         while open != Self.none {

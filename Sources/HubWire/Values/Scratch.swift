@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A growing row of plain values with one owner: what an array would be without its checks on every write.
+/// A uniquely owned, growable buffer of trivial values, without the per-write checks of `Array`.
 ///
-/// Indices are not checked, so whoever holds one vouches for them.
+/// There are no bounds checks; callers must keep indices valid.
 struct Scratch<Element: BitwiseCopyable>: ~Copyable {
     private(set) var base: UnsafeMutablePointer<Element>
     private(set) var capacity: Int
     var count = 0
     private var isOwner: Bool
 
-    /// Allocates the room.
     init(capacity: Int) {
         self.capacity = Swift.max(capacity, 1)
         self.base = .allocate(capacity: self.capacity)
         self.isOwner = true
     }
 
-    /// Begins in room that somebody else has and frees, but not before this is gone, and leaves it when it is too small.
+    /// Starts in borrowed memory, which must outlive this buffer, and allocates its own when that is full.
     init(in room: UnsafeMutablePointer<Element>, capacity: Int) {
         self.capacity = capacity
         self.base = room
@@ -25,7 +24,6 @@ struct Scratch<Element: BitwiseCopyable>: ~Copyable {
 
     deinit { if isOwner { base.deallocate() } }
 
-    /// Room for so many more.
     @inline(__always)
     mutating func reserve(_ more: Int) {
         if capacity &- count < more { grow(more) }

@@ -2,12 +2,12 @@
 
 internal import CSwiftRuntime
 
-/// How far types inside types may use the stack of the thread that codes them: how much each takes is up to the type, and
-/// some threads have no more than 512 KiB.
+/// Guards nested coding against stack overflow. Stack use per level depends on the type, and some threads have only 512
+/// KiB.
 struct StackFloor {
-    /// What is left to the type that is reached last, and to whatever it calls.
+    /// The stack space reserved for the innermost type and its callees.
     private static let reserve: UInt = 128 << 10
-    /// So many types inside each other are never looked at: nearly all values have fewer.
+    /// The stack is not checked below this nesting depth, which covers nearly all values.
     private static let few = 16
 
     private var lowest: UInt?
@@ -25,7 +25,7 @@ struct StackFloor {
     private static func lowestAddress() -> UInt {
         var (begin, end): (UInt, UInt) = (0, 0)
         let here = hub_frame_address()
-        // Where the system does not say, or speaks of another stack, the number of types is the only limit.
+        // If the bounds are unavailable or belong to another stack, only the depth limit applies.
         guard _swift_stdlib_getCurrentStackBounds(&begin, &end), begin <= here, here < end else { return 0 }
         return begin + reserve
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension Tape {
-    /// Maps of up to so many keys are searched one by one.
+    /// Maps with up to this many keys are searched linearly.
     private static let few = 16
 
-    /// Whether a map that has just been read has a key twice.
+    /// Whether the map that was just parsed has duplicate keys.
     mutating func hasDuplicate(in map: Int) -> Bool {
         let count = items.base[map].count
         if count < 2 { return false }
@@ -12,7 +12,7 @@ extension Tape {
         return mayHaveDuplicate(map) && hasDuplicateAmongFew(map)
     }
 
-    /// Whether two keys fall into one of 64 boxes; if not, which is likely, no two are equal.
+    /// A quick filter: if no two keys share one of 64 buckets, which is likely, there are no duplicates.
     private func mayHaveDuplicate(_ map: Int) -> Bool {
         var boxes: UInt64 = 0
         var index = map &+ 1
@@ -54,9 +54,9 @@ extension Tape {
         return false
     }
 
-    /// The place of a key's value.
+    /// The tape index of a key's value.
     ///
-    /// - Parameter consume: whether the next key is probably wanted next, else the same one.
+    /// - Parameter consume: whether the next lookup should try the following key first, instead of this one.
     func find(_ name: UnsafeBufferPointer<UInt8>, in map: Int, consume: Bool) -> Int? {
         let item = items.base[map]
         let first = map &+ 1

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// All data items of one value in the order of the bytes, so that any of them is passed over in one step.
+/// A flat index of a value's data items in input order, in which any item can be skipped in O(1).
 ///
-/// The children of a container follow it; keys and values of a map alternate. Indefinite strings are joined, everything
-/// has been checked: what reads a tape has no form to doubt.
+/// A container is followed by its children, with map keys and values alternating. Indefinite strings are already joined
+/// and everything is validated, so readers need no structural checks.
 struct Tape: ~Copyable {
     struct Item {
         enum Kind: UInt8 {
@@ -13,21 +13,21 @@ struct Tape: ~Copyable {
         }
 
         var kind: Kind
-        /// Strings: their first byte; others: their head.
+        /// The offset of a string's content, or of any other item's head.
         var start: UInt32
-        /// The item behind this one and all that it holds. While a container is open: the container around it.
+        /// The index after this item and its descendants; while a container is open, the index of its parent.
         var next: UInt32
-        /// Integers and tags: the argument. Floats: the bits, widened to 64. Strings: the length, and for joined ones,
-        /// above it, where the head is. Containers: two numbers, see below.
+        /// Integers and tags: the argument. Floats: the bits, widened to 64. Strings: the length, plus the head's
+        /// offset in the upper half if joined. Containers: `count` and `cursor`.
         var argument: UInt64
 
-        /// Containers: their entries. Pairs count once.
+        /// The number of entries in a container; a pair counts as one.
         var count: Int {
             get { Int(argument >> 32) }
             set { argument = argument & 0xFFFF_FFFF | UInt64(truncatingIfNeeded: newValue) << 32 }
         }
 
-        /// Maps: the key that is probably wanted next. Open containers: the items still to come.
+        /// Maps: the key to try first in the next lookup. Open containers: the total number of items expected.
         var cursor: UInt32 {
             get { UInt32(truncatingIfNeeded: argument) }
             set { argument = argument & 0xFFFF_FFFF_0000_0000 | UInt64(newValue) }
@@ -45,13 +45,13 @@ struct Tape: ~Copyable {
     let input: UnsafePointer<UInt8>
     var items: Scratch<Item>
     var joined: Scratch<UInt8>
-    /// The keys of wide maps, by the maps' places.
+    /// The key tables of large maps, by tape index.
     var tables: [Int: KeyTable] = [:]
 
     init(input: UnsafePointer<UInt8>, capacity: Int) {
         self.input = input
         self.items = Scratch(capacity: capacity)
-        // Hardly any value has strings in pieces, so the first of them makes the room.
+        // Chunked strings are rare, so allocate on first use.
         self.joined = Scratch(in: .init(mutating: input), capacity: 0)
     }
 
@@ -68,7 +68,7 @@ struct Tape: ~Copyable {
         String(decoding: UnsafeBufferPointer(start: content(item), count: item.length), as: UTF8.self)
     }
 
-    /// The bytes before an item, for errors.
+    /// The byte offset of an item, for errors.
     func offset(of index: Int) -> Int {
         guard index < items.count else { return 0 }
         let item = items.base[index]

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Comparing and checking UTF-8 where it lies, without making strings of it.
+/// Compares and validates UTF-8 in place, without creating strings.
 enum TextBytes {
     typealias Bytes = UnsafePointer<UInt8>
 
-    /// A number that differs for most different texts of one length, and for all of up to eight bytes.
+    /// A cheap fingerprint for strings of equal length, collision-free below eight bytes.
     @inline(__always)
     static func print(_ text: Bytes, _ length: Int) -> UInt64 {
         if length >= 8 { return word(text) ^ (word(text + (length &- 8)) &* 0x9E37_79B9_7F4A_7C15) }
@@ -13,7 +13,7 @@ enum TextBytes {
         return UInt64(text[0]) | UInt64(text[length >> 1]) << 8 | UInt64(text[length &- 1]) << 16
     }
 
-    /// One bit of 64, chosen by a `print`.
+    /// Maps a fingerprint to one of 64 bits.
     @inline(__always)
     static func box(_ print: UInt64) -> UInt64 { 1 << ((print &* 0x9E37_79B9_7F4A_7C15) >> 58) }
 
@@ -48,7 +48,7 @@ enum TextBytes {
         return true
     }
 
-    /// How many bytes the scalar has that begins here with a byte above 0x7F; 0 when there is none.
+    /// The length of the multi-byte scalar that starts here, or 0 if it is invalid.
     private static func scalarLength(_ text: Bytes, _ left: Int) -> Int {
         let first = text[0]
         guard left >= 2 else { return 0 }

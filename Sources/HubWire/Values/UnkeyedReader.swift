@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// An array being decoded. An element that cannot be decoded is not passed over: it can be asked for as another type.
+/// An array being decoded. A failed decode does not advance, so the element can be retried as another type.
 struct UnkeyedReader: UnkeyedDecodingContainer {
     private let store: DecodingStore
     // 32 bits each, so that the container fits into an existential without a box.
@@ -50,7 +50,7 @@ struct UnkeyedReader: UnkeyedDecodingContainer {
         ValueReader(store: store, index: try take { $1 })
     }
 
-    /// The next element's place.
+    /// The next element's tape index.
     @inline(__always)
     private func element() throws -> Int {
         guard !isAtEnd else { throw store.noMoreElements(Int(array), position: Int(position)) }

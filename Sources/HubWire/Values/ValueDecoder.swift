@@ -2,8 +2,8 @@
 
 /// Reads any `Decodable` value from CBOR (RFC 8949).
 ///
-/// The bytes are checked whole before a type sees any of them: form, UTF-8, duplicate keys, limits. Indefinite lengths
-/// and longer forms than needed are accepted, unknown keys and unknown tags are skipped, `null` and `undefined` are nil.
+/// The whole input is validated first: structure, UTF-8, duplicate keys and limits. Indefinite lengths and non-shortest
+/// forms are accepted, unknown keys and tags are skipped, and `null` and `undefined` decode as nil.
 package struct ValueDecoder: Sendable {
     private let leaves: LeafTable
     private let userInfo: UserInfo
@@ -17,7 +17,7 @@ package struct ValueDecoder: Sendable {
         self.limits = limits
     }
 
-    /// Decodes the value that the bytes are, to the last one. Throws a `ValueError`.
+    /// Decodes one value that must span all the bytes. Throws a `ValueError`.
     package func decode<T: Decodable>(_ type: T.Type, from bytes: UnsafeRawBufferPointer) throws -> T {
         guard bytes.count <= limits.bytes else { throw ValueError(.tooLarge, offset: 0) }
         var offset = 0
@@ -30,13 +30,13 @@ package struct ValueDecoder: Sendable {
         return try read(type, tape)
     }
 
-    /// Decodes the value that the bytes are, to the last one. Throws a `ValueError`.
+    /// Decodes one value that must span all the bytes. Throws a `ValueError`.
     package func decode<T: Decodable>(_ type: T.Type, from bytes: [UInt8]) throws -> T {
         try bytes.withUnsafeBytes { try decode(type, from: $0) }
     }
 
-    /// Decodes the value that begins at the offset and moves the offset behind it. Throws a `ValueError` and leaves the
-    /// offset where it was.
+    /// Decodes the value at `offset` and advances the offset past it. On failure, throws a `ValueError` and leaves the
+    /// offset unchanged.
     package func decodePrefix<T: Decodable>(_ type: T.Type, from bytes: [UInt8], at offset: inout Int) throws -> T {
         try bytes.withUnsafeBytes { bytes in
             if isUnbounded, let value = WholeNumbers.read(type, from: bytes, at: &offset) { return value }
@@ -47,7 +47,7 @@ package struct ValueDecoder: Sendable {
         }
     }
 
-    /// Whether no number can be too large.
+    /// Whether any single `Int` is within the limits, which the fast path requires.
     private var isUnbounded: Bool { limits.bytes >= Head.longest && limits.elements > 0 }
 
     private func read<T: Decodable>(_ type: T.Type, _ tape: consuming Tape) throws -> T {

@@ -25,14 +25,14 @@ package struct ValueEncoder: Sendable {
         return [UInt8](UnsafeBufferPointer(start: store.bytes.base, count: store.bytes.count))
     }
 
-    /// Appends one value; what was there stays, also when it throws a `ValueError`.
+    /// Appends one value, or throws a `ValueError` and leaves `bytes` unchanged.
     package func encode<T: Encodable>(_ value: T, into bytes: inout [UInt8]) throws {
         if isUnbounded, WholeNumbers.append(value, to: &bytes) { return }
         let store = try encoded(value)
         bytes.append(contentsOf: UnsafeBufferPointer(start: store.bytes.base, count: store.bytes.count))
     }
 
-    /// Whether no number can be too large.
+    /// Whether any single `Int` is within the limits, which the fast path requires.
     private var isUnbounded: Bool { limits.bytes >= Head.longest && limits.elements > 0 }
 
     private func encoded<T: Encodable>(_ value: T) throws -> EncodingStore {

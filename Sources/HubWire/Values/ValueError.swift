@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Why a value could not be encoded or decoded, and where. It names places and never shows what stands there.
+/// An encoding or decoding failure. Its description gives the location but never the value.
 package struct ValueError: Error, Sendable, CustomStringConvertible {
     package enum Reason: Hashable, Sendable {
         // The bytes are not one well-formed data item.
@@ -25,7 +25,7 @@ package struct ValueError: Error, Sendable, CustomStringConvertible {
         /// A map has a key twice.
         case duplicateKey
 
-        // A limit.
+        // A limit was exceeded.
         case tooDeep
         case tooManyElements
         case tooLarge
@@ -33,7 +33,7 @@ package struct ValueError: Error, Sendable, CustomStringConvertible {
         // The value is not what was asked for.
         /// An item of another kind.
         case wrongType
-        /// `null` where the type has no absence.
+        /// `null` for a non-optional type.
         case missingValue
         /// A key that the type needs is not in the map.
         case missingKey
@@ -45,18 +45,18 @@ package struct ValueError: Error, Sendable, CustomStringConvertible {
         case refusedByType
 
         // A type's `encode(to:)` or `init(from:)` misuses its coder.
-        /// A second value, or a container of another kind, for one place.
+        /// A second value, or a container of another kind, was encoded in the same slot.
         case placeTaken
         /// A container was used after its value was finished, or while a value inside it was being encoded.
         case containerClosed
     }
 
     package let reason: Reason
-    /// Bytes before the place, in the input or the output.
+    /// The byte offset in the input or output.
     package let offset: Int
-    /// The keys and indices that lead to the place, as in `lines[3].name`; empty for the whole value.
+    /// The coding path, as in `lines[3].name`; empty for the root.
     package let path: String
-    /// What the type threw, if it was the type that refused. It is not shown: it may hold the value.
+    /// The error thrown by the type, if any. It is not printed, because it may contain the value.
     package let cause: (any Error)?
 
     package init(_ reason: Reason, offset: Int, path: String = "", cause: (any Error)? = nil) {
@@ -72,7 +72,7 @@ package struct ValueError: Error, Sendable, CustomStringConvertible {
 }
 
 extension ValueError {
-    /// What the caller of the codec gets for whatever a type threw.
+    /// Converts any error thrown during coding.
     init(wrapping error: any Error, offset: Int) {
         switch error {
         case let error as ValueError:

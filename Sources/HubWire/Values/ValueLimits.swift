@@ -2,9 +2,9 @@
 
 internal import HubCore
 
-/// What one value may hold. The same numbers bind the encoder and the decoder, so what one writes the other reads.
+/// Limits on one value, shared by the encoder and decoder so that every encoded value can be decoded.
 package struct ValueLimits: Hashable, Sendable {
-    /// Arrays, maps and tags inside each other.
+    /// The maximum nesting depth of arrays, maps and tags.
     package var depth: Int
     /// Data items in the whole value, keys of maps included.
     package var elements: Int
@@ -20,12 +20,11 @@ package struct ValueLimits: Hashable, Sendable {
 
     package static let standard = ValueLimits()
 
-    /// As deep as Foundation goes. Types are read by recursion; how far the stack allows that is looked at besides.
+    /// The same limit as Foundation's. Decoding is recursive, so the remaining stack is checked as well.
     private static let deepest = 512
     /// Positions are kept in 32 bits.
     static let largest = Int(Int32.max) - 16
 }
 
-/// What a type may ask of its encoder or decoder beside the value; asked for only when a type does, so that whoever
-/// owns the codec need not be owned by it.
+/// Supplies a coder's `userInfo`. It is evaluated lazily, so that the codec need not retain its owner.
 package typealias UserInfo = @Sendable () -> [CodingUserInfoKey: any Sendable]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension ValueTree {
-    /// Reads the value that the bytes are, to the last one. Throws a `ValueError`.
+    /// Decodes one value that must span all the bytes. Throws a `ValueError`.
     package init(decoding bytes: UnsafeRawBufferPointer, limits: ValueLimits = .standard) throws {
         guard bytes.count <= limits.bytes else { throw ValueError(.tooLarge, offset: 0) }
         var offset = 0
@@ -10,12 +10,12 @@ extension ValueTree {
         self.init(tape, at: 0)
     }
 
-    /// Reads the value that the bytes are, to the last one. Throws a `ValueError`.
+    /// Decodes one value that must span all the bytes. Throws a `ValueError`.
     package init(decoding bytes: [UInt8], limits: ValueLimits = .standard) throws {
         self = try bytes.withUnsafeBytes { try ValueTree(decoding: $0, limits: limits) }
     }
 
-    /// The recursion is as deep as the limit that the tape was read under.
+    /// Recursion is bounded by the depth limit under which the tape was parsed.
     private init(_ tape: borrowing Tape, at index: Int) {
         let item = tape.items.base[index]
         switch item.kind {
@@ -62,7 +62,7 @@ extension ValueTree {
         }
     }
 
-    /// The tape holds all widths as 64 bits; a float that was narrower becomes so again without loss.
+    /// Restores a float's original width without loss; the tape stores all floats as 64 bits.
     private static func float(_ item: Tape.Item) -> ValueTree {
         guard item.kind != .double, let single = FloatForms.single(exactly: item.argument) else {
             return .double(item.argument)

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Any well-formed value, as it stands on the wire: for tests and tools.
+/// A tree representation of any well-formed value, for tests and tools.
 ///
-/// Floats are kept as their bits, so that two trees are equal when and only when they mean the same to the bit.
+/// Floats are stored as bit patterns, so equality is bitwise.
 package enum ValueTree: Hashable, Sendable {
     case unsigned(UInt64)
     /// The number −1 − *n*.

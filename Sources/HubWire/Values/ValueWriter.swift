@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The place of one value: the encoder that a type's `encode(to:)` is given, and its single-value container.
+/// The encoder passed to a type's `encode(to:)`, which is also its single-value container.
 struct ValueWriter: Encoder, SingleValueEncodingContainer {
     let store: EncodingStore
     let handle: EncodingStore.Handle

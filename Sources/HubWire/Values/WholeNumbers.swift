@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The quick way for a value that is nothing but an `Int`, as many arguments and results are: it needs none of what holds
-/// the containers of other values, and a lone call does not wait until a core has fetched all that.
+/// The fast path for a bare `Int`, which many arguments and results are. It skips the container machinery, whose cache
+/// misses add latency to a single call.
 enum WholeNumbers {
     /// Appends the value if it is an `Int`.
     ///
-    /// - Returns: whether it was.
+    /// - Returns: whether the value was appended.
     @inline(__always)
     static func append<T>(_ value: T, to bytes: inout [UInt8]) -> Bool {
         guard T.self == Int.self else { return false }
-        append(unsafeBitCast(value, to: Int.self), to: &bytes)  // One type, as just compared.
+        append(unsafeBitCast(value, to: Int.self), to: &bytes)  // Safe: `T` is `Int`.
         return true
     }
 
@@ -24,13 +24,13 @@ enum WholeNumbers {
         }
     }
 
-    /// Reads an `Int` that begins at the offset and moves the offset behind it.
+    /// Reads the `Int` at `offset` and advances the offset past it.
     ///
-    /// - Returns: `nil`, and nothing is moved, if it is another type or not plainly there: then the long way says why.
+    /// - Returns: `nil`, without advancing, for any other type or encoding; the general path then handles it.
     @inline(__always)
     static func read<T>(_ type: T.Type, from bytes: UnsafeRawBufferPointer, at offset: inout Int) -> T? {
         guard T.self == Int.self, let value = read(bytes, at: &offset) else { return nil }
-        return unsafeBitCast(value, to: T.self)  // One type, as just compared.
+        return unsafeBitCast(value, to: T.self)  // Safe: `T` is `Int`.
     }
 
     private static func read(_ bytes: UnsafeRawBufferPointer, at offset: inout Int) -> Int? {

@@ -6,16 +6,16 @@ internal import NIOCore
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// Asks the API of one node.
+/// A client for one node's admin API.
 struct AdminClient: Sendable {
     let target: AdminTarget
 
-    /// Asks and returns the answer's JSON.
+    /// Sends a request and returns the JSON response.
     ///
     /// - Parameters:
-    ///   - path: its parts, which may hold anything.
-    ///   - time: how long it may take.
-    /// - Throws: ``AdminTarget/Fault`` with what the node says, or why it says nothing.
+    ///   - path: the path components, not yet percent-encoded.
+    ///   - time: the timeout.
+    /// - Throws: ``AdminTarget/Fault`` with the node's error, or the reason why it did not respond.
     func ask(
         _ method: HTTPMethod, _ path: [String], query: [String: String?] = [:], body: JSONValue? = nil,
         within time: Duration = .seconds(30)
@@ -51,7 +51,7 @@ struct AdminClient: Sendable {
         }
     }
 
-    /// Calls `body` with each event, for as long as the node tells any.
+    /// Calls `body` with each event until the stream ends.
     func events(_ body: @escaping @Sendable (String) async throws -> Void) async throws {
         let request = AdminExchange.Request(method: .GET, path: "/v1/events", body: nil)
         do {
@@ -65,7 +65,7 @@ struct AdminClient: Sendable {
     }
 
     static func path(_ parts: [String], _ query: [String: String?]) -> String {
-        // Whatever else a name holds, the server reads it as it was.
+        // Percent-encode everything but unreserved characters, so that any name arrives intact.
         let plain = CharacterSet(charactersIn: "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~")
         func quoted(_ text: String) -> String { text.addingPercentEncoding(withAllowedCharacters: plain) ?? "" }
         let items = query.compactMap { name, value in value.map { "\(name)=\(quoted($0))" } }.sorted()

@@ -35,7 +35,7 @@ final class AdminExchange: Sendable {
 
     init(_ target: AdminTarget) { self.target = target }
 
-    /// - Parameter onLine: gets each line of an answer as it arrives, unless that is a refusal; it is not in the body then.
+    /// - Parameter onLine: receives each line of a successful response as it arrives, instead of the body.
     func perform(
         _ request: Request, onLine: (@Sendable (String) async throws -> Void)? = nil
     ) async throws -> Answer {
@@ -54,7 +54,7 @@ final class AdminExchange: Sendable {
                 case .end: return answer
                 }
             }
-            // Lines have no end but that of the node.
+            // A streamed response ends only when the node closes the connection.
             guard onLine != nil, answer.status > 0 else { throw self.failure("it closed the connection") }
             return answer
         }
@@ -110,14 +110,14 @@ final class AdminExchange: Sendable {
                 }
             }
         let channel = try await open(bootstrap)
-        // Not before there is a connection: one that is made as its time ends has nobody who would finish its writer.
+        // Wrap only after connecting: a connection that races with the timeout would leave its writer unfinished.
         return try await channel.eventLoop.submit {
             guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
             return try Connection(wrappingChannelSynchronously: channel)
         }.get()
     }
 
-    /// An address needs nobody to look up a name, which waits for a thread that a busy program may not have.
+    /// Connects to an IP address directly, because a name lookup needs a thread that a busy program may lack.
     private func open(_ bootstrap: ClientBootstrap) async throws -> any Channel {
         guard let address = try? SocketAddress(ipAddress: target.host, port: target.port) else {
             return try await bootstrap.connect(host: target.host, port: target.port).get()
@@ -125,7 +125,7 @@ final class AdminExchange: Sendable {
         return try await bootstrap.connect(to: address).get()
     }
 
-    /// The node has to show a certificate of its name by this authority.
+    /// Requires a certificate for the node's name, signed by this authority.
     private static func tls(_ authority: String) throws -> NIOSSLContext {
         var settings = TLSConfiguration.makeClientConfiguration()
         do {

@@ -5,7 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 
-/// Which node a command asks: any of this machine unless flags say more.
+/// Selects the node that a command connects to; by default any node on this machine.
 struct AdminOptions: ParsableArguments {
     @Option(help: "The node to ask, by its name. Default: any of this machine; all know what runs where.")
     var via: String?
@@ -21,8 +21,8 @@ struct AdminOptions: ParsableArguments {
     private var directory: StatusDirectory { place.directory }
 
     /// - Parameters:
-    ///   - name: the node that the command is about; then no other will do.
-    ///   - access: what the client's token is to allow.
+    ///   - name: the node to connect to, if the command needs a specific one.
+    ///   - access: the access level of the token to use.
     func client(for name: String? = nil, access: AdminAccess = .all) throws -> AdminClient {
         AdminClient(target: try target(name ?? via, access))
     }
@@ -67,14 +67,14 @@ struct AdminOptions: ParsableArguments {
 }
 
 extension AdminOptions {
-    /// Prints what a node answered: as it is for programs, in one line for people.
+    /// Prints a response as raw JSON or as one human-readable line.
     func tell<Answer: Decodable>(_ data: Data, _ words: (Answer) -> String) throws {
         if json { return Screen.print(data) }
         print(words(try AdminClient.decode(Answer.self, from: data)).escaped)
     }
 }
 
-/// For what a command lets others in.
+/// Selects the access level of the token that a command prints.
 struct AccessOptions: ParsableArguments {
     @Flag(help: "For those who may look at everything and change nothing.") var readOnly = false
     @OptionGroup var admin: AdminOptions

@@ -3,17 +3,17 @@
 internal import Foundation
 internal import NIOCore
 
-/// Whom a command asks.
+/// The endpoint and credentials of a node's admin API.
 struct AdminTarget: Hashable, Sendable {
     var host: String
     var port: Int
-    /// Of the node that is asked, as its certificate says it and people read it.
+    /// The node's name, used for certificate verification and in messages.
     var name: String
-    /// Of the API's certificate, a PEM file; `nil` for plain HTTP.
+    /// The PEM file of the certificate authority; `nil` for plain HTTP.
     var authority: String?
     var token: String
 
-    /// A command cannot be done, and what to do about it.
+    /// A command failure, with advice on how to fix it.
     struct Fault: Error, Hashable, CustomStringConvertible {
         let description: String
     }

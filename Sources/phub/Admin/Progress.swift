@@ -3,9 +3,9 @@
 internal import Foundation
 internal import ProcessHub
 
-/// Tells people that something takes its time.
+/// A progress indicator for slow operations.
 enum Progress {
-    /// Does work, and says what is awaited once that takes longer than a second: on a terminal, to standard error.
+    /// Runs `work`, and after one second shows the elapsed time on standard error, if that is a terminal.
     static func showing<Result: Sendable>(
         _ what: String, _ work: @escaping @Sendable () async throws -> Result
     ) async throws -> Result {
@@ -30,7 +30,7 @@ enum Progress {
     }
 }
 
-/// Does work, and cancels it once its time is over.
+/// Runs `work` and cancels it on timeout.
 func limited<Result: Sendable>(
     to time: Duration, _ work: @escaping @Sendable () async throws -> Result
 ) async throws -> Result {

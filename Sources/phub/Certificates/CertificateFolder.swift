@@ -4,7 +4,7 @@ internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 
-/// A directory with the certificates of a cluster: `NAME.pem` and `NAME.key` for each node, and `ca` for their authority.
+/// A cluster's certificate directory: `NAME.pem` and `NAME.key` for each node and for the authority, `ca`.
 struct CertificateFolder: Sendable {
     let path: String
 
@@ -15,7 +15,7 @@ struct CertificateFolder: Sendable {
 
     /// Makes the certificates of nodes, and an authority if there is none.
     ///
-    /// - Throws: ``AdminTarget/Fault`` if a file of a node is there already; nothing is made then.
+    /// - Throws: ``AdminTarget/Fault``, before creating anything, if a node's file already exists.
     func make(_ nodes: [String]) throws {
         for file in nodes.flatMap({ [certificate(of: $0), key(of: $0)] }) where isThere(file) {
             throw taken(file)
@@ -49,7 +49,7 @@ struct CertificateFolder: Sendable {
         }
     }
 
-    /// The key comes first: who sees a certificate finds its key.
+    /// Writes the key first, so that a certificate never exists without its key.
     private func keep(_ credentials: Credentials, of name: String) throws(AdminTarget.Fault) {
         for (file, text) in [(key(of: name), credentials.key), (certificate(of: name), credentials.certificate)] {
             let isNew: Bool
@@ -62,7 +62,7 @@ struct CertificateFolder: Sendable {
         }
     }
 
-    /// Also a link that leads nowhere is there.
+    /// Whether the file exists, counting a dangling symbolic link.
     private func isThere(_ file: String) -> Bool {
         (try? FileManager.default.attributesOfItem(atPath: file)) != nil
     }

@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import ProcessHub
 
-/// Makes what nodes need to speak TLS with each other.
+/// Creates the certificates for TLS between nodes.
 struct CertificatesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "certs", abstract: "Makes an authority, and a certificate for each node of a cluster.",

@@ -9,14 +9,14 @@ struct Credentials: Hashable, Sendable {
 }
 
 extension Credentials {
-    /// Makes an authority, which signs itself and lasts ten years.
+    /// Creates a self-signed authority that is valid for ten years.
     static func ofAuthority() throws -> Credentials { try make("authority", for: "cluster", days: 3_650, by: nil) }
 
-    /// Makes those of a node, for its name and for both ends of a connection.
+    /// Creates credentials for a node's name, valid for both server and client authentication.
     ///
-    /// - Throws: ``AdminTarget/Fault`` if the authority is none.
+    /// - Throws: ``AdminTarget/Fault`` if the authority is invalid.
     static func of(node: String, by authority: Credentials) throws -> Credentials {
-        // Some clients take none that lasts longer.
+        // Some clients reject certificates with a longer validity.
         try make("node", for: node, days: 825, by: authority)
     }
 

@@ -3,11 +3,11 @@
 internal import Foundation
 internal import ProcessHub
 
-/// The `openssl` command of this machine, at work in a directory of its own.
+/// Runs the system's `openssl` command in a temporary directory.
 struct OpenSSL {
     private let folder = FileManager.default.temporaryDirectory.appending(path: "phub-\(UUID().uuidString)")
 
-    /// - Throws: ``AdminTarget/Fault`` if there is no room for files.
+    /// - Throws: ``AdminTarget/Fault`` if the directory cannot be created.
     init() throws(AdminTarget.Fault) {
         do {
             try FileManager.default.createDirectory(
@@ -27,9 +27,9 @@ struct OpenSSL {
         try Data(text.utf8).write(to: folder.appending(path: file))
     }
 
-    /// Runs one of its commands, whose words have no spaces.
+    /// Runs a subcommand; arguments are split at spaces.
     ///
-    /// - Throws: ``AdminTarget/Fault`` with what it says if it fails.
+    /// - Throws: ``AdminTarget/Fault`` with OpenSSL's error message.
     func run(_ command: String) throws {
         let (process, output) = (Process(), Pipe())
         process.executableURL = URL(filePath: "/usr/bin/env")

@@ -2,16 +2,16 @@
 
 internal import DemoProcesses
 
-/// Compares what each process holds with what its callers were told.
+/// Compares each counter with the updates acknowledged to its callers.
 struct Audit: Hashable, Sendable {
-    /// Acknowledged updates that are in no process.
+    /// Acknowledged updates that are missing from the counters.
     private(set) var lost: Int64 = 0
-    /// What is wrong, in words: an id and what it is about.
+    /// One description per faulty process.
     private(set) var faults: [String] = []
 
     /// - Parameters:
-    ///   - updates: by process of the plan, over the clients of every node, also of those that are gone.
-    ///   - counts: what the processes hold that run on each node.
+    ///   - updates: the outcomes per process, summed over the clients of all nodes, including departed ones.
+    ///   - counts: for each node, the counts of its local processes.
     init(_ plan: DemoPlan, _ updates: [Updates], _ counts: [[Int: Counter.Count]]) {
         for (place, id) in plan.ids.enumerated() {
             let found = counts.compactMap { $0[place]?.sum }

@@ -4,7 +4,7 @@ internal import DemoProcesses
 internal import ProcessHub
 internal import Synchronization
 
-/// Calls one counter after another, wherever it is, and writes down what it was told.
+/// Calls random counters in a loop and records the outcomes.
 struct DemoClient: Sendable {
     /// In the order of the plan.
     let counters: [Counter]
@@ -24,14 +24,14 @@ struct DemoClient: Sendable {
         } catch {
             let failure = Tally.Failure(error)
             row.count(failure)
-            // Anything else may be in the count, or not.
+            // With any other outcome, the increment may or may not have been applied.
             if failure.outcome == .notExecuted { row.count(.absent, of: place) }
         }
     }
 }
 
-/// The clients of one node, while they call. SIGTERM cancels what a node does, and not them: as a server that is told to end
-/// still answers the requests it has, they end the calls that they have begun.
+/// The running clients of one node. SIGTERM does not cancel them: they finish their calls in flight, as a server does
+/// during graceful shutdown.
 struct DemoClients: Sendable {
     private let tasks: [Task<Void, Never>]
     private let stop = StopFlag()

@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import Foundation
 
-/// Nodes on this machine that come, go and die under load, and every number checked.
+/// Runs local nodes that join, leave and are killed under load, and verifies every counter.
 struct DemoCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo",

@@ -6,8 +6,8 @@ internal import Foundation
 internal import Logging
 internal import ProcessHub
 
-/// One node of the demo: hosts its share of the processes and the clients, and does as its standard input says until that
-/// closes. SIGTERM lets it leave, as any node.
+/// A demo node that hosts counters and clients, and follows commands until its standard input closes. It leaves
+/// gracefully on SIGTERM.
 struct DemoNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "demo-node", abstract: "One node of the demo.", shouldDisplay: false)
@@ -36,7 +36,7 @@ struct DemoNodeCommand: AsyncParsableCommand {
         try await node.run { try await stage.play(IncomingLines(.standardInput).lines) }
     }
 
-    /// Standard output carries the demo's own lines, standard error the parent's terminal: only what must be seen.
+    /// Logs only critical messages: standard output carries the demo protocol, and standard error is the terminal.
     private static var logger: Logger {
         var logger = Logger(label: "demo") { StreamLogHandler.standardError(label: $0) }
         logger.logLevel = .critical

@@ -2,15 +2,15 @@
 
 internal import ProcessHub
 
-/// Who takes part in the demo. Parent and nodes compute the same plan from the same two numbers.
+/// The demo's nodes and counters. The parent and the nodes derive the same plan from the same two numbers.
 struct DemoPlan: Hashable, Sendable {
-    /// Those that the demo begins with.
+    /// The initial nodes.
     static let nodes = ["a", "b", "c"]
     static let joining = "d"
     static let leaving = "b"
     static let victim = "c"
 
-    /// On each node.
+    /// The number of clients per node.
     let clients: Int
     /// The counters, on all nodes together.
     let ids: [ChildID]
@@ -20,7 +20,7 @@ struct DemoPlan: Hashable, Sendable {
         ids = (0..<processes).map { ChildID("counter-\($0)") }
     }
 
-    /// Where each process belongs while these are the members.
+    /// The owner of each process, given these members.
     func owners(among nodes: [String]) -> [NodeName] {
         let members = nodes.map { PlacementView.Candidate(name: NodeName($0)) }
         let view = PlacementView(version: 0, node: members[0].name, members: members)

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the demo says when it is over.
+/// The demo's final report.
 struct DemoReport: Sendable {
-    /// What clients saw before anything moved.
+    /// Call statistics before any process moved.
     var quiet = Tally()
-    /// What they saw while a node joined and one left, and what was found then.
+    /// Call statistics during the join and the leave, and the audit afterward.
     var deploy = Tally()
     var afterDeploy: Audit
     var moved = 0
-    /// The same of the kill.
+    /// The same for the kill.
     var kill = Tally()
     var restored = 0
     var afterKill: Audit

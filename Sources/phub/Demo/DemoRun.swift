@@ -7,7 +7,7 @@ internal import ProcessHub
 /// One demo from the first node's start to the last one's end.
 struct DemoRun {
     private let plan: DemoPlan
-    /// How long clients call before a node joins, and at least after each thing that happens.
+    /// The duration of the initial load, and the minimum duration of each later phase.
     private let phase: Duration
     private let folder = FileManager.default.temporaryDirectory.appending(path: "phub-demo-\(UUID().uuidString)")
     private var screen = Screen()
@@ -26,13 +26,13 @@ struct DemoRun {
 
     private var running: [NodeProcess] { nodes.filter { ends[$0.name] == nil } }
 
-    /// Plays the demo; whatever happens, no process of it is left.
+    /// Runs the demo, and always terminates its child processes.
     ///
-    /// - Returns: whether all is as it must be.
+    /// - Returns: whether all checks passed.
     mutating func play() async throws -> Bool {
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer {
-            // There is nothing in them to keep.
+            // The nodes hold nothing worth a graceful shutdown.
             for node in nodes { node.program.kill() }
             for node in nodes { node.program.close() }
             try? FileManager.default.removeItem(at: folder)
@@ -59,10 +59,10 @@ struct DemoRun {
     }
 }
 
-// MARK: - What happens
+// MARK: - Steps
 
 extension DemoRun {
-    /// Starts a node. Each but the first is told of that one only and finds the others through it.
+    /// Starts a node, with the first node as its only seed.
     private mutating func start(_ name: String) async throws {
         let node = try NodeProcess(name, plan: plan, seed: seed, folder: folder)
         nodes.append(node)
@@ -78,7 +78,7 @@ extension DemoRun {
         tell("\(grouped(Int64(plan.ids.count))) processes started through node a in \(Int(milliseconds)) ms")
     }
 
-    /// Lets the clients of all nodes call.
+    /// Starts the clients on all nodes.
     private mutating func begin() throws {
         measure()
         for node in running { try node.tell(.begin) }
@@ -127,13 +127,13 @@ extension DemoRun {
         return lost.count
     }
 
-    /// Waits until each node knows that every process runs where it belongs among them, and nowhere else.
+    /// Waits until every node sees each process running only on its owner.
     private static func settle(_ nodes: [NodeProcess]) async throws {
         for node in nodes { try node.tell(.settle(nodes.map(\.name))) }
         for node in nodes { try await node.hear { if case .settled = $0 { () } else { nil } } }
     }
 
-    /// Lets the clients end their calls, then asks every process for its count.
+    /// Waits for the clients to finish, then collects the count of every process.
     private mutating func audit() async throws -> Audit {
         for node in running { try node.tell(.finish) }
         for node in running { try await node.hear { if case .finished = $0 { () } else { nil } } }
@@ -148,7 +148,7 @@ extension DemoRun {
     }
 }
 
-// MARK: - What is shown
+// MARK: - Output
 
 extension DemoRun {
     private mutating func tellMoves(
@@ -160,15 +160,15 @@ extension DemoRun {
         return moved
     }
 
-    /// Says what happened, above the table.
+    /// Prints a line above the table.
     private mutating func tell(_ line: String) {
         if screen.isTerminal { screen.draw([]) }
         screen.say(line)
     }
 
-    /// Shows the figures for a phase at least, and for as long as something takes.
+    /// Updates the table until `work` finishes, and for at least one phase.
     ///
-    /// - Returns: how long that took.
+    /// - Returns: how long `work` took.
     @discardableResult
     private mutating func watch(while work: @escaping @Sendable () async throws -> Void) async throws -> Duration {
         let (begun, isDone) = (ContinuousClock.now, StopFlag())

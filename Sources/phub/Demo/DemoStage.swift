@@ -4,13 +4,13 @@ internal import DemoProcesses
 internal import Foundation
 internal import ProcessHub
 
-/// A node of the demo at work: all that the demo asks of the library.
+/// The node side of the demo, which makes its calls into the library.
 struct DemoStage: Sendable {
     let plan: DemoPlan
     let hub: Hub
     let file: TallyFile
 
-    /// Does what the parent says, in the order it is said, until the node is to leave.
+    /// Executes the parent's commands in order, until the node is asked to leave.
     func play(_ lines: AsyncStream<String>) async throws {
         var clients = DemoClients()
         do {
@@ -31,7 +31,7 @@ struct DemoStage: Sendable {
         } catch {
             Stdout.say(DemoNews.failed("\(error)"))
         }
-        // Without a parent there is nobody to leave in good order for.
+        // Without a parent, there is no reason to leave gracefully.
         guard Task.isCancelled else { _exit(1) }
         await clients.finish()
     }
@@ -76,7 +76,7 @@ struct DemoStage: Sendable {
         return (0..<plan.clients).map { DemoClient(counters: counters, row: file.row(client: $0)) }
     }
 
-    /// What the processes hold that really run in this program, whatever anybody knows of them.
+    /// The counts of the instances that actually run here, regardless of the registry.
     private func counts() async -> [Int: Counter.Count] {
         var counts: [Int: Counter.Count] = [:]
         for (place, id) in plan.ids.enumerated() {

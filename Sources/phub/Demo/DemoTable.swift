@@ -36,7 +36,7 @@ struct DemoTable: Sendable {
         }
     }
 
-    /// All nodes in one line, for what is not a terminal.
+    /// A one-line summary, for output that is not a terminal.
     var oneLine: String {
         let cells = Self.cells(sum, state: "")
         let shares = rows.filter { $0.state == .running }.map { "\($0.node) \(grouped(Int64($0.processes)))" }

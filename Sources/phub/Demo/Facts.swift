@@ -2,29 +2,29 @@
 
 internal import DemoProcesses
 
-/// What the parent tells a node, one line of JSON each on the node's standard input.
+/// A command from the parent, sent as one line of JSON on the node's standard input.
 enum DemoFact: Codable, Hashable, Sendable {
     /// Start the processes of the plan.
     case start
-    /// Say so once each process runs where it belongs among these members, as far as this node knows.
+    /// Reply once this node sees each process on its owner among these members.
     case settle([String])
-    /// Let the clients begin.
+    /// Start the clients.
     case begin
-    /// Let the clients end their calls.
+    /// Stop the clients after their current calls.
     case finish
     /// Ask all processes that run here for their count.
     case audit
 }
 
-/// What a node tells the parent, one line of JSON each on its standard output.
+/// A report to the parent, sent as one line of JSON on the node's standard output.
 enum DemoNews: Codable, Hashable, Sendable {
-    /// The node is a member, and knows what runs.
+    /// The node has joined and synchronized its registry.
     case listening(address: String)
-    /// The processes of the plan run; how long that took, in milliseconds.
+    /// All processes were started, in this many milliseconds.
     case started(Double)
     case settled
     case finished
-    /// These processes run here, by their place in the plan, and this is what they hold.
+    /// The counts of the local processes, by index in the plan.
     case counts([Int: Counter.Count])
     case failed(String)
 }

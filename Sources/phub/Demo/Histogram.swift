@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Counts of durations in buckets whose width is a sixteenth of their power of two, so a percentile is 6 % exact.
+/// A histogram of durations with 16 buckets per power of two, so percentiles are accurate to about 6%.
 struct Histogram: Hashable, Sendable {
     static let buckets = 61 * 16
 
@@ -30,7 +30,7 @@ struct Histogram: Hashable, Sendable {
 
     var total: Int64 { counts.reduce(0, +) }
 
-    /// The duration that `share` of all do not exceed, or `nil` if there are none.
+    /// The duration at quantile `share`, or `nil` if the histogram is empty.
     func percentile(_ share: Double) -> Duration? {
         let total = total
         guard total > 0 else { return nil }

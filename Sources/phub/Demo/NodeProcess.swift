@@ -10,7 +10,7 @@ final class NodeProcess: Sendable {
 
     typealias Failure = OwnProgram.Failure
 
-    /// Starts this very program in the role of a node.
+    /// Launches this executable as a node.
     init(_ name: String, plan: DemoPlan, seed: String?, folder: URL) throws {
         let path = folder.appending(path: "\(name).tally").path
         self.name = name
@@ -24,13 +24,13 @@ final class NodeProcess: Sendable {
 
     func tell(_ fact: DemoFact) throws { try program.tell(fact) }
 
-    /// Tells the node something and waits for its answer.
+    /// Sends a command and waits for the reply.
     func ask<T: Sendable>(_ fact: DemoFact, _ pick: @escaping @Sendable (DemoNews) -> T?) async throws -> T {
         try tell(fact)
         return try await hear(pick)
     }
 
-    /// Waits for a certain line.
+    /// Waits for a report that `pick` accepts.
     ///
     /// - Throws: ``Failure`` if the node failed, ended or kept silent for 45 s.
     func hear<T: Sendable>(_ pick: @escaping @Sendable (DemoNews) -> T?) async throws -> T {

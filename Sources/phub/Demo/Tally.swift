@@ -2,9 +2,9 @@
 
 internal import ProcessHub
 
-/// What the clients of one node saw, summed over them.
+/// Call statistics, summed over the clients of one node.
 struct Tally: Hashable, Sendable {
-    /// A failed call, by what its caller was told.
+    /// A category of failed calls.
     struct Failure: Hashable, Sendable {
         /// The number of the error's code; 0 for an error that is not the library's.
         let code: UInt8
@@ -23,7 +23,7 @@ struct Tally: Hashable, Sendable {
         latencies.add(other.latencies)
     }
 
-    /// What came after an earlier one.
+    /// The difference from an earlier tally.
     func since(_ earlier: Tally) -> Tally {
         var rest = self
         for (failure, count) in earlier.failures { rest.failures[failure, default: 0] -= count }
@@ -45,14 +45,14 @@ extension Tally.Failure {
     }
 }
 
-/// What became of the updates that clients asked of one process: each call is one.
+/// The outcomes of the updates sent to one process, one update per call.
 struct Updates: Hashable, Sendable {
     var asked: Int64 = 0
     var acknowledged: Int64 = 0
-    /// Not executed, by the error's own word.
+    /// Failed with the outcome `notExecuted`.
     var absent: Int64 = 0
 
-    /// May be in the state or not.
+    /// May or may not have been applied.
     var unknown: Int64 { asked - acknowledged - absent }
 
     static func + (left: Updates, right: Updates) -> Updates {
@@ -82,7 +82,7 @@ extension Tally {
 }
 
 extension Updates {
-    /// Reads those of one process, over all clients.
+    /// Sums the updates of one process over all clients.
     init(_ layout: TallyLayout, member: Int, cell: (_ index: Int) -> Int64) {
         for client in 0..<layout.clients {
             func count(_ update: TallyLayout.Update) -> Int64 {

@@ -3,14 +3,14 @@
 internal import Foundation
 internal import ProcessHub
 
-/// A file of counts that two processes map: a node's clients write, the parent reads. What was counted stays readable
-/// when the node is killed in the middle of a call.
+/// A memory-mapped file of counters that a node's clients write and the parent reads. The counts survive if the node is
+/// killed during a call.
 final class TallyFile: Sendable {
     fileprivate let layout: TallyLayout
     // Safe: the pointer itself never changes; each row of cells has one writing task, and 64-bit cells do not tear.
     nonisolated(unsafe) private let cells: UnsafeMutablePointer<Int64>
 
-    /// - Throws: `POSIXError` if the file cannot be opened, made as long as it must be, or mapped.
+    /// - Throws: `POSIXError` if the file cannot be opened, resized or mapped.
     init(path: String, layout: TallyLayout) throws {
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw Self.fault() }
@@ -26,7 +26,7 @@ final class TallyFile: Sendable {
 
     func read() -> Tally { Tally(layout) { cells[$0] } }
 
-    /// What became of the updates of each process, in the order of the plan.
+    /// The update outcomes of each process, in the order of the plan.
     func updates() -> [Updates] {
         (0..<layout.members).map { member in Updates(layout, member: member) { cells[$0] } }
     }
@@ -45,7 +45,7 @@ final class TallyFile: Sendable {
     private static func fault() -> POSIXError { POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
 }
 
-/// Where one client counts.
+/// The counters of one client.
 struct TallyRow: Sendable {
     fileprivate let file: TallyFile
     fileprivate let start: Int

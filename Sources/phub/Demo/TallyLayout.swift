@@ -2,15 +2,14 @@
 
 internal import ProcessHub
 
-/// Where each number of a node's tally stands: one 64-bit cell of the node, then a row of cells a client, written by that
-/// client alone.
+/// The layout of a tally file: one 64-bit cell for the node, then one row per client, written only by that client.
 struct TallyLayout: Hashable, Sendable {
     let members: Int
     let clients: Int
 
-    /// What happened to the updates that a client asked of one process.
+    /// The counters that a client keeps for each process.
     enum Update: Int, CaseIterable, Sendable {
-        /// Written before the call leaves, so that a client that is killed meanwhile leaves it behind as unknown.
+        /// Counted before the call is sent, so that the outcome is unknown if the client is killed.
         case asked
         case acknowledged
         case absent
@@ -21,7 +20,7 @@ struct TallyLayout: Hashable, Sendable {
     private var cellsPerClient: Int { Update.allCases.count * members + Self.failureCells + Histogram.buckets }
     var bytes: Int { row(client: clients) * MemoryLayout<Int64>.size }
 
-    /// How many processes run on the node.
+    /// The index of the cell with the node's process count.
     static let share = 0
     /// Where a client's row begins.
     func row(client: Int) -> Int { 1 + client * cellsPerClient }

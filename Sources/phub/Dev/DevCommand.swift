@@ -9,7 +9,7 @@ struct DevCommand: AsyncParsableCommand {
         subcommands: [IdleCommand.self, StormCommand.self])
 }
 
-/// `phub idle`, as it was once called.
+/// A hidden alias for the old name, `phub idle`.
 struct FormerIdleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "idle", abstract: "The same as `phub dev idle`.", shouldDisplay: false)
@@ -19,7 +19,7 @@ struct FormerIdleCommand: AsyncParsableCommand {
     func run() async throws { try await command.run() }
 }
 
-/// `phub storm`, as it was once called.
+/// A hidden alias for the old name, `phub storm`.
 struct FormerStormCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storm", abstract: "The same as `phub dev storm`.", shouldDisplay: false)

@@ -5,7 +5,7 @@ internal import DemoProcesses
 internal import HubCommand
 internal import ProcessHub
 
-/// A node of a cluster that runs the kinds of the demo, so that a cluster can be tried without writing a line.
+/// Runs a node with the demo kinds, for trying out a cluster without writing code.
 struct NodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "node",

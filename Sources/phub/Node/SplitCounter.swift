@@ -3,7 +3,7 @@
 internal import Distributed
 internal import ProcessHub
 
-/// A counter that says what happens to it, and loses nothing when two of it meet: each instance counts in a slot of its own.
+/// A counter that logs its lifecycle and merges without loss, because each instance counts in its own slot.
 distributed actor SplitCounter: Replicated {
     struct Count: Codable, Sendable {
         var hub: String
@@ -37,7 +37,7 @@ distributed actor SplitCounter: Replicated {
     static func resolveConflict(mine: Held<Count>, theirs: Held<Count>) -> Count {
         var count = mine.state
         count.slots.merge(theirs.state.slots, uniquingKeysWith: max)
-        // A call on trial has the same instance on both sides.
+        // A trial merge passes the same instance on both sides.
         if mine.epoch != theirs.epoch { SplitNodeCommand.say(count.hub, count.child, "merged", "yes") }
         return count
     }

@@ -6,8 +6,8 @@ internal import HubCommand
 internal import Logging
 internal import ProcessHub
 
-/// A node for `dev/cuts.sh`: a hub for each partition strategy, with counters that it calls all the time. `dev/cuts.mjs`
-/// judges its lines.
+/// A node for `dev/cuts.sh` that runs one hub per partition strategy and calls its counters continuously.
+/// `dev/cuts.mjs` checks the output.
 struct SplitNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "split-node", abstract: "A node that tells what a split costs.", shouldDisplay: false)
@@ -16,7 +16,7 @@ struct SplitNodeCommand: AsyncParsableCommand {
     /// How many nodes there are.
     @Option var members: Int
 
-    /// With these ids each of the nodes n1 to n5 runs one at least.
+    /// These ids place at least one counter on each of the nodes n1 to n5.
     private static let counters = (1...10).map { ChildID("t-\($0)") }
 
     func run() async throws {
@@ -57,7 +57,7 @@ struct SplitNodeCommand: AsyncParsableCommand {
         }
     }
 
-    /// Increments a counter again and again. An answer is `behind` if it lacks something that an earlier one had.
+    /// Increments a counter in a loop. A reply is `behind` if it lacks increments seen in an earlier one.
     private static func call(_ id: ChildID, in hub: Hub) async throws {
         var seen: [Int: Int] = [:]
         var said: [String: String] = [:]

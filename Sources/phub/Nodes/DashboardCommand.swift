@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import Foundation
 
-/// Leads people to the page that a node shows in a browser.
+/// Prints the link to a node's dashboard.
 struct DashboardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dashboard", abstract: "Prints a link that shows a node in a browser.",
@@ -18,7 +18,7 @@ struct DashboardCommand: AsyncParsableCommand {
 }
 
 extension AdminTarget {
-    /// The page, with the token where only the page itself sees it.
+    /// The dashboard URL, with the token in the fragment, which browsers do not send.
     var dashboard: String {
         let place = host.contains(":") ? "[\(host)]" : host
         let plain = token.addingPercentEncoding(withAllowedCharacters: .alphanumerics) ?? ""

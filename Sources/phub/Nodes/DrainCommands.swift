@@ -5,7 +5,7 @@ internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// The node that a command is about: that very node is asked.
+/// The node that a command acts on, and to which the request must be sent.
 struct NodeTarget: ParsableArguments {
     @Argument(help: "The node; may be left out if --url names it.") var node: String?
     @OptionGroup var admin: AdminOptions
@@ -64,7 +64,7 @@ struct DrainCommand: AsyncParsableCommand {
     }
 }
 
-/// Keeps a node as it is.
+/// Stops a node from taking new processes.
 struct CordonCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "cordon", abstract: "Keeps what runs on a node; it takes nothing new until `phub uncordon`.")

@@ -5,7 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 
-/// Shows what happens.
+/// Streams the events of a node's hubs.
 struct EventsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "events", abstract: "Shows what happens in the hubs of a node, as it happens.",
@@ -27,7 +27,7 @@ struct EventsCommand: AsyncParsableCommand {
     }
 }
 
-/// An event as one line for people.
+/// An event as one human-readable line.
 struct EventLine {
     let fields: [String: JSONValue]
 
@@ -40,7 +40,7 @@ struct EventLine {
         return (head + rest).joined(separator: "  ").escaped
     }
 
-    /// Of a long list the beginning.
+    /// Formats a value, truncating long lists.
     private static func shown(_ value: JSONValue) -> String {
         guard case .array(let values) = value else { return value.line }
         return values.prefix(5).map(\.line).joined(separator: ",") + (values.count > 5 ? ",…" : "")

@@ -5,7 +5,7 @@ internal import Foundation
 internal import Logging
 internal import ProcessHub
 
-/// What it costs to be there: a cluster of idle nodes in one process, and the CPU time that it takes.
+/// Measures the CPU time of a cluster of idle nodes in one process.
 struct IdleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "idle", abstract: "Measures the CPU time of idle nodes in one process.")
@@ -45,7 +45,7 @@ struct IdleCommand: AsyncParsableCommand {
             try await Task.sleep(for: .milliseconds(20))
         }
         screen.say("\(all.count) nodes see each other after \(short(began.duration(to: .now)))")
-        // Rumours die down, connections that lost a race close.
+        // Wait for gossip to settle and duplicate connections to close.
         try await Task.sleep(for: .seconds(5))
         let (start, cost) = (ContinuousClock.now, Self.processSeconds())
         try await Task.sleep(for: .seconds(seconds))

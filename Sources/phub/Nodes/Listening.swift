@@ -4,10 +4,10 @@ internal import Foundation
 internal import ProcessHub
 
 extension Survey.Voice {
-    /// A file that is older than this was not written because its node stands still: a running one writes every second.
+    /// An older status file means that the node is stalled, since a running node writes every second.
     static let patienceMilliseconds: UInt64 = 4_000
 
-    /// What became of the process behind a status file.
+    /// Determines the condition of the process that wrote a status file.
     init(_ status: NodeStatus, nowMilliseconds: UInt64) {
         self.status = status
         if !StatusDirectory.lives(status.process) {
@@ -19,10 +19,10 @@ extension Survey.Voice {
         }
     }
 
-    /// Whether the system says that the process is stopped; where it does not tell, the age of the file will.
+    /// Whether the OS reports the process as stopped; without `/proc`, only the file's age shows that.
     private static func isStopped(_ process: Int32) -> Bool {
         guard let data = FileManager.default.contents(atPath: "/proc/\(process)/stat") else { return false }
-        // The name of the program stands in parentheses and may hold anything; the state follows the last one.
+        // The program name is in parentheses and may contain any character; the state follows the last `)`.
         let text = String(decoding: data, as: UTF8.self)
         guard let end = text.lastIndex(of: ")") else { return false }
         let state = text[text.index(after: end)...].drop { $0 == " " }.first

@@ -6,7 +6,7 @@ internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// Shows the nodes of this machine's clusters by what their status files say.
+/// Shows the nodes of local clusters, based on their status files.
 struct NodesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "nodes",
@@ -67,7 +67,7 @@ struct NodesCommand: AsyncParsableCommand {
     }
 }
 
-/// A survey as text, printable whatever names and zones hold.
+/// Renders a survey, escaping unprintable characters in names and zones.
 struct NodesTable {
     let survey: Survey
     let style: TextStyle

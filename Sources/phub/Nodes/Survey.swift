@@ -2,14 +2,14 @@
 
 internal import ProcessHub
 
-/// What the status files of one cluster say together.
+/// The combined status files of one cluster.
 struct Survey: Hashable, Sendable, Codable {
-    /// A node that wrote a file, and what became of it.
+    /// A node's status file and the condition of its process.
     struct Voice: Hashable, Sendable {
         enum Condition: String, Hashable, Sendable, Codable {
-            /// It runs and writes: what it says is true now.
+            /// The node is running and its status is current.
             case speaking
-            /// Its process stands still; what it said may be old.
+            /// The process is stopped or stalled, so its status may be stale.
             case stopped
             /// Its process is gone and left the file behind.
             case gone
@@ -19,19 +19,18 @@ struct Survey: Hashable, Sendable, Codable {
         let condition: Condition
     }
 
-    /// One node, as far as anything is known of it.
+    /// The known facts about one node.
     struct Row: Hashable, Sendable, Codable {
         let name: String
-        /// In a word: what it says of itself if it speaks, else what the others say.
+        /// The node's own standing if its status is current, or else its state as reported by the others.
         let state: String
         let incarnation: String
         let address: String?
         let process: Int32?
         let hubs: [String]
         let zone: String?
-        /// Somebody has it take nothing new.
         let isCordoned: Bool
-        /// The speaking nodes in whose settled view it is.
+        /// The running nodes whose settled view includes this node.
         let seenBy: [String]
     }
 
@@ -43,12 +42,12 @@ struct Survey: Hashable, Sendable, Codable {
 
     let cluster: String
     let rows: [Row]
-    /// The different settled views of the speaking nodes, most common first. One that has none is left out.
+    /// The distinct settled views of the serving nodes, most common first.
     let opinions: [Opinion]
-    /// Speaking nodes that do not serve (yet, or any more), each with its standing.
+    /// Running nodes that are not serving, each with its standing.
     let others: [String]
 
-    /// Whether all speaking nodes serve and see the same members.
+    /// Whether all running nodes are serving and see the same members.
     var isAgreed: Bool { opinions.count == 1 && others.isEmpty }
 }
 
@@ -58,8 +57,8 @@ extension Survey {
         self.cluster = cluster
         rows = Self.names(voices).map { Row($0, voices, speaking) }
         let serving = speaking.filter { $0.standing == "serving" }
-        // The same names in other lives are another view. Whom a node keeps out of placement for flapping is its own
-        // affair for a while.
+        // Views with different incarnations differ, even if the names match. Flap damping is ignored, because it is a
+        // temporary, local decision.
         let views = Dictionary(grouping: serving) { status in
             (status.view?.members ?? []).map { member in
                 [member.name, member.incarnation, member.service == "damped" ? "inService" : member.service]
@@ -74,7 +73,7 @@ extension Survey {
         others = speaking.filter { $0.standing != "serving" }.map { "\($0.node) is \($0.standing)" }.sorted()
     }
 
-    /// All clusters of which there is a file, by name.
+    /// One survey for each cluster that has a status file, sorted by name.
     static func all(_ voices: [Voice]) -> [Survey] {
         Dictionary(grouping: voices, by: \.status.cluster).sorted { $0.key < $1.key }
             .map { Survey(of: $0.key, $0.value) }
@@ -99,7 +98,7 @@ extension Survey {
 
 extension Survey.Row {
     fileprivate init(_ name: String, _ voices: [Survey.Voice], _ speaking: [NodeStatus]) {
-        // A name may have several files: of a dead process and of its successor.
+        // A name may have several files, from a dead process and from its successor.
         let own =
             voices.filter { $0.status.node == name }
             .sorted { ($0.condition.rank, $1.status.written) < ($1.condition.rank, $0.status.written) }.first
@@ -131,7 +130,7 @@ extension Survey.Row {
 }
 
 extension Survey.Voice.Condition {
-    /// Whose word counts first.
+    /// The precedence among files for the same node; the lowest wins.
     fileprivate var rank: Int {
         switch self {
         case .speaking: 0

@@ -2,7 +2,7 @@
 
 internal import ArgumentParser
 
-/// Shows the secret of the HTTP API, for other clients.
+/// Prints the API token for use by other clients.
 struct TokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token", abstract: "Prints the token of the HTTP API, for curl and other clients.",

@@ -5,7 +5,7 @@ internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// Shows the nodes and what they run, again and again.
+/// Shows a live table of the nodes and their process counts.
 struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Shows the nodes, how much each runs, and what keeps failing, as it changes.",
@@ -26,7 +26,7 @@ struct TopCommand: AsyncParsableCommand {
             do {
                 try await look(&screen)
             } catch let fault as AdminTarget.Fault {
-                // In a deploy the node that was asked ends, and another one is asked next time.
+                // The node may have stopped during a deploy; the next refresh picks another.
                 screen.refresh([fault.description])
             }
         }

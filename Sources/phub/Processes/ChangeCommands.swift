@@ -54,7 +54,7 @@ struct StartCommand: AsyncParsableCommand {
     }
 }
 
-/// Stops a process for good.
+/// Stops a process permanently.
 struct StopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "stop", abstract: "Stops a process; it runs nowhere until somebody starts it again.")
@@ -64,7 +64,7 @@ struct StopCommand: AsyncParsableCommand {
     func run() async throws { try await process.change(.DELETE, done: "is stopped") }
 }
 
-/// Makes the next instance of a process now.
+/// Restarts a process immediately.
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restart", abstract: "Starts a process anew, at once: one that keeps failing, say.")

@@ -5,7 +5,7 @@ internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// Shows processes, all or some.
+/// Lists processes, with optional filters.
 struct ProcessesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ps", abstract: "Shows which processes run where.",
@@ -41,7 +41,7 @@ struct ProcessesCommand: AsyncParsableCommand {
     }
 }
 
-/// Processes as text, printable whatever their ids, tags and metadata hold.
+/// Renders processes, escaping unprintable characters in ids, tags and metadata.
 struct ProcessTable {
     let processes: [ShownProcess]
     let style: TextStyle

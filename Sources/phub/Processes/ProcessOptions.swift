@@ -19,21 +19,21 @@ struct ProcessOptions: ParsableArguments {
         return try await admin.client().ask(method, path, query: ["hub": hub], body: body, within: time)
     }
 
-    /// Makes a change, and says where the process is then.
+    /// Sends a change, and prints where the process runs afterward.
     func change(_ method: HTTPMethod, _ what: String? = nil, body: JSONValue? = nil, done: String) async throws {
         try admin.tell(try await ask(method, what, body: body)) { (answer: ChangeAnswer) in answer.words(id, done) }
     }
 }
 
 extension ChangeAnswer {
-    /// What became of a process, and where it is.
+    /// Describes the result and the process's host.
     func words(_ id: String, _ done: String) -> String {
         "\(id) \(done)\(process?.node.map { " on \($0)" } ?? "")"
     }
 }
 
 extension JSONValue {
-    /// On one line; a text stands as it is.
+    /// The value on one line; a top-level string is not quoted.
     var line: String {
         if case .string(let text) = self { return text }
         let encoder = JSONEncoder()
@@ -41,7 +41,7 @@ extension JSONValue {
         return (try? encoder.encode(self)).map { String(decoding: $0, as: UTF8.self) } ?? ""
     }
 
-    /// What people type: JSON, or else a text.
+    /// Parses user input as JSON, falling back to a plain string.
     init(typed text: String) {
         self = (try? JSONDecoder().decode(JSONValue.self, from: Data(text.utf8))) ?? .string(text)
     }

@@ -2,7 +2,7 @@
 
 internal import Foundation
 
-/// One value a line.
+/// Newline-delimited JSON.
 enum JSONLine {
     static func bytes(_ value: some Encodable) throws -> Data {
         let encoder = JSONEncoder()
@@ -25,7 +25,7 @@ struct IncomingLines: Sendable {
         Thread.detachNewThread {
             var line = Data()
             while case let arrived = handle.availableData, !arrived.isEmpty {
-                // Each byte is looked at once: a line may be long, and come in many pieces.
+                // Scan each byte only once, because a long line may arrive in many pieces.
                 for (place, piece) in arrived.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
                     .enumerated()
                 {

@@ -3,8 +3,8 @@
 internal import ProcessHub
 
 extension Node {
-    /// Runs the node while `body` does, which begins at once and waits for what it needs. Signals are for the parent of this
-    /// process, which decides what they mean.
+    /// Runs the node alongside `body`, which starts without waiting for the node to be ready. Signal handling is left
+    /// to the parent process.
     func runForParent(_ body: @escaping @Sendable () async throws -> Void) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.run() }

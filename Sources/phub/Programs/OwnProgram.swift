@@ -3,8 +3,8 @@
 internal import Foundation
 internal import Synchronization
 
-/// This very program, run once more in another role: it is told things on its standard input, a line of JSON each, tells
-/// others on its standard output, and ends when its standard input closes.
+/// A child process of this same executable. It reads JSON lines from standard input, reports on standard output, and
+/// exits when its standard input closes.
 final class OwnProgram: Sendable {
     let lines: AsyncStream<String>
     private let process: Process
@@ -35,10 +35,10 @@ final class OwnProgram: Sendable {
         if process.isRunning { Foundation.kill(process.processIdentifier, SIGKILL) }
     }
 
-    /// SIGTERM: it may end in good order.
+    /// Sends SIGTERM, which allows a graceful shutdown.
     func terminate() { process.terminate() }
 
-    /// Waits until it has ended.
+    /// Waits for the process to exit.
     ///
     /// - Returns: its exit code, or the signal that ended it.
     func end() async throws -> Int32 {
@@ -46,7 +46,7 @@ final class OwnProgram: Sendable {
         return process.terminationStatus
     }
 
-    /// Asks it to leave and sees that it does. Waits on the thread: the task may be cancelled already.
+    /// Closes standard input and kills the process after 3 s. Blocks the thread, as the task may be cancelled.
     func close() {
         try? input.close()
         for _ in 0..<300 where process.isRunning { usleep(10_000) }
@@ -62,9 +62,9 @@ final class OwnProgram: Sendable {
     }
 }
 
-/// Standard output of such a program: its news, a line each.
+/// Writes a child process's reports to standard output, one per line.
 enum Stdout {
-    /// A long line is written in pieces, and nothing may come in between.
+    /// Keeps long lines, which take several writes, from interleaving.
     private static let turn = Mutex(())
 
     static func say(_ news: some Encodable) {
@@ -72,7 +72,7 @@ enum Stdout {
         turn.withLock { _ in try? FileHandle.standardOutput.write(contentsOf: bytes) }
     }
 
-    /// The parent is gone: this program must not outlive it, whatever still hangs.
+    /// Forces an exit after a grace period, so that a hung program cannot outlive its parent.
     static func exitSoon() {
         Thread.detachNewThread {
             Thread.sleep(forTimeInterval: 3)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What must be true of every child, by what its callers were told.
+/// The expected state of every child, based on the results that callers received.
 struct StormBook {
     enum Fate: Hashable, Sendable {
         case starting
@@ -8,23 +8,23 @@ struct StormBook {
         case stopping
         /// It was stopped, or its start did not happen.
         case isGone
-        /// A caller could not learn it.
+        /// The caller did not learn the outcome.
         case unknown
     }
 
     private(set) var fates: [String: Fate] = [:]
-    /// What was acknowledged since all nodes knew the same, and how many nodes held it then.
+    /// The holder count of each change acknowledged since the nodes last converged.
     private var fresh: [String: Int] = [:]
     private var named = 0
-    /// What was gone when all knew the same: nobody looks for it any more, but who finds it says so.
+    /// Children that were gone at a convergence. They are no longer probed, but are reported if found.
     private var buried: Set<String> = []
 
     var running: [String] { fates.filter { $0.value == .runs }.keys.sorted() }
 
-    /// What may run somewhere although nobody wishes for it.
+    /// The children to probe, because they may be running even if no longer desired.
     var doubtful: [String] { fates.keys.filter { !buried.contains($0) }.sorted() }
 
-    /// Ids of children that were never asked for.
+    /// Allocates unused child ids.
     mutating func newIDs(_ count: Int) -> [String] {
         let ids = (named..<named + count).map { "w-\($0)" }
         named += count
@@ -55,23 +55,23 @@ struct StormBook {
         fresh[id] = holders
     }
 
-    /// Nobody will be told what became of these.
+    /// Marks pending operations as unknown, because their replies will never arrive.
     mutating func lose(_ ids: [String]) {
         for id in ids where fates[id] == .starting || fates[id] == .stopping { fates[id] = .unknown }
     }
 
-    /// So many nodes are killed together: what no more than these held may be forgotten.
+    /// Records that `count` nodes are killed together, which may lose changes with at most that many holders.
     mutating func kill(_ count: Int) {
         for (id, holders) in fresh where holders <= count { fates[id] = .unknown }
     }
 
-    /// All nodes know the same now: what was acknowledged before outlasts any of them.
+    /// Records that all nodes have converged, so earlier changes survive the loss of any of them.
     mutating func allAgree() {
         fresh = [:]
         for (id, fate) in fates where fate == .isGone { buried.insert(id) }
     }
 
-    /// What is not as it must be, where nothing is under way; empty if all is well.
+    /// The violated expectations; valid only while no request is in flight.
     func faults(in surveys: [String: StormSurvey]) -> [String] {
         var hosts: [String: [String]] = [:]
         for (node, survey) in surveys {

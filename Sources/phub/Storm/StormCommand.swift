@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import Foundation
 
-/// Nodes that are killed one after the other while children are started, stopped and fail, and every child checked.
+/// Repeatedly kills nodes while children start, stop and fail, and verifies every child.
 struct StormCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storm",

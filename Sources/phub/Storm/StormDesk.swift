@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Hears what all nodes say, and keeps the book.
+/// Collects the reports of all nodes and updates the expected state.
 actor StormDesk {
     private(set) var book = StormBook()
     private(set) var answered = 0
@@ -11,7 +11,7 @@ actor StormDesk {
     private var surveys: [Int: StormSurvey] = [:]
     private var complaints: [String] = []
 
-    /// A request was made up for a node: it is written down before it is told.
+    /// Creates a start request, and records it before it is sent.
     func start(_ count: Int, through life: Int) -> StormFact {
         let ids = book.newIDs(count)
         return .start(number: note(ids, life), ids: ids)
@@ -50,7 +50,7 @@ actor StormDesk {
 
     func willKill(_ count: Int) { book.kill(count) }
 
-    /// The node's output ended: nobody will be told what it had not said.
+    /// Handles the end of a node's output by marking its pending requests as unknown.
     func ended(_ life: Int) {
         views[life] = nil
         surveys[life] = nil
@@ -65,7 +65,7 @@ actor StormDesk {
     var isCalm: Bool { asked.isEmpty }
     var failure: String? { complaints.first }
 
-    /// What is wrong by the surveys of these; `nil` while one is still to come.
+    /// The faults in the surveys of these nodes; `nil` until all surveys have arrived.
     func faults(of lives: [Int: String]) -> [String]? {
         var named: [String: StormSurvey] = [:]
         for (life, name) in lives { named[name] = surveys[life] }

@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the parent tells a node of the storm, one line of JSON each.
+/// A command from the parent to a storm node, sent as one line of JSON.
 enum StormFact: Codable, Hashable, Sendable {
     case start(number: Int, ids: [String])
     case stop(number: Int, ids: [String])
-    /// These fail, wherever they run.
+    /// Crash these children, wherever they run.
     case crash(ids: [String])
-    /// Say what is known here, and what runs here of these and of all that is desired.
+    /// Report the registry, and which of these and of the desired children run locally.
     case survey(number: Int, ids: [String])
 }
 
-/// What a node tells the parent, one line of JSON each.
+/// A report from a node to the parent, sent as one line of JSON.
 enum StormNews: Codable, Hashable, Sendable {
     case listening(address: String)
-    /// Its settled view changed; these run the hub in it.
+    /// The settled view changed; lists the members that run the hub.
     case sees([String])
-    /// What came of a start or a stop.
+    /// The result of a start or stop.
     case answered(number: Int, [StormAnswer])
     case surveyed(number: Int, StormSurvey)
     case failed(String)
 }
 
-/// What a caller was told of one child.
+/// The result that a caller received for one child.
 struct StormAnswer: Codable, Hashable, Sendable {
     enum Outcome: Codable, Hashable, Sendable {
-        /// As many nodes hold it.
+        /// The change succeeded and is held by this many nodes.
         case done(holders: Int)
         /// It did not happen, and will not.
         case notDone
@@ -35,10 +35,10 @@ struct StormAnswer: Codable, Hashable, Sendable {
     let outcome: Outcome
 }
 
-/// What one node knows.
+/// One node's registry and local instances.
 struct StormSurvey: Codable, Hashable, Sendable {
-    /// Where each child is; empty for one that nobody runs.
+    /// The host of each child; empty if it is not running.
     let known: [String: String]
-    /// What really runs in this process.
+    /// The children that actually run in this process.
     let here: [String]
 }

@@ -5,7 +5,7 @@ internal import Foundation
 internal import Logging
 internal import ProcessHub
 
-/// One node of the storm: does as its standard input says until that closes.
+/// A storm node, which follows commands until its standard input closes.
 struct StormNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "storm-node", abstract: "One node of the storm.", shouldDisplay: false)
@@ -15,7 +15,7 @@ struct StormNodeCommand: AsyncParsableCommand {
     @Option(parsing: .singleValue) var seed: [String] = []
 
     func run() async throws {
-        // Control-C reaches the whole group of the terminal; the parent decides what it means.
+        // Control-C goes to the whole process group; let the parent handle it.
         signal(SIGINT, SIG_IGN)
         let quiet = Logger(label: "storm") { _ in SwiftLogNoOpLogHandler() }
         let node = Node(
@@ -31,7 +31,7 @@ struct StormNodeCommand: AsyncParsableCommand {
     }
 }
 
-/// A node with its hub, and what it is told to do with it.
+/// Executes the parent's commands on a node and its hub.
 struct StormSeat: Sendable {
     let node: Node
     let hub: Hub
@@ -77,7 +77,7 @@ struct StormSeat: Sendable {
         }
     }
 
-    /// Tells what came of a request for each child that it names.
+    /// Reports the outcome of a request for each of its children.
     private func answer(
         _ number: Int, _ ids: [String], _ outcome: () async throws -> (done: [(ChildID, Int)], failed: [ChildFailure])
     ) async {
@@ -94,7 +94,7 @@ struct StormSeat: Sendable {
 
     private func process(_ id: ChildID) -> StormProcess? { try? hub.process(id, as: StormProcess.self) }
 
-    /// An instance may outlive the wish for it, so it is asked for, too, what nobody wishes for any more.
+    /// Also probes `ids` that are no longer desired, to catch instances that outlived their stop.
     private func survey(of ids: [String]) async -> StormSurvey {
         let known = hub.children().map { ($0.id.rawValue, $0.host?.node.rawValue ?? "") }
         var here: [String] = []

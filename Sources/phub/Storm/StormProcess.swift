@@ -3,7 +3,7 @@
 internal import Distributed
 internal import ProcessHub
 
-/// A process that fails when it is told to.
+/// A process that fails on request.
 distributed actor StormProcess: HubProcess {
     struct Crash: Error {}
 
@@ -15,7 +15,7 @@ distributed actor StormProcess: HubProcess {
 
     distributed func crash() { giveOrder.yield() }
 
-    /// Waits for the order, and fails; without one it goes on for ever.
+    /// Runs until `crash()` is called, then throws.
     func run() async throws {
         for await _ in orders { throw Crash() }
         try await Task.sleep(for: .seconds(1 << 30))

@@ -3,12 +3,12 @@
 internal import Foundation
 internal import ProcessHub
 
-/// How large a storm is.
+/// The parameters of a storm.
 struct StormPlan: Sendable {
     let nodes: Int
     let children: Int
     let kills: Int
-    /// How long anything may take.
+    /// The timeout for each step.
     let patience: Duration
     let seed: UInt64
 }
@@ -21,7 +21,7 @@ struct StormRun {
     private var screen = Screen()
     private let desk = StormDesk()
     private let cluster = "storm-\(getpid())"
-    /// Who lives, by name.
+    /// The running nodes, by name.
     private var nodes: [String: Seat] = [:]
     private var lives = 0
     private var killed = 0
@@ -38,7 +38,7 @@ struct StormRun {
         chance = SeededGenerator(seed: plan.seed)
     }
 
-    /// Plays the storm; whatever happens, no process of it is left.
+    /// Runs the storm, and always terminates its child processes.
     ///
     /// - Returns: whether nothing was lost.
     mutating func play() async throws -> Bool {
@@ -61,7 +61,7 @@ struct StormRun {
         return true
     }
 
-    /// One node, or two of five or more, are killed while requests are under way, and begun again.
+    /// Kills and restarts one node, or sometimes two of five or more, while requests are in flight.
     private mutating func blow() async throws {
         try await traffic(for: .milliseconds(Int.random(in: 50...500, using: &chance)))
         let count = names.count >= 5 && Int.random(in: 0..<5, using: &chance) == 0 ? 2 : 1
@@ -134,9 +134,9 @@ struct StormRun {
         do { try seat.program.tell(fact) } catch { await desk.ended(seat.life) }
     }
 
-    // MARK: - Whether all is well
+    // MARK: - Verification
 
-    /// Lets all requests end, and sees that within some seconds everything is as the book says.
+    /// Waits for pending requests, then checks that the cluster reaches the expected state in time.
     private mutating func check() async throws -> Bool {
         let desk = desk
         try await wait("all requests to be answered") { await desk.isCalm }

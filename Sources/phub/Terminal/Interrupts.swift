@@ -3,7 +3,7 @@
 internal import ArgumentParser
 internal import Foundation
 
-/// Control-C and SIGTERM as a closure that is called, so that nothing is left behind.
+/// Calls a closure on Control-C or SIGTERM, so that the program can clean up.
 final class Interrupts {
     private let sources: [any DispatchSourceSignal]
 
@@ -17,10 +17,10 @@ final class Interrupts {
         }
     }
 
-    /// Does work that an interrupt ends in good order.
+    /// Runs `work` and cancels it on an interrupt.
     ///
-    /// - Parameter work: says whether all is well.
-    /// - Throws: what the work throws; `ExitCode` 1 if something is not well, 130 after an interrupt.
+    /// - Parameter work: returns whether it succeeded.
+    /// - Throws: the error from `work`, `ExitCode` 1 if it returns `false`, or 130 after an interrupt.
     static func ending(_ work: @escaping @Sendable () async throws -> Bool) async throws {
         let work = Task(operation: work)
         let interrupts = Interrupts { work.cancel() }

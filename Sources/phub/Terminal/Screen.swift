@@ -15,19 +15,19 @@ struct Screen {
         style = TextStyle(isColoured: isTerminal && (environment["NO_COLOR"] ?? "").isEmpty)
     }
 
-    /// Draws lines in the place of those drawn last, however many those were.
+    /// Replaces the previously drawn lines.
     mutating func draw(_ lines: [String]) {
         let up = drawn > 0 ? "\u{1B}[\(drawn)A" : ""
         write(up + lines.map { "\u{1B}[2K\($0)\n" }.joined() + "\u{1B}[J")
         drawn = lines.count
     }
 
-    /// Shows how things are now: in place on a terminal, below what was said elsewhere.
+    /// Redraws in place on a terminal, and appends otherwise.
     mutating func refresh(_ lines: [String]) {
         if isTerminal { draw(lines) } else { say(lines.joined(separator: "\n")) }
     }
 
-    /// Adds lines below everything.
+    /// Appends lines that later draws do not replace.
     mutating func say(_ lines: String...) {
         write(lines.map { $0 + "\n" }.joined())
         drawn = 0
