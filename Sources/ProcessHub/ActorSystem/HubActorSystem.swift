@@ -6,8 +6,8 @@ internal import Synchronization
 
 /// The actor system of one node; it serves all hubs of the node.
 ///
-/// A reference never leads to an instance directly, not even on its own node: every call passes the gate of the process
-/// it is for, so that a call can wait while the process moves and follow it.
+/// A reference never points to an instance directly, even on the same node. Every call passes through the process's
+/// gate, so it can wait while the process moves and then follow it.
 public final class HubActorSystem: DistributedActorSystem, Sendable {
     public typealias ActorID = ProcessID
     public typealias InvocationEncoder = HubInvocationEncoder
@@ -22,19 +22,19 @@ public final class HubActorSystem: DistributedActorSystem, Sendable {
         self.calls = calls
     }
 
-    /// What is known of a kind of this program; `nil` for a type that is none.
+    /// The plan of a known kind; `nil` for any other type.
     func plan(of type: any DistributedActor.Type) -> KindPlan? { calls.kinds.plan(of: type) }
 
-    /// Always nil: the runtime then makes a reference, also for a process of this node.
+    /// Always returns `nil`, so the Swift runtime creates a remote reference even for a local process.
     public func resolve<Act: DistributedActor>(id: ProcessID, as type: Act.Type) throws -> Act?
     where Act.ID == ProcessID { nil }
 
-    /// The id of an instance that is being placed, or a private one that nobody can look up for an actor that its user
-    /// makes by calling the initializer.
+    /// Returns the id of the instance that the hub is creating. An actor that you initialize directly gets a private id
+    /// that cannot be looked up.
     public func assignID<Act: DistributedActor>(_ type: Act.Type) -> ProcessID where Act.ID == ProcessID {
         if let id = Placement.current?.claim(for: type) { return id }
         let number = unplacedActors.add(1, ordering: .relaxed).newValue
-        // The empty hub id is no valid name, so no lookup can ask for it.
+        // An empty hub id is invalid, so no lookup can match it.
         return ProcessID(ProcessID(hub: "", child: ChildID("unplaced-\(number)")), info: .unplaced())
     }
 
@@ -46,9 +46,9 @@ public final class HubActorSystem: DistributedActorSystem, Sendable {
 
     public func makeInvocationEncoder() -> HubInvocationEncoder { HubInvocationEncoder() }
 
-    // What is generic here is made in the caller's module, for the types of each method: the library's own form would
-    // look each conformance up at run time. A local call suspends in only one function of the library, because each
-    // further one would be left and entered again at every suspension.
+    // Inlinable so that the caller's module specializes these for each method; unspecialized code looks up each
+    // conformance at run time. A local call suspends in only one library function, because every extra async frame is
+    // exited and re-entered at each suspension.
 
     @inlinable
     public func remoteCall<Act, Err, Res>(
@@ -84,7 +84,7 @@ extension CallDriver {
     @usableFromInline
     func known(_ target: String) -> MethodPlan? { kinds.method(target: target) }
 
-    /// The method of a reference that came as an argument, of a kind that no hub of this node runs.
+    /// Looks up a method of a kind that no local hub runs, for a reference received as an argument.
     @usableFromInline
     func learned(_ target: RemoteCallTarget, _ type: any DistributedActor.Type) throws -> MethodPlan {
         try kinds.learn(type)
@@ -106,7 +106,7 @@ extension CallDriver {
         }
     }
 
-    /// A result with references in the place of instances, which would bypass the gate.
+    /// Replaces instances in a result with references. An instance would bypass the gate.
     @usableFromInline
     func references<Result>(_ result: Result) throws -> Result { try References.replacing(result) }
 }

@@ -6,10 +6,9 @@ internal import HubTransport
 internal import Logging
 internal import Synchronization
 
-/// Carries the calls of one node: those its code makes and those that reach its processes.
+/// Handles a node's outgoing and incoming calls.
 ///
-/// The decisions are the core's, in ``Gate`` and ``OutgoingCall``; this is what asks them and does what they say, never
-/// under a lock.
+/// ``Gate`` and ``OutgoingCall`` make the decisions. This class performs the resulting actions, never under a lock.
 @usableFromInline
 final class CallDriver: Sendable {
     let name: NodeName
@@ -27,7 +26,7 @@ final class CallDriver: Sendable {
     let watch: TurnWatch
     private let clock: Mutex<StampClock>
     let logger: Logger
-    /// How long a call may take whose caller set no limit.
+    /// The default call timeout.
     let callDeadline: Duration
     let meters = Meters()
     let overdueLog = LogRate()
@@ -71,14 +70,14 @@ final class CallDriver: Sendable {
         }
     }
 
-    /// Tells in which actor system references are decoded.
+    /// Sets the actor system used to decode references.
     func bind(_ actorSystem: any DistributedActorSystem & AnyObject & Sendable) {
         system.bind(actorSystem)
     }
 
-    // MARK: Names for what happens
+    // MARK: Identifiers
 
-    /// The life of the node. It may take a new one; what is under way keeps the ids it has.
+    /// The node's current incarnation. Calls in flight keep their ids when it changes.
     var incarnation: Incarnation { Incarnation(rawValue: life.load(ordering: .relaxed)) }
 
     func become(_ incarnation: Incarnation) {
@@ -90,9 +89,9 @@ final class CallDriver: Sendable {
         Epoch(clock.withLock { $0.mint(at: Clock.now()) })
     }
 
-    /// Takes note of an epoch of another node, so that every epoch minted here from now on is above it.
+    /// Observes another node's epoch, so that all later local epochs are higher.
     ///
-    /// - Returns: `false` for one that lies more than a year ahead, which is no epoch to follow: it was counted.
+    /// - Returns: `false` if the epoch is more than a year ahead. It is then counted and must be ignored.
     func observe(_ epoch: Epoch) -> Bool {
         let isPlausible = clock.withLock { $0.observe(epoch.stamp, at: Clock.now()) }
         if !isPlausible {
@@ -112,46 +111,46 @@ final class CallDriver: Sendable {
         RequestID(caller: incarnation, sequence: lastRequest.add(1, ordering: .relaxed).newValue)
     }
 
-    // MARK: The node's life
+    // MARK: Node lifecycle
 
-    /// The way to other nodes, while the node runs.
+    /// The connections to other nodes; `nil` unless the node is running.
     var switchboard: Switchboard? { switchboardSlot.withLock { $0 } }
 
     func connect(_ switchboard: Switchboard) {
         switchboardSlot.withLock { $0 = switchboard }
     }
 
-    /// Tells who else hears what the transport reports.
+    /// Sets an observer for transport events.
     func onReport(_ report: @escaping @Sendable (TransportNews) -> Void) {
         reports.withLock { $0 = Callback(report) }
     }
 
-    /// The node, while there is one.
+    /// The owning node; `nil` once it is deallocated.
     var home: (any Home)? { homeSlot.withLock { $0.value } }
 
     func belong(to home: any Home) { homeSlot.withLock { $0.value = home } }
 
-    /// Whether a hub of this node is yet to hear what runs: what the table does not show may run all the same.
+    /// Whether the hub's initial sync is pending. A process missing from the table may then still be running.
     func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }
 
-    /// Whether a process that runs nowhere is about to begin, because it is called.
+    /// Whether a process that is not running is being started on demand.
     func isWaking(_ id: ProcessID) -> Bool { home?.isWaking(id) ?? false }
 
-    /// Whether this node's side of the cluster may run nothing of a hub.
+    /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool { home?.isPartitioned(hub) ?? false }
 
     var clusterName: ClusterName { home?.clusterName ?? "" }
 
     var isOver: Bool { isClosed.load(ordering: .relaxed) }
 
-    /// The node leaves: what its own callers still wait for ends now.
+    /// Fails all outstanding outgoing calls when the node leaves.
     func shutDown() {
         isClosed.store(true, ordering: .relaxed)
         switchboardSlot.withLock { $0 = nil }
         for call in pending.removeAll().map(\.call) + waiting.removeAll() { abandon(call) }
     }
 
-    /// Breaks the circles through which a node that is gone would stay in memory.
+    /// Breaks the retain cycles that would keep a stopped node in memory.
     func dissolve() {
         system.bind(nil)
         deadlines.onDue(nil)
@@ -160,27 +159,27 @@ final class CallDriver: Sendable {
     }
 }
 
-/// A node, as its calls know it.
+/// The interface that `CallDriver` needs from its node.
 protocol Home: AnyObject, Sendable {
     var clusterName: ClusterName { get }
-    /// Whether the node has this hub, and the hub is yet to hear what runs on the members.
+    /// Whether the node has this hub and the hub's initial sync is pending.
     func isLearning(_ hub: HubID) -> Bool
-    /// Somebody calls a process that runs nowhere. Whether it is about to begin for that; if not, and whenever that changes, who
-    /// waits for it is told.
+    /// Requests an on-demand start of a process that is not running, and returns whether one is in progress. Waiting
+    /// callers are notified when that changes.
     func isWaking(_ id: ProcessID) -> Bool
-    /// Why it could not.
+    /// Why the on-demand start failed.
     func wakingFault(of id: ProcessID) -> HubError?
-    /// Whether its side of the cluster may run nothing of the hub.
+    /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
 }
 
-/// The node owns its calls.
+/// Weak because the node owns the call driver.
 private struct WeakHome {
     weak var value: (any Home)?
 }
 
-/// The actor system, in which references are decoded. It owns the driver, so this is a circle until the node ends; a
-/// weak reference would make every retain of the system take the slow path.
+/// Holds the actor system used to decode references. The system owns the driver, so this is a retain cycle until the
+/// node ends. A weak reference would make every retain of the system take the slow path.
 private final class SystemBox: Sendable {
     private let system = Mutex<(any AnyObject & Sendable)?>(nil)
 

@@ -3,7 +3,7 @@
 internal import HubCore
 
 extension HubError.Code {
-    /// What a call's error says of its code, in words.
+    /// The text for this code in a call's error message.
     var words: String {
         switch self {
         case .deadlineExceeded: "the deadline passed"
@@ -22,9 +22,9 @@ extension HubError.Code {
 }
 
 extension HubError {
-    /// What a caller is told when a process refused its call.
+    /// The error for a call that a process refused.
     ///
-    /// - Parameter outcome: what is known of *all* sendings of the call, which the refusal alone cannot say.
+    /// - Parameter outcome: the outcome across *all* attempts of the call, which one refusal does not determine.
     init(refused refusal: Refusal, _ call: String, outcome: Outcome) {
         switch refusal {
         case .redirect, .notHere:

@@ -3,12 +3,12 @@
 internal import HubCore
 internal import Synchronization
 
-/// What a call inherits from the code that makes it: who waits for it, until when, and whether a reply is wanted.
+/// The task-local context that a call inherits: its call chain, its deadline, and whether it needs a reply.
 @usableFromInline
 struct CallFrame: Sendable {
-    /// The turn that this code is part of, unless it has outlived it.
+    /// The turn that this task started in. It may have ended.
     private var scope: TurnScope?
-    /// Set by `withDeadline`: no call made here outlives this, not even a turn on this node.
+    /// The deadline set by `withDeadline`. It also applies to running local turns.
     private(set) var explicitLimit: Instant?
     /// The next call to this process is a cast: it is sent, not awaited.
     var castTarget: CastTarget?
@@ -25,22 +25,22 @@ struct CallFrame: Sendable {
         self.scope = scope
     }
 
-    /// The turn that waits for what is done here. A task that outlives its turn waits for nobody.
+    /// The enclosing turn; `nil` if the task has outlived it.
     var turn: TurnScope? {
         guard let scope, !scope.hasEnded else { return nil }
         return scope
     }
 
-    /// The turns that wait for what is done here, outermost first.
+    /// The turns waiting for this task, outermost first.
     var chain: [TurnID] { turn?.chain ?? [] }
 
-    /// No call made here outlives this.
+    /// The earlier of the explicit and inherited deadlines.
     var limit: Instant? {
         guard let inherited = turn?.limit else { return explicitLimit }
         return explicitLimit.map { min($0, inherited) } ?? inherited
     }
 
-    /// Even a turn on this node ends for its caller at the limit.
+    /// Whether the caller stops waiting for a running local turn at the deadline.
     var boundsLocalTurns: Bool { explicitLimit != nil }
 
     mutating func bound(at limit: Instant) {
@@ -48,7 +48,7 @@ struct CallFrame: Sendable {
     }
 }
 
-/// Whom a cast is for; an object, so that frames stay small.
+/// The target of a cast. A class, to keep frames small.
 final class CastTarget: Sendable {
     let id: ProcessID
     init(_ id: ProcessID) { self.id = id }
@@ -57,9 +57,9 @@ final class CastTarget: Sendable {
 /// Which copy of a process is called; an object, so that frames stay small.
 final class CopyTarget: Sendable {
     let id: ProcessID
-    /// Where it is; `nil` for the nearest.
+    /// The copy's node; `nil` for the nearest copy.
     let node: NodeName?
-    /// What answered: how many turns its state had, and how old that was.
+    /// The version and age of the state that answered the call.
     let answered = Mutex<(version: UInt64?, age: Duration)>((nil, .zero))
 
     init(_ id: ProcessID, on node: NodeName? = nil) {
@@ -68,12 +68,12 @@ final class CopyTarget: Sendable {
     }
 }
 
-/// One turn as the code inside it knows it.
+/// The context of a running turn.
 final class TurnScope: Sendable {
     let id: TurnID
-    /// No call made in the turn outlives this.
+    /// The deadline for calls made in this turn.
     let limit: Instant?
-    /// How many turns wait, this one included.
+    /// The length of the call chain, including this turn.
     let depth: Int
     private let outer: TurnScope?
     /// Turns of other nodes that wait for this one.

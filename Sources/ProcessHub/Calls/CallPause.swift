@@ -3,17 +3,15 @@
 internal import HubCore
 internal import Synchronization
 
-/// Keeps turns from beginning while the node does not know whether the others still count it in: it was stopped for
-/// longer than they wait, so its processes may run elsewhere by now.
+/// Holds new turns while the node may have been declared dead. After a pause longer than the peers' timeout, its
+/// processes may be running elsewhere.
 ///
-/// What arrives is kept, in order and bounded; deadlines and cancellations apply as they do at a gate. Turns that run
-/// already go on.
+/// Arriving calls wait in a bounded FIFO queue. Deadlines and cancellation apply as at a gate. Running turns continue.
 ///
-/// A process that goes on after it was stopped finds calls unread, and its own tasks in the middle of theirs, before its
-/// node hears that time has passed. So the hold also begins by itself, with the first call after the node was silent for
-/// longer than the others wait, and lasts until the node has looked.
+/// When a suspended OS process resumes, it may handle calls before the node's next tick detects the pause. So the first
+/// call after such a gap also starts the hold, which then lasts until that tick.
 final class CallPause: Sendable {
-    /// What becomes of a call that arrives.
+    /// How an arriving call is handled.
     enum Verdict {
         /// Nothing is held.
         case pass
@@ -23,7 +21,7 @@ final class CallPause: Sendable {
 
     private struct State {
         var isOn = false
-        /// It began by itself: the node has not looked yet.
+        /// A call started the hold, and the node has not confirmed the pause yet.
         var isPresumed = false
         /// Calls from the wire, in the order they arrived.
         var calls: [ObjectIdentifier: Kept] = [:]
@@ -41,12 +39,12 @@ final class CallPause: Sendable {
     }
 
     private let flag = Atomic(false)
-    /// When the node heard last that time has passed, on the coarse clock; far ahead while no node listens.
+    /// The coarse-clock time of the node's last tick; `.max` while the node is not running.
     private let lastPulse = Atomic<Int64>(.max)
     private let state = Mutex(State())
     private let patience: Int64
 
-    /// - Parameter patience: a node that is silent for longer was stopped.
+    /// - Parameter patience: a longer gap between ticks counts as a pause.
     init(patience: Duration = MembershipSettings().pauseTime) {
         self.patience = patience.wholeNanoseconds
     }
@@ -60,7 +58,7 @@ final class CallPause: Sendable {
 
     private func presume() -> Bool {
         state.withLock { state in
-            // The node may have looked in the meantime.
+            // The node may have ticked in the meantime.
             guard Clock.coarseNanoseconds() &- lastPulse.load(ordering: .relaxed) > patience else { return state.isOn }
             if !state.isOn { state.isPresumed = true }
             state.isOn = true
@@ -69,24 +67,23 @@ final class CallPause: Sendable {
         }
     }
 
-    /// The node has heard that time has passed, and has done what it thinks of it.
+    /// Records that the node has handled a tick.
     ///
-    /// - Returns: whether a hold that began by itself is to end.
+    /// - Returns: whether an unconfirmed hold should be released.
     func pulse() -> Bool {
         lastPulse.store(Clock.coarseNanoseconds(), ordering: .relaxed)
         return flag.load(ordering: .relaxed) && state.withLock { $0.isPresumed }
     }
 
-    /// As if the node had been silent since the machine was started.
+    /// Simulates a node that has not ticked since boot.
     func forgetPulse() { lastPulse.store(0, ordering: .relaxed) }
 
-    /// Nobody hears any more that time passes.
+    /// Disables pause detection when ticks stop.
     func rest() { lastPulse.store(.max, ordering: .relaxed) }
 
-    /// Whether turns are held back already.
+    /// Like `isOn`, but never starts a hold.
     var hasBegun: Bool { flag.load(ordering: .relaxed) }
 
-    /// How many wait.
     var heldCount: Int { state.withLock { $0.calls.count + $0.waiters.count } }
 
     func begin() {
@@ -97,9 +94,9 @@ final class CallPause: Sendable {
         }
     }
 
-    /// Takes what was kept, or ends the hold if nothing is: until then what arrives is kept behind it.
+    /// Takes the held calls, or ends the hold if there are none. New calls keep queueing until the hold ends.
     ///
-    /// - Returns: the calls from the wire that are to arrive now, in this order; `nil` once the hold is over.
+    /// - Returns: the wire calls to deliver, in order; `nil` once the hold has ended.
     func release() -> [Kept]? {
         let (calls, waiters) = state.withLock { state -> ([ObjectIdentifier: Kept]?, [UInt64: Promise<Bool>]) in
             guard state.calls.isEmpty else {
@@ -124,13 +121,13 @@ final class CallPause: Sendable {
         }
     }
 
-    /// - Returns: whether the call was held, and is no longer.
+    /// - Returns: whether the call was being held.
     func drop(_ call: WireCall) -> Bool {
         state.withLock { $0.calls.removeValue(forKey: ObjectIdentifier(call)) != nil }
     }
 
-    /// - Returns: the calls that came over a connection which is no more: nobody can be answered, and what its caller
-    /// sends again is not to find them. Casts stay.
+    /// Removes and returns the held calls of a closed connection. They cannot be answered, and a retry must not find
+    /// them. Casts are kept.
     func drop(from session: PeerSession) -> [WireCall] {
         state.withLock { state in
             let gone = state.calls.values.filter { $0.call.wantsAnswer && $0.call.came(over: session) }
@@ -139,13 +136,13 @@ final class CallPause: Sendable {
         }
     }
 
-    /// Waits, as a turn that waited at a gate when the holding began, whether or not its caller has left: there is at
-    /// most one for each that may run.
+    /// Waits for the hold to end, for a turn that was already queued at a gate when it started. Ignores cancellation
+    /// and the queue limit: only turns that a gate has admitted wait here.
     func untilServing() async {
         if let promise = wait(always: true).promise { _ = await promise.value() }
     }
 
-    /// What a task awaits; `nil` inside if too many do.
+    /// Registers a waiter. The promise is `nil` if there is no hold or the queue is full.
     fileprivate func wait(always: Bool = false) -> (isHeld: Bool, promise: Promise<Bool>?, number: UInt64) {
         state.withLock { state in
             guard state.isOn else { return (false, nil, 0) }
@@ -163,24 +160,24 @@ final class CallPause: Sendable {
 }
 
 extension CallDriver {
-    /// No turn begins from now on, until ``serve()``.
+    /// Holds all new turns until ``serve()``.
     func pauseTurns() { pause.begin() }
 
-    /// The node serves (again): what was held goes on, in the order it came.
+    /// Ends the hold and delivers the held calls in arrival order.
     func serve() {
         while let batch = pause.release() {
             for kept in batch { enter(kept.call, kept.mode, isTracked: true, at: Clock.elapsed()) }
         }
     }
 
-    /// The node has heard that time has passed.
+    /// Called after each tick of the node.
     func pulse() {
         if pause.pulse() { serve() }
     }
 
-    /// Waits, as a caller of this node, until the node serves.
+    /// Suspends a local caller until the hold ends.
     ///
-    /// - Returns: why the caller is not to go on, if it is not.
+    /// - Returns: the reason to refuse the call, or `nil` to proceed.
     func heldBack(until deadline: Instant) async -> Refusal? {
         let wait = pause.wait()
         guard wait.isHeld else { return nil }

@@ -5,9 +5,9 @@ internal import Instrumentation
 internal import Synchronization
 
 extension CallDriver {
-    /// Sends a call whose reply nobody wants. Returns once it has its place in the process's queue or in a connection's.
+    /// Sends a one-way call. Returns once it is queued at the process or on a connection.
     ///
-    /// Nobody waits for a cast, so it carries no chain and passes no gate by one.
+    /// No turn waits for a cast, so it carries no call chain and cannot re-enter a gate.
     func cast(_ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, _ frame: CallFrame) async throws {
         if let instance = table.instance(id) {
             let deadline = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
@@ -19,7 +19,7 @@ extension CallDriver {
         _ = try await callRemotely(id, method, try encode(arguments, for: id, method), frame, isCast: true)
     }
 
-    /// - Returns: whether the cast is in; if not, the process has moved.
+    /// - Returns: `false` if the instance has moved or stopped.
     private func admit(_ cast: LocalCast, to instance: Instance) throws -> Bool {
         guard instance.kind.kind == cast.method.kind else { throw wrongKind(instance, cast.method) }
         guard instance.isOwned else {
@@ -37,7 +37,7 @@ extension CallDriver {
         case .waiting: break
         case .refuse(.stopped):
             disarm(cast)
-            return false  // Whether it is to run again is for the table to say.
+            return false  // The read table decides whether the process will run again.
         case .refuse(let refusal):
             disarm(cast)
             guard case .redirect(let route) = refusal else {
@@ -45,14 +45,14 @@ extension CallDriver {
             }
             raise(instance.id, to: route)
             return false
-        case .joined, .answer, .redirectHere: disarm(cast)  // For requests from the wire alone.
+        case .joined, .answer, .redirectHere: disarm(cast)  // Only wire requests get these.
         }
         return true
     }
 
     func run(_ cast: LocalCast, turn: TurnID, in instance: Instance) {
         instance.own(cast.handle, as: turn)
-        // Detached: whoever ended the turn before is a stranger, whose task-locals are not the cast's.
+        // Detached, so the cast does not inherit task-locals from the task that ended the previous turn.
         let task = Task.detached {
             let scope = TurnScope(turn, inside: nil, limit: cast.deadline)
             do {
@@ -74,7 +74,7 @@ extension CallDriver {
         cast.handle.runs(task)
     }
 
-    /// A cast that will not be executed, or not to its end.
+    /// Discards a cast that the gate refused.
     func drop(_ cast: LocalCast) {
         disarm(cast)
         meters.count(.droppedCast)

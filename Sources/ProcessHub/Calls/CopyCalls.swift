@@ -3,21 +3,21 @@
 internal import HubCore
 internal import Synchronization
 
-// Calls to copies of a process, and answers that wait until the copies hold what they tell.
+// Calls to a process's copies, and replies that wait for synchronous replication.
 
 extension HubID {
-    /// Under this name a node finds the copies that it has of a hub's processes. No hub has it: it ends with a control
-    /// character.
+    /// The table key for this node's copies of the hub's processes. It ends with a control character, so it cannot
+    /// collide with a real hub id.
     var ofCopies: HubID { HubID(rawValue: rawValue + "\u{1F}") }
     var isOfCopies: Bool { rawValue.utf8.last == 0x1F }
-    /// The same of those on another node: this one has its own.
+    /// The key for the copies on another node, distinct from the local key.
     func copies(on node: NodeName) -> HubID { HubID(rawValue: "\(rawValue)\u{1F}\(node.rawValue)\u{1F}") }
-    /// The hub that others know.
+    /// The real hub id, without a copy suffix.
     var shown: HubID { isOfCopies ? HubID(rawValue: String(rawValue.prefix { $0 != "\u{1F}" })) : self }
 }
 
 extension Epoch {
-    /// Below every epoch that an instance has: it says its own.
+    /// Lower than any instance's epoch, so the instance responds with its own.
     static let lowest = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 0)))
 }
 
@@ -28,7 +28,7 @@ extension HubError {
             outcome: .notExecuted)
     }
 
-    /// A call was executed, and what it changed may be lost.
+    /// The error for a call that was executed but whose changes may be lost.
     init(unheld call: String, _ why: String) {
         self.init(
             why == CopyFlow.ended ? .processStopped : why == CopyFlow.partitioned ? .partitioned : .notStored,
@@ -37,22 +37,22 @@ extension HubError {
 }
 
 extension Instance {
-    /// Whether one of these turns runs in it.
+    /// Whether any of these turns is running in this instance.
     func runs(anyOf chain: [TurnID]) -> Bool {
         !chain.isEmpty && gate.withLock { gate in chain.contains { gate.runs($0) } }
     }
 
-    /// A copy that waits to take over answers who only reads.
+    /// A passive replica accepts only read-only methods.
     func admits(_ method: MethodName) -> Bool {
         guard owner.hub.isOfCopies, info.facts.role == .passive else { return true }
         return kind.replication?.reads.contains(method) ?? false
     }
 }
 
-// MARK: - Answers that wait
+// MARK: - Synchronous replication
 
 extension CallDriver {
-    /// Makes a call on this node. Its answer waits until the copies of the process have its state, where the kind asks for that.
+    /// Makes a local call. For synchronous kinds, the reply waits until the copies have the new state.
     ///
     /// - Returns: `false` if the process has moved.
     func callHere(
@@ -72,7 +72,7 @@ extension CallDriver {
         do {
             try await untilHeld(instance, copies, method, by: limit)
         } catch {
-            ResultForms.form(of: result.type)?.destroy(result.address)  // nobody takes it over
+            ResultForms.form(of: result.type)?.destroy(result.address)  // The caller will not take ownership.
             throw error
         }
         return true
@@ -120,7 +120,7 @@ extension CallDriver {
         return try await callRemotely(target.id, method, try encode(arguments, for: target.id, method), frame)
     }
 
-    /// Says what answers, and how old its state is.
+    /// Records the version and age of the answering instance's state.
     private func note(_ instance: Instance, in target: CopyTarget) {
         let isCopy = instance.owner.hub.isOfCopies
         let held = isCopy ? instance.owner.held?(instance.child) : nil

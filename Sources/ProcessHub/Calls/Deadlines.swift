@@ -4,13 +4,13 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// The node's timers: one wheel, turned on an event loop while it holds any, so that a deadline is kept also while turns
-/// keep every thread busy.
+/// The node's timer wheel. It runs on an event loop while it has timers, so deadlines fire even when turns occupy every
+/// thread.
 ///
-/// It needs no running node: a call made before its node runs has a deadline too.
+/// It works without a running node, because calls made before startup have deadlines too.
 final class Deadlines: Sendable {
     enum Item: Sendable {
-        /// A call of this node waits at the gate of a process of this node.
+        /// A local call queued at a gate.
         case turn(TurnID, Instance)
         case wire(WireCall)
         case remote(RemoteCall)
@@ -49,13 +49,13 @@ final class Deadlines: Sendable {
 
     private static let shortestSleep: Duration = .milliseconds(2)
     private static let longestSleep: Duration = .milliseconds(10)
-    /// After so many looks in a row that found nothing nobody looks any more, until the next timer.
+    /// Polling stops after this many consecutive polls of an empty wheel, until a timer is added.
     private static let idleLooks = 100
 
     private let state = Mutex(State(slots: TimerSlots(tick: .milliseconds(1), startingAt: Clock.elapsed())))
     private let handler = Mutex<Callback<Item>?>(nil)
 
-    /// Tells who handles what is due: once before the first timer, `nil` after the last.
+    /// Sets the handler for expired timers. Set it before the first timer and clear it after the last.
     func onDue(_ handle: (@Sendable (Item) -> Void)?) {
         handler.withLock { $0 = handle.map(Callback.init) }
     }
@@ -70,11 +70,11 @@ final class Deadlines: Sendable {
     }
 
     func cancel(_ timer: TimerID) {
-        // What was armed is released outside the lock.
+        // The item is released outside the lock.
         _ = state.withLock { $0.cancel(timer) }
     }
 
-    /// Turns the wheel again and again until it has been empty for a while.
+    /// Polls the wheel until it has been empty for `looksLeft` polls.
     private func turn(looksLeft: Int = Deadlines.idleLooks) {
         LoopTimer.after(sleep()) { self.look(looksLeft: looksLeft) }
     }
@@ -98,7 +98,7 @@ final class Deadlines: Sendable {
         return min(max(Clock.elapsed().duration(to: next), Self.shortestSleep), Self.longestSleep)
     }
 
-    /// - Returns: whether the wheel is still empty, so that nobody needs to look any more.
+    /// - Returns: whether the wheel is still empty, so polling can stop.
     private func rest() -> Bool {
         state.withLock { state in
             guard state.slots.count == 0 else { return false }
@@ -109,9 +109,9 @@ final class Deadlines: Sendable {
 }
 
 extension Deadlines {
-    /// Does something that may take longer than anybody waits: then it is cancelled, and goes on by itself.
+    /// Runs `body` with a timeout. On timeout its task is cancelled but not awaited.
     ///
-    /// - Returns: `nil` if it took longer.
+    /// - Returns: `nil` on timeout.
     func within<Value: Sendable>(
         _ time: Duration, _ body: @escaping @Sendable () async throws -> Value
     ) async -> Result<Value, any Error>? {

@@ -4,8 +4,8 @@ internal import HubCore
 internal import Synchronization
 
 extension CallDriver {
-    /// Those processes of this node that cannot end before the code that runs here has: this is their initializer, body or
-    /// `terminate`, or something that one of their turns waits for.
+    /// The local processes that cannot end until the calling code returns. That code is their initializer, body or
+    /// `terminate`, or one of their turns is waiting for it.
     func occupied(among children: [ChildID], of hub: HubID) -> [any Occupied] {
         let (process, chain) = (Placement.current?.process, CallFrame.current.chain)
         if process == nil, chain.isEmpty { return [] }

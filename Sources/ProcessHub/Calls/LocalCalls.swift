@@ -9,7 +9,7 @@ internal import Synchronization
 struct LocalTurn: Sendable {
     let instance: Instance
     let scope: TurnScope
-    /// What is called; `nil` for a closure.
+    /// The called method; `nil` for a closure.
     var method: MethodPlan?
 
     var actor: any DistributedActor { instance.actor }
@@ -19,17 +19,17 @@ struct LocalTurn: Sendable {
 }
 
 extension TurnID {
-    /// One turn of many lets other tasks run before its caller goes on. A call that waits for nothing keeps its thread, and
-    /// who calls without a pause would leave none to others.
+    /// Every 256th turn yields. A call that never suspends keeps its thread, so a tight loop of calls would starve
+    /// other tasks.
     fileprivate var givesWay: Bool { sequence % 256 == 0 }
 }
 
 extension CallDriver {
     /// Makes a call, wherever the process is.
     ///
-    /// Nothing here is generic, and a call on this node waits in this function alone: both cost more than the gate.
+    /// Not generic, and a local call suspends only here: generics and extra async frames each cost more than the gate.
     ///
-    /// - Returns: the encoded result of a process on another node, or `nil` once the result is in its place.
+    /// - Returns: the encoded result of a remote call, or `nil` if the result was written to `result`.
     @usableFromInline
     func call(
         _ id: ProcessID, _ method: MethodPlan, _ passed: Arguments, _ result: ResultPlace
@@ -55,7 +55,7 @@ extension CallDriver {
         return try await callRemotely(id, method, try encode(arguments, for: id, method), frame)
     }
 
-    /// Makes a call on this node that has to wait for its turn, or that its caller bounds.
+    /// Makes a local call that must wait for its turn or has an explicit deadline.
     ///
     /// - Returns: `false` if the process has moved.
     func callLater(
@@ -72,9 +72,9 @@ extension CallDriver {
         return true
     }
 
-    /// The instance of this node that has an id, if it is of a type.
+    /// Returns the local instance with this id, and throws if it has another type.
     ///
-    /// Types are compared and not names: a kind's name may be made anew whenever it is asked for.
+    /// Compares types instead of names, because a kind's name may be recomputed on each access.
     private func instance(_ id: ProcessID, as type: any DistributedActor.Type) throws -> Instance? {
         guard let instance = table.instance(id) else { return nil }
         guard ObjectIdentifier(instance.kind.type) == ObjectIdentifier(type) else {
@@ -83,9 +83,9 @@ extension CallDriver {
         return instance
     }
 
-    /// Begins a turn of the caller's own, for `withLocal`, in a process of this node that nothing keeps from it.
+    /// Starts a turn for `withLocal` if the local process can admit it immediately.
     ///
-    /// - Returns: `nil` if there is none; `enter` tells why. Else the turn's actor is of the type.
+    /// - Returns: a turn whose actor has the given type, or `nil` if the caller must fall back to `enter`.
     @usableFromInline
     func enterAtOnce(_ id: ProcessID, as type: any DistributedActor.Type) throws -> LocalTurn? {
         guard let instance = try instance(id, as: type), let scope = admit(CallFrame.current, to: instance) else {
@@ -94,9 +94,9 @@ extension CallDriver {
         return LocalTurn(instance: instance, scope: scope)
     }
 
-    /// Begins a turn of the caller's own in a process of this node, for `withLocal`.
+    /// Starts a turn for `withLocal`, waiting if necessary.
     ///
-    /// - Returns: `nil` if the process does not run here; else its actor is of the type that was asked for.
+    /// - Returns: a turn whose actor has the given type, or `nil` if the process does not run on this node.
     @usableFromInline
     func enter(_ id: ProcessID, as type: any DistributedActor.Type) async throws -> LocalTurn? {
         guard let instance = try instance(id, as: type) else { return nil }
@@ -110,7 +110,7 @@ extension CallDriver {
         case elsewhere
     }
 
-    /// Begins a turn that nothing is in the way of, as nearly always: without the cost of a function that could wait.
+    /// The fast path: starts an uncontended turn without the cost of an async function.
     private func admit(_ frame: CallFrame, to instance: Instance) -> TurnScope? {
         let (outer, limit) = (frame.turn, frame.limit)
         if let limit, limit <= Clock.elapsed() { return nil }
@@ -140,7 +140,7 @@ extension CallDriver {
         }
         switch admission {
         case .run: return .entered(LocalTurn(instance: instance, scope: scope))
-        case .refuse(.stopped): return .elsewhere  // Whether it is to run again is for the table to say.
+        case .refuse(.stopped): return .elsewhere  // The read table decides whether the process will run again.
         case .refuse(let refusal): return try elsewhere(refusal, instance)
         case .wait: break
         }
@@ -196,11 +196,11 @@ extension CallDriver {
                 case .refuse(.stopped): continuation.resume(returning: .refused(.notHere))
                 case .refuse(let refusal): continuation.resume(returning: .refused(refusal))
                 case .waiting:
-                    // A cancellation or a deadline that came before the arrival found nothing to withdraw.
+                    // A cancellation or timeout before the call was queued had nothing to withdraw.
                     if Task.isCancelled { withdraw(turn, of: instance, .cancelled) }
                     if Clock.elapsed() >= deadline { withdraw(turn, of: instance, .deadlinePassed) }
                 case .joined, .answer, .redirectHere:
-                    continuation.resume(returning: .refused(.unknown))  // For requests from the wire alone.
+                    continuation.resume(returning: .refused(.unknown))  // Only wire requests get these.
                 }
             }
         } onCancel: {
@@ -208,7 +208,7 @@ extension CallDriver {
         }
     }
 
-    /// Takes a call of this node out of a gate's queue, if it still waits there.
+    /// Removes a local call from a gate's queue, if it is still queued.
     func withdraw(_ turn: TurnID, of instance: Instance, _ reason: Refusal) {
         let withdrawal = instance.gate.withLock { $0.withdraw(turn) }
         for waiter in withdrawal.refused { refuse(waiter, reason) }
@@ -222,14 +222,14 @@ extension CallDriver {
         }
     }
 
-    /// Ends a turn of a caller of this node.
+    /// Ends a local caller's turn.
     @usableFromInline
     func leave(_ turn: LocalTurn) {
         turn.scope.end()
         finish(turn.scope.id, of: turn.instance, method: turn.method)
     }
 
-    /// Ends a turn and begins what waited for it.
+    /// Ends a turn and starts the turns that were waiting for it.
     func finish(_ turn: TurnID, of instance: Instance, method: MethodPlan? = nil) {
         let next = instance.gate.withLock { $0.finish(turn) }
         instance.turnOver(turn)
@@ -237,14 +237,14 @@ extension CallDriver {
         if let call = follow(next, in: instance) { run(call) }
     }
 
-    /// Runs the turns that a gate let begin when it opened.
+    /// Runs the turns that a gate admitted when it opened.
     func run(_ starts: [InstanceGate.Start], in instance: Instance) {
         if let call = follow(InstanceGate.FollowUp(starts: starts), in: instance) { run(call) }
     }
 
-    /// Does what follows from the end of a turn.
+    /// Performs the gate's follow-up actions after a turn.
     ///
-    /// - Returns: a call from the wire whose turn begins now, which the caller runs.
+    /// - Returns: a newly admitted wire call, which the caller must run.
     func follow(_ next: InstanceGate.FollowUp?, in instance: Instance, answering answer: Answer? = nil) -> WireCall? {
         defer { instance.turnEnded() }
         guard let next else { return nil }

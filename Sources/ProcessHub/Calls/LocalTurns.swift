@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// Turns of callers of this node, once they may begin.
+// Runs admitted turns of local callers.
 
 extension CallDriver {
     @inline(__always)
@@ -19,8 +19,8 @@ extension CallDriver {
         }
     }
 
-    /// Runs a turn in a task of its own, so that its caller can leave at the deadline; the turn then runs on until it
-    /// ends, cancelled.
+    /// Runs a turn in its own task, so the caller can return at the deadline. The turn is then cancelled but not
+    /// awaited.
     func runBounded(
         _ turn: LocalTurn, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, until limit: Instant
     ) async throws {
@@ -69,10 +69,10 @@ extension CallDriver {
             .wrongKind, "\(instance.id) is a \(instance.kind.kind), not a \(method.kind)", outcome: .notExecuted)
     }
 
-    /// What a caller on this node is told of an error that a turn ended with.
+    /// Maps an error thrown by a turn to the error that a local caller receives.
     ///
-    /// A ``HubError`` that a process lets through speaks of a call *it* made; its outcome must not be read as that of the
-    /// caller's call, so it is described like any other.
+    /// A ``HubError`` that escapes a process refers to a call that the *process* made. It is wrapped like any other
+    /// error, so the caller does not mistake its outcome for that of the outer call.
     private func told(_ error: any Error, by instance: Instance, _ method: MethodPlan) -> any Error {
         switch error {
         case let fault as ArgumentFault:
@@ -85,8 +85,8 @@ extension CallDriver {
     }
 }
 
-/// The result of a turn whose caller may leave before it ends: in memory of its own, for the caller's is gone then.
-private final class BoundedAnswer: @unchecked Sendable {  // The memory is the turn's until the race is decided for it.
+/// Separate storage for the result of a turn that may outlive its caller's result buffer.
+private final class BoundedAnswer: @unchecked Sendable {  // Only the turn uses the memory until the promise succeeds.
     let promise = Promise<Result<Void, any Error>>()
     let place: ResultPlace
     private let form: any ResultForm
@@ -97,13 +97,13 @@ private final class BoundedAnswer: @unchecked Sendable {  // The memory is the t
         place = ResultPlace(form.allocate(), type)
     }
 
-    /// The turn has left its result.
+    /// Called after the turn has written its result.
     func hasValue() {
         isFilled = true
         promise.fulfill(.success(()))
     }
 
-    /// Only after the promise was decided for the turn.
+    /// Call only after the promise has succeeded.
     func copy(to result: ResultPlace) { form.copy(place.address, to: result.address) }
 
     deinit {

@@ -3,12 +3,12 @@
 internal import HubTransport
 internal import Synchronization
 
-/// The sendings of this node that wait for their answers, by stream id.
+/// Outgoing call attempts that await a reply, by stream id.
 final class Pending: Sendable {
     struct Sending: Sendable {
         let call: RemoteCall
         let number: UInt32
-        /// Which connection carries it; `nil` for one to this very node.
+        /// `nil` for a loopback call.
         let carrier: PeerConnection?
     }
 
@@ -18,7 +18,7 @@ final class Pending: Sendable {
         let sendings = Mutex(Sendings())
     }
 
-    /// Often one, which needs no table.
+    /// Stores one entry inline, so the common case needs no dictionary.
     private struct Sendings {
         private var first: (stream: UInt64, sending: Sending)?
         private var more: [UInt64: Sending] = [:]
@@ -51,7 +51,7 @@ final class Pending: Sendable {
     private let shards = (0..<Pending.shardCount).map { _ in Shard() }
     private let lastStream = Atomic<UInt64>(0)
 
-    /// A stream id that no other sending of this node has or had.
+    /// Returns a stream id that is unique on this node.
     func mintStream() -> UInt64 { lastStream.add(1, ordering: .relaxed).newValue }
 
     private func shard(of stream: UInt64) -> Shard { shards[Int(stream % UInt64(Self.shardCount))] }
@@ -64,15 +64,14 @@ final class Pending: Sendable {
         _ = shard(of: stream).sendings.withLock { $0.remove(stream) }
     }
 
-    /// Takes out the sending that an answer is for.
+    /// Removes and returns the attempt that a reply belongs to.
     ///
-    /// - Parameter connection: what the answer came over, `nil` for one from this node. An answer from another peer than
-    ///   the sending went to changes nothing.
+    /// - Parameter connection: the reply's connection, or `nil` for loopback. A reply on the wrong one is ignored.
     func take(_ stream: UInt64, from connection: PeerConnection?) -> Sending? {
         shard(of: stream).sendings.withLock { $0.remove(stream, carriedBy: connection) }
     }
 
-    /// Takes out what a lost connection carried, oldest first.
+    /// Removes and returns the attempts sent on a lost connection, oldest first.
     func removeAll(carriedBy connection: PeerConnection) -> [Sending] {
         removeAll { $0.carrier === connection }
     }

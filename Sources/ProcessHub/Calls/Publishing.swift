@@ -3,27 +3,27 @@
 internal import HubCore
 internal import Synchronization
 
-/// Who writes the read table. Its readers are the calls and lookups.
+/// Writes to the read table, which calls and lookups read.
 extension CallDriver {
-    /// A hub's machine tells what is to be read from now on.
+    /// Publishes rows from a hub's state machine.
     func publish(_ rows: [ReadRow], of hub: HubID) {
         for row in rows {
             let id = ProcessID(hub: hub, child: row.child)
             table.publish(row.content, of: id, isComing: row.isComing, failures: row.failures)
         }
-        // After the rows, so that a call which begins to wait meanwhile sees one or is seen.
+        // Check after writing, so a call that starts waiting concurrently either sees the row or is notified.
         guard waiting.hasCallersOfProcesses else { return }
         for row in rows { changed(ProcessID(hub: hub, child: row.child)) }
     }
 
-    /// A hub of this node has heard what runs: who waits for a child that nobody desired is told.
+    /// Re-routes waiting calls after a hub's initial sync, so that calls to unknown children fail.
     func informed(of hub: HubID) {
         for process in waiting.processes where process.hub == hub { changed(process) }
     }
 
-    /// A process told of a newer activation than the table knows. An epoch that cannot be one changes nothing.
+    /// Records a newer activation reported by a process. Implausible epochs are ignored.
     ///
-    /// - Parameter isComing: whether that may not have begun.
+    /// - Parameter isComing: whether the activation may not have started yet.
     func raise(_ id: ProcessID, to route: Route, isComing: Bool = true) {
         guard observe(route.epoch) else { return }
         if table.raise(id, to: route, isComing: isComing) { changed(id) }
@@ -38,21 +38,20 @@ extension CallDriver {
 
 // MARK: - Instances of this node
 
-/// What callers are told who wait at the gate of an instance that ends.
+/// Why an instance closes, which determines what happens to the calls queued at its gate.
 enum Closing: Equatable, Sendable {
     /// The process was stopped.
     case stopped
-    /// Its next activation, if there is to be one: they wait until the table knows.
+    /// The instance ended. Calls wait until the table shows whether there is a next activation.
     case ended
-    /// It goes on there.
+    /// The process continues at this route.
     case superseded(Route)
 }
 
 extension CallDriver {
     /// Lets calls reach an instance.
     ///
-    /// - Returns: the instance that they reach no longer: one with a lower epoch, or this one if there is one with a
-    ///   higher.
+    /// - Returns: the displaced instance: one with a lower epoch, or this one if a higher epoch is already open.
     func open(_ instance: Instance) -> Instance? {
         watch.begin()
         let displaced = table.open(instance, at: Route(node: name, epoch: instance.epoch))
@@ -60,7 +59,7 @@ extension CallDriver {
         return displaced
     }
 
-    /// An instance goes on under a higher epoch, and its callers with it.
+    /// Gives a running instance a higher epoch and updates its route.
     func renew(_ instance: Instance, under epoch: Epoch) {
         instance.gate.withLock { $0.take(epoch) }
         instance.info.update { $0.epoch = epoch }
@@ -68,7 +67,7 @@ extension CallDriver {
         raise(instance.id, to: Route(node: name, epoch: epoch), isComing: false)
     }
 
-    /// Lets no call reach an instance any more: those that wait are refused.
+    /// Makes an instance unreachable and refuses its queued calls.
     ///
     /// - Parameter cancellingTurns: whether turns that have a task of their own are cancelled.
     func close(_ instance: Instance, _ closing: Closing, cancellingTurns: Bool) {

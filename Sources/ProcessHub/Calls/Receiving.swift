@@ -6,7 +6,7 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// What the connections receive for calls.
+/// Handles connection events and incoming call frames.
 extension CallDriver {
     func linkUp(_ connection: PeerConnection) {
         reports.withLock { $0 }?(.admitted)
@@ -40,7 +40,7 @@ extension CallDriver {
         case .error: try failed(stream, payload, session)
         case .cancel: if let call = session.call(stream) { cancel(call) }
         case .defineMethod: try session.define(payload, among: kinds)
-        default: meters.count(.refusedFrame)  // Nothing here speaks them yet; a newer peer may.
+        default: meters.count(.refusedFrame)  // Not supported here; a newer peer may send them.
         }
     }
 
@@ -73,7 +73,7 @@ extension CallDriver {
         if event.isGood {
             logger.info("\(event)")
         } else if event.loss?.isAbsence == true {
-            // That a member is gone is told by others, and that nobody answers at a seed by an event of its own.
+            // Lost members and unreachable seeds are already reported by other events.
             logger.debug("\(event)")
         } else if transportLog.admits(at: Clock.elapsed()) {
             logger.warning("\(event)")
@@ -82,9 +82,9 @@ extension CallDriver {
     }
 }
 
-/// What the transport says of connections.
+/// A connection event from the transport.
 enum TransportNews: Sendable {
-    /// One is up.
+    /// A connection was established.
     case admitted
     case reported(TransportEvent)
 }

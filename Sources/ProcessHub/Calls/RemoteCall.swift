@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// One call to another node, from its making until its end: the core's ``OutgoingCall`` and who waits for it.
+/// The state of one remote call: the ``OutgoingCall`` state machine and the waiting caller.
 final class RemoteCall: Sendable {
     /// How the call ended.
     enum End: Sendable {
@@ -15,12 +15,12 @@ final class RemoteCall: Sendable {
         var machine: OutgoingCall
         var stream: UInt64?
         var timer: TimerID?
-        /// The epoch that the newest sending expected.
+        /// The epoch that the latest attempt expected.
         var expected = Epoch.none
         var hasWaited = false
         var arrival: WireCall?
         var waiter: UnsafeContinuation<End, Never>?
-        /// How it ended, until its caller is told.
+        /// The result, kept until the caller takes it.
         var end: End?
         var hasEnd = false
     }
@@ -29,12 +29,12 @@ final class RemoteCall: Sendable {
     let method: MethodPlan
     let arguments: [UInt8]
     let chain: [TurnID]
-    /// Taken in the caller's task: a call may be sent again from any thread.
+    /// Captured in the caller's task, because a retry may be sent from any thread.
     let trace = CallTrace.current
     /// A cast ends when it was sent.
     let isCast: Bool
     let deadline: Instant
-    /// Calls that wait for the same thing go on in the order they were made.
+    /// Calls waiting for the same route or connection resume in this order.
     let order: UInt64
     private let state: Mutex<State>
 
@@ -52,7 +52,7 @@ final class RemoteCall: Sendable {
         state = Mutex(State(machine: machine))
     }
 
-    /// Tells the machine what happened.
+    /// Applies an event to the state machine.
     func tell(_ event: (inout OutgoingCall) -> CallAction) -> CallAction {
         state.withLock { event(&$0.machine) }
     }
@@ -62,19 +62,19 @@ final class RemoteCall: Sendable {
     var request: RequestID { state.withLock { $0.machine.request } }
     var stream: UInt64? { state.withLock { $0.stream } }
     var expected: Epoch { state.withLock { $0.expected } }
-    /// The call as a message names it.
+    /// The call's name in error messages.
     var place: String { "\(id).\(method.name)" }
 
     /// The call waits for a route or a connection.
     func waits() { state.withLock { $0.hasWaited = true } }
 
-    /// The sending that went to this very node, if the process came here.
+    /// The loopback attempt, if the process moved to this node.
     var arrival: WireCall? { state.withLock { $0.arrival } }
     func arrives(as arrival: WireCall) { state.withLock { $0.arrival = arrival } }
 
-    /// Notes the stream of the newest sending.
+    /// Records the stream of the latest attempt.
     ///
-    /// - Returns: the stream of the one before, which nobody waits for any more.
+    /// - Returns: the previous attempt's stream, which is now obsolete.
     func carries(_ stream: UInt64, expecting epoch: Epoch) -> UInt64? {
         state.withLock { state in
             defer {
@@ -85,9 +85,9 @@ final class RemoteCall: Sendable {
         }
     }
 
-    // MARK: Its end: a race like ``Promise``, in the memory of the call
+    // MARK: Completion (like ``Promise``, but stored inline)
 
-    /// Ends the call for its caller, who goes on at once. Only the first end counts.
+    /// Completes the call and resumes its caller. Only the first completion counts.
     func ends(_ end: End) {
         let waiter = state.withLock { state -> UnsafeContinuation<End, Never>? in
             guard !state.hasEnd else { return nil }
@@ -98,7 +98,7 @@ final class RemoteCall: Sendable {
         waiter?.resume(returning: end)
     }
 
-    /// How the call ends. To be awaited once.
+    /// Waits for the result. Call only once.
     @inline(__always)
     func ending() async -> End {
         await withUnsafeContinuation { continuation in
@@ -110,11 +110,11 @@ final class RemoteCall: Sendable {
         }
     }
 
-    // MARK: What it holds meanwhile
+    // MARK: Timers and cleanup
 
-    /// Keeps the timer for its deadline, unless the call has ended or is to be woken earlier.
+    /// Stores the deadline timer, unless the call has ended or already has an earlier timer.
     ///
-    /// - Returns: whether the timer is kept; if not, it is of no use.
+    /// - Returns: whether the timer was stored. If not, the caller should cancel it.
     func armLast(_ timer: TimerID) -> Bool {
         state.withLock { state in
             guard !state.hasEnd, state.timer == nil else { return false }
@@ -125,7 +125,7 @@ final class RemoteCall: Sendable {
 
     /// Keeps the timer for ``OutgoingCall/wakeAt``.
     ///
-    /// - Returns: the timer before it.
+    /// - Returns: the previous timer.
     func arm(_ timer: TimerID?) -> TimerID? {
         state.withLock { state in
             defer { state.timer = timer }
@@ -133,7 +133,7 @@ final class RemoteCall: Sendable {
         }
     }
 
-    /// The stream and the timer that a finished call leaves behind, and whether it may still wait for something.
+    /// Takes a finished call's stream and timer for cleanup. With `hasWaited`, it may still be registered as waiting.
     func leftovers() -> (stream: UInt64?, timer: TimerID?, hasWaited: Bool) {
         state.withLock { state in
             defer {

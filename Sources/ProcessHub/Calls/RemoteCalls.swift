@@ -22,10 +22,10 @@ extension CallDriver {
         return bytes
     }
 
-    /// Makes a call that leaves this node, or that comes back to it after its process did.
+    /// Calls a process on another node, or over loopback if the process moves to this node.
     ///
-    /// - Returns: the encoded result; nothing for a cast, once it is on its way.
-    // Each function that waits is left and entered again, in code that no cache holds for a lone call.
+    /// - Returns: the encoded result; empty for a cast, once it is queued.
+    // Inlined: each async frame is exited and re-entered, which causes cache misses for an isolated call.
     @inline(__always)
     func callRemotely(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ frame: CallFrame, isCast: Bool = false,
@@ -38,7 +38,7 @@ extension CallDriver {
         if let entry, entry.kind != method.kind {
             throw HubError(.wrongKind, "\(id) is a \(entry.kind), not a \(method.kind)", outcome: .notExecuted)
         }
-        // Whoever runs it is on another side.
+        // Any host is on the other side of the partition.
         if let entry, entry.route == nil, isPartitioned(id.hub) {
             throw HubError(refused: .partitioned, "\(id).\(method.name)", outcome: .notExecuted)
         }
@@ -60,7 +60,7 @@ extension CallDriver {
     @inline(__always)
     private func conduct(_ call: RemoteCall, _ routing: Routing, at now: Instant) async throws -> [UInt8] {
         perform(call.tell { $0.begin(routing, at: now) }, for: call)
-        // While the loop wakes up that sends the call.
+        // Armed after sending, to overlap with the event loop's wake-up.
         let timer = deadlines.add(.remote(call), at: call.deadline)
         if !call.armLast(timer) { deadlines.cancel(timer) }
         let end = await withTaskCancellationHandler {
@@ -84,7 +84,7 @@ extension CallDriver {
     }
 }
 
-// MARK: - Doing what the machine says
+// MARK: - State machine actions
 
 extension CallDriver {
     func perform(_ first: CallAction, for call: RemoteCall) {
@@ -98,7 +98,7 @@ extension CallDriver {
             case .waitForRoute:
                 waiting.wait(call, forRouteTo: call.id)
                 guard stillWaits(call) else { return }
-                // What changed before the call began to wait was told to nobody.
+                // Check again: a route change before the call registered sent no notification.
                 action = call.tell { $0.routeChanged(routing(of: call.id), at: Clock.elapsed()) }
             case .waitForLink(let node):
                 waiting.wait(call, forLinkTo: node)
@@ -112,7 +112,7 @@ extension CallDriver {
             case .repeatRequest:
                 action = call.tell { $0.repeated(as: mintRequest(), at: Clock.elapsed()) }
             case .deliver, .deliverFailure:
-                return  // Whoever brought the answer ends the call with it.
+                return  // The code that received the reply completes the call.
             case .fail(let code, let outcome, let cancel):
                 if let cancel { sendCancel(of: call, to: cancel) }
                 return end(call, .failure(failure(code, outcome, of: call)))
@@ -120,7 +120,7 @@ extension CallDriver {
         }
     }
 
-    /// Whether a call that was just told to wait is to go on waiting: it may have ended meanwhile, or its node.
+    /// Whether a newly registered call should keep waiting. The call or the node may have ended meanwhile.
     private func stillWaits(_ call: RemoteCall) -> Bool {
         call.waits()
         if call.isEnded {
@@ -135,9 +135,9 @@ extension CallDriver {
         return true
     }
 
-    /// Hands a sending to the connection to its node.
+    /// Sends one attempt of a call to a node.
     ///
-    /// - Returns: what the machine says if that is not possible.
+    /// - Returns: the state machine's next action if sending fails.
     private func transmit(
         _ call: RemoteCall, to node: NodeName, _ mode: CallMode, _ sending: UInt32
     ) -> CallAction {
@@ -166,13 +166,13 @@ extension CallDriver {
         }
     }
 
-    /// A cast is over when it is on its way.
+    /// Completes a cast once it is queued.
     private func concludeCast(_ call: RemoteCall, _ mode: CallMode, _ sending: UInt32) {
         _ = call.tell { $0.replied(mode.hint, sending: sending, at: Clock.elapsed()) }
         end(call, .result([]))
     }
 
-    /// The call may have ended while it was being sent, when there was nothing yet to be cancelled.
+    /// Cancels a call that ended while it was being sent, when there was no stream to cancel yet.
     private func checkSent(_ call: RemoteCall, _ stream: UInt64, _ connection: PeerConnection) {
         guard call.isEnded else { return }
         pending.remove(stream)
@@ -205,8 +205,8 @@ extension CallDriver {
         }
     }
 
-    /// Sends a call to a process that came to its caller's node. It goes through the reply window like any other: an
-    /// earlier sending may have been executed elsewhere.
+    /// Delivers a call to a process that moved to the caller's node. It still goes through the reply window, because an
+    /// earlier attempt may have been executed elsewhere.
     private func deliverHere(
         _ call: RemoteCall, _ mode: CallMode, _ sending: UInt32, _ stream: UInt64
     ) -> CallAction {
@@ -236,20 +236,20 @@ extension CallDriver {
     }
 
     private func sendCancel(of call: RemoteCall, _ stream: UInt64, over connection: PeerConnection) {
-        // In the lane of the call, so that it cannot arrive before it.
+        // Use the call's lane, so the cancellation cannot overtake the call.
         connection.send(.calls) { writer, _ in
             (try? writer.frame(.cancel, stream: stream, CancelEnvelope(call.request))) != nil
         }
     }
 
-    /// Arms the timer anew where the machine wants to be woken earlier than at the deadline.
+    /// Reschedules the timer if the state machine needs to wake before the deadline.
     private func rearm(_ call: RemoteCall) {
         let wake = call.machine.wakeAt
         guard wake < call.deadline else { return }
         if let old = call.arm(deadlines.add(.remote(call), at: wake)) { deadlines.cancel(old) }
     }
 
-    /// Ends a call; what it leaves behind is cleared while its caller wakes up.
+    /// Completes a call, then cleans up while the caller resumes.
     func end(_ call: RemoteCall, _ end: RemoteCall.End) {
         call.ends(end)
         let (stream, timer, hasWaited) = call.leftovers()
@@ -273,8 +273,8 @@ extension CallDriver {
         return HubError(code, text, outcome: outcome)
     }
 
-    /// Why there is no connection to a node, as far as it is known: a peer that was refused before it said who it is can
-    /// be any node.
+    /// The known reasons why a node is not connected. Falls back to peers that were refused before they identified
+    /// themselves, since any of them could be that node.
     private func failures(of node: NodeName) -> [String] {
         guard let switchboard, node != name, switchboard.connection(to: node) == nil else { return [] }
         if let failure = switchboard.lastFailure(of: node) { return ["\(failure)"] }
@@ -282,12 +282,12 @@ extension CallDriver {
     }
 }
 
-// MARK: - Telling the machine what happened
+// MARK: - State machine events
 
 extension CallDriver {
-    /// A sending was answered.
+    /// Handles the reply to an attempt.
     ///
-    /// - Parameter connection: what the answer came over; `nil` for one from this node.
+    /// - Parameter connection: the reply's connection, or `nil` for loopback.
     func answered(_ stream: UInt64, _ answer: Answer, _ epoch: Epoch, from connection: PeerConnection?) {
         guard let sending = pending.take(stream, from: connection) else { return }
         let (call, number, now) = (sending.call, sending.number, Clock.elapsed())
@@ -314,7 +314,7 @@ extension CallDriver {
         }
     }
 
-    /// A redirect to an activation whose epoch cannot be one leads nowhere.
+    /// Turns a redirect with an implausible epoch into `notHere`.
     private func plausible(_ refusal: Refusal) -> Refusal {
         guard case .redirect(let route) = refusal, !observe(route.epoch) else { return refusal }
         return .notHere
@@ -336,14 +336,14 @@ extension CallDriver {
             ?? RemoteError(typeName: type, message: "an error that is not registered here, or does not decode")
     }
 
-    /// There is a connection to a node.
+    /// Resumes the calls that were waiting for a connection to this node.
     func linked(_ node: NodeName) {
         for call in waiting.takeCallers(of: node) {
             perform(call.tell { $0.linkUp(node, at: Clock.elapsed()) }, for: call)
         }
     }
 
-    /// A connection is lost, and with it the answers to what it carried.
+    /// Notifies the calls that were awaiting replies on a lost connection.
     func lost(_ connection: PeerConnection) {
         for sending in pending.removeAll(carriedBy: connection) {
             let action = sending.call.tell { $0.connectionLost(sending: sending.number, at: Clock.elapsed()) }
@@ -359,7 +359,7 @@ extension CallDriver {
         if let old = call.arm(deadlines.add(.remote(call), at: machine.wakeAt)) { deadlines.cancel(old) }
     }
 
-    /// The node leaves: the call ends with what is known of it.
+    /// Fails a call because the node is leaving, with the outcome known so far.
     func abandon(_ call: RemoteCall) {
         guard case .fail(_, let outcome, _) = call.tell({ $0.cancelled() }) else { return }
         end(call, .failure(HubError(.nodeStopped, "\(call.place): \(name) leaves", outcome: outcome)))

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// What all reply windows of the node hold together: bounded in time by one ring and in bytes by one budget.
+/// Bounds all reply windows of the node: in time with one expiry ring, and in bytes with one budget.
 final class ReplyMemory: Sendable {
     private struct State {
         var ring = ExpiryRing(lifetime: Limits.windowTime, capacity: Limits.nodeWindowEntries)
@@ -17,7 +17,7 @@ final class ReplyMemory: Sendable {
     /// - Parameter limit: in bytes.
     init(limit: Int) { self.limit = limit }
 
-    /// Ends a turn whose reply is remembered.
+    /// Ends a turn and caches its reply.
     func finish(
         _ call: WireCall, _ reply: StoredReply?, at now: Instant, sweeping deadlines: Deadlines
     ) -> (next: InstanceGate.FollowUp?, epoch: Epoch) {
@@ -38,7 +38,7 @@ final class ReplyMemory: Sendable {
         return (next, epoch)
     }
 
-    /// Takes note of what an instance brought with it from another node, so that it goes in its time.
+    /// Tracks the cached replies that an instance brought from another node, so that they expire.
     func adopt(_ gate: GateCopy, of instance: Instance, at now: Instant, sweeping deadlines: Deadlines) {
         guard !gate.replies.isEmpty else { return }
         let growth = instance.gate.withLock { $0.replyBytes }
@@ -65,7 +65,7 @@ final class ReplyMemory: Sendable {
         if freed > 0 { state.withLock { $0.bytes -= freed } }
     }
 
-    /// Drops the oldest replies while the node holds too many bytes of them; that they were executed stays known.
+    /// Evicts the oldest replies while over the byte limit. Their requests stay marked as executed.
     private func shed() {
         while let key = state.withLock({ $0.bytes > limit ? $0.ring.popOldest() : nil }) {
             guard let instance = key.owner as? Instance else { continue }
@@ -78,7 +78,7 @@ final class ReplyMemory: Sendable {
         _ = deadlines.add(.action { self.sweep(deadlines) }, at: instant)
     }
 
-    /// Forgets what is old, a bounded number at a time so that no timer waits long.
+    /// Removes expired replies in bounded batches, so other timers are not delayed.
     private func sweep(_ deadlines: Deadlines) {
         let now = Clock.elapsed()
         for _ in 0..<Limits.sweptReplies {

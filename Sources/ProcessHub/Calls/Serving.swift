@@ -8,8 +8,8 @@ internal import Logging
 internal import Synchronization
 
 extension CallDriver {
-    /// A call or a cast arrived. Nothing that came over the wire is executed but a method of a registered kind, on an
-    /// instance that this node placed.
+    /// Handles an incoming call or cast. A peer can only invoke methods of registered kinds, on instances that this
+    /// node started.
     ///
     /// - Throws: ``WireFault`` if the peer broke a rule of the protocol.
     func serve(
@@ -69,13 +69,13 @@ extension CallDriver {
         return .success((instance, method))
     }
 
-    /// What a caller is told who expected a process here.
+    /// The refusal for a call to a process that is not on this node.
     private func whereabouts(of id: ProcessID) -> Refusal {
         guard let route = table[id]?.route, route.node != name else { return .notHere }
         return .redirect(route)
     }
 
-    /// Brings a call to the gate of its process.
+    /// Accepts a call, subject to the memory budget and the call pause.
     func arrive(_ call: WireCall, _ mode: CallMode, at now: Instant) {
         guard waitingBytes.claim(call.arguments.count) else {
             call.waiveCharge()
@@ -89,7 +89,7 @@ extension CallDriver {
         }
     }
 
-    /// Brings a call to the gate itself.
+    /// Submits a call to its process's gate.
     func enter(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
         guard call.instance.isOwned else { return refuse(call, .partitioned, .none) }
         let (admission, epoch) = call.instance.gate.withLock { gate in
@@ -109,7 +109,7 @@ extension CallDriver {
         case .redirectHere:
             answer(call, .refusal(.redirect(Route(node: name, epoch: epoch))), epoch)
         case .refuse(let refusal):
-            // Whether the process is to run again is for the table to say.
+            // The read table decides whether the process will run again.
             refuse(call, refusal == .stopped ? .notHere : refusal, epoch)
         }
     }
@@ -119,7 +119,7 @@ extension CallDriver {
         answer(call, .refusal(refusal), epoch)
     }
 
-    /// From now on a cancellation and the deadline find the call. It may have been answered just before.
+    /// Registers the call for cancellation and its deadline. It may already have been answered.
     func track(_ call: WireCall) {
         if case .session(let session) = call.origin { session.insert(call) }
         let timer = deadlines.add(.wire(call), at: call.deadline)
@@ -135,21 +135,21 @@ extension CallDriver {
 // MARK: - Turns from the wire
 
 extension CallDriver {
-    /// Begins the turn of a call from the wire: in a task that its gate owns until it ends.
+    /// Starts a wire call's turn in a task that the instance owns until the turn ends.
     func run(_ call: WireCall) {
         let train = TurnTrain(call)
         own(call, on: train)
-        // Detached: whoever ended the turn before is a stranger, whose task-locals are not the call's.
+        // Detached, so the call does not inherit task-locals from the task that ended the previous turn.
         train.runs(Task.detached { await self.drive(train, from: call) })
     }
 
-    /// From now on a stop finds the turn.
+    /// Registers the turn so that a stop can cancel it.
     private func own(_ call: WireCall, on train: TurnTrain) {
         call.instance.own(call, as: call.turn)
         call.rides(train)
     }
 
-    /// Runs a turn, and those that begin when it ends.
+    /// Runs a turn, then the following turns in the same task.
     private func drive(_ train: TurnTrain, from first: WireCall) async {
         defer { train.ends() }
         var call = first
@@ -162,7 +162,7 @@ extension CallDriver {
         if let next = await execute(call) { run(next) }
     }
 
-    /// - Returns: the call whose turn begins now that this one has ended.
+    /// - Returns: the next call that the gate admitted.
     private func execute(_ call: WireCall) async -> WireCall? {
         let scope = TurnScope(call.turn, waitedForBy: call.chain, limit: call.deadline)
         let answer: Answer
@@ -218,8 +218,8 @@ extension CallDriver {
         }
     }
 
-    /// Answers a sending once the copies of its process hold what the answer tells, where the kind asks for that. A call that a
-    /// turn of the process waits for is part of that turn.
+    /// Replies to a call. For synchronous kinds, the reply waits until the copies have the new state. A re-entrant call
+    /// is part of the outer turn and does not wait.
     func reply(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
         guard let copies = call.instance.copies, copies.isSynchronous, call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)
@@ -229,7 +229,7 @@ extension CallDriver {
         }
     }
 
-    /// Answers a sending, once; a later answer is dropped.
+    /// Answers an attempt at most once; later answers are dropped.
     func answer(_ call: WireCall, _ answer: Answer) {
         self.answer(call, answer, call.instance.gate.withLock { $0.epoch })
     }
@@ -249,16 +249,16 @@ extension CallDriver {
     }
 }
 
-// MARK: - Ends before the end
+// MARK: - Deadlines and cancellation
 
 extension CallDriver {
-    /// The deadline of a call from the wire passed: one that waits leaves the gate, one that runs is cancelled and its
-    /// caller is told in time, whatever the turn does.
+    /// Handles a wire call's deadline. A queued call is withdrawn. A running call is cancelled, and its caller gets an
+    /// error without waiting for the turn.
     func expire(_ call: WireCall) {
         if pause.drop(call) { return refuse(call, .deadlinePassed, .none) }
         let turn = withdraw(call, .deadlinePassed)
         if turn != nil { overdue(call.place) }
-        // Before the turn is cancelled, whose own answer would say less.
+        // Answer before cancelling, because the cancelled turn's error would be less specific.
         answer(
             call,
             .error(HubError(.deadlineExceeded, "\(call.place): the turn did not end in time", outcome: .unknown)))
@@ -271,19 +271,19 @@ extension CallDriver {
         if let turn = withdraw(call, .cancelled) { call.instance.cancel(turn) }
     }
 
-    /// The connection is gone: what came over it and was not brought to a gate never will be.
+    /// Discards the held calls of a closed connection.
     func dropHeld(from session: PeerSession) {
         for call in pause.drop(from: session) { refuse(call, .cancelled, .none) }
     }
 
-    /// - Returns: the call's turn, if it runs and for nobody else: it is to be cancelled.
+    /// - Returns: the turn to cancel, if it is running and no other attempt waits for it.
     private func withdraw(_ call: WireCall, _ reason: Refusal) -> TurnID? {
         let withdrawal = call.instance.gate.withLock { $0.withdraw(call.turn, of: call.request) }
         for waiter in withdrawal.refused { refuse(waiter, reason) }
         return withdrawal.cancelled
     }
 
-    /// A turn goes on after its caller's deadline. Counted always, logged at a bounded rate.
+    /// Reports a turn that is running past its deadline. Always counted; logging is rate-limited.
     func overdue(_ place: String) {
         meters.count(.overdueTurn)
         guard overdueLog.admits(at: Clock.elapsed()) else { return }

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// Calls of this node that wait until the table says where a process is, or until a node is connected.
+/// Outgoing calls that are waiting for a route or a connection.
 final class WaitingCallers: Sendable {
     private struct State {
         var forRoute: [ProcessID: [ObjectIdentifier: RemoteCall]] = [:]
@@ -20,7 +20,7 @@ final class WaitingCallers: Sendable {
         state.withLock { $0.forLink[node, default: [:]][ObjectIdentifier(call)] = call }
     }
 
-    /// Whether any call waits until a process is somewhere.
+    /// Whether any call is waiting for a route.
     var hasCallersOfProcesses: Bool { state.withLock { !$0.forRoute.isEmpty } }
 
     /// The processes that calls wait for.
@@ -36,7 +36,7 @@ final class WaitingCallers: Sendable {
         state.withLock { Self.inOrder($0.forLink.removeValue(forKey: node)) }
     }
 
-    /// The call no longer waits for anything.
+    /// Removes the call from all wait lists.
     func drop(_ call: RemoteCall) {
         state.withLock { state in
             let key = ObjectIdentifier(call)
@@ -59,7 +59,7 @@ final class WaitingCallers: Sendable {
         }
     }
 
-    /// Calls go out in the order they were made, as far as they wait for the same thing.
+    /// Sorts calls in the order they were made.
     private static func inOrder(_ calls: [ObjectIdentifier: RemoteCall]?) -> [RemoteCall] {
         (calls ?? [:]).values.sorted { $0.order < $1.order }
     }

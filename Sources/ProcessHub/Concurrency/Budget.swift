@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// How much of something may be in use at once.
+/// Limits how much of a resource is in use at once.
 final class Budget: Sendable {
     private let limit: Int
     private let used = Atomic<Int>(0)

@@ -2,8 +2,7 @@
 
 /// A closure that can be kept in a `Mutex`.
 ///
-/// A closure that stands there by itself is wrapped anew, twice, each time the lock hands it out and takes it back: it
-/// grows with every use, in memory and in time.
+/// A bare closure gains two wrapper thunks on every `withLock`, so it gets larger and slower with each use.
 struct Callback<Input>: Sendable {
     let body: @Sendable (Input) -> Void
 

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Begins tasks that inherit neither deadline, nor chain, nor priority of who begins them. Each has an owner that is told
-/// when it ends.
+/// Starts tasks that inherit no deadline, call chain or priority. Each has an owner that is notified when it ends.
 enum ImmediateTask {
-    /// Begins a task and runs it right here until it first waits or enters an actor, which spares it a thread's wake-up.
-    /// That is as much as the compiler sees it needs: unoptimized it goes to the pool at once.
+    /// Runs a task on the current thread until it first suspends or enters an actor, which saves a thread wake-up. This
+    /// depends on the optimizer: in a debug build the task hops to the thread pool immediately.
     static func begin(_ operation: sending @escaping () async -> Void) -> Task<Void, Never> {
         #if compiler(>=6.2)
             if #available(macOS 26.0, *) { return Task.immediateDetached(operation: operation) }

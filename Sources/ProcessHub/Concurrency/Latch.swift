@@ -2,15 +2,15 @@
 
 internal import Synchronization
 
-/// Opens once, for all who wait: any number of tasks may.
+/// A one-shot signal that any number of tasks can await.
 final class Latch: Sendable {
     private enum State {
-        /// Who waits, by number, and the number of the next. → open
+        /// The waiters by id, and the next id. → open
         case closed([UInt64: Promise<Bool>], next: UInt64)
         case open
     }
 
-    /// A century. The runtime traps on the longest durations, by which users mean "for ever".
+    /// A century. `Task.sleep` traps on the huge durations that users pass to mean "forever".
     private static let longestSleep: Duration = .seconds(100 * 365 * 86_400)
 
     private let state = Mutex(State.closed([:], next: 0))
@@ -19,7 +19,7 @@ final class Latch: Sendable {
         state.withLock { if case .open = $0 { true } else { false } }
     }
 
-    /// How many wait; a wait that is over leaves nothing behind.
+    /// The number of current waiters. Finished waits are removed.
     var waiterCount: Int {
         state.withLock { if case .closed(let waiters, _) = $0 { waiters.count } else { 0 } }
     }
@@ -55,7 +55,7 @@ final class Latch: Sendable {
     /// - Returns: whether it is open.
     func wait(atMost time: Duration) async -> Bool {
         guard let (number, promise) = register() else { return true }
-        // Detached: it sleeps under nobody's priority, and is cancelled as soon as it is not needed.
+        // Detached, so the timer does not inherit the caller's priority.
         let timer = Task.detached {
             try? await Task.sleep(for: min(time, Self.longestSleep), clock: .continuous)
             self.giveUp(number)
@@ -64,12 +64,12 @@ final class Latch: Sendable {
         return await promise.value()
     }
 
-    /// - Returns: what the opening will be told by; `nil` if it is open.
+    /// - Returns: the waiter's id and promise; `nil` if the latch is already open.
     private func register() -> (number: UInt64, promise: Promise<Bool>)? {
         state.withLock { state in
             guard case .closed(var waiters, let number) = state else { return nil }
             let promise = Promise<Bool>()
-            state = .open  // So that the table is changed in place.
+            state = .open  // Avoids a copy-on-write of the dictionary.
             waiters[number] = promise
             state = .closed(waiters, next: number + 1)
             return (number, promise)

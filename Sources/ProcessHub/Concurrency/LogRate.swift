@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// Bounds how often one kind of event is logged; every one of them is counted elsewhere.
+/// Rate-limits the log lines for one kind of event. Metrics still count every event.
 final class LogRate: Sendable {
     private struct State {
         var second: Int64 = 0

@@ -2,10 +2,10 @@
 
 internal import Synchronization
 
-/// A result that several may give and one awaits: the first counts.
+/// A one-shot value with a single waiter. The first `fulfill` wins.
 final class Promise<Value: Sendable>: Sendable {
     private enum State {
-        /// Nobody gave it, nobody awaits it. → awaited, decided
+        /// Neither fulfilled nor awaited. → awaited, decided
         case open
         /// → decided
         case awaited(UnsafeContinuation<Value, Never>)

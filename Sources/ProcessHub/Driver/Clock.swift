@@ -10,14 +10,14 @@ internal import HubCore
     internal import Darwin
 #endif
 
-/// Real time as the core sees it.
+/// Reads the system clocks for the state machines.
 enum Clock {
     /// Elapsed time that counts suspension, and the wall clock.
     static func now() -> Instant {
         Instant(nanoseconds: elapsedNanoseconds(), wallMilliseconds: wallMilliseconds())
     }
 
-    /// Nanoseconds on the continuous clock alone: what deadlines are measured with.
+    /// Nanoseconds on the continuous clock, used for deadlines.
     static func elapsedNanoseconds() -> Int64 {
         #if canImport(Darwin)
             nanoseconds(CLOCK_MONOTONIC_RAW)
@@ -26,8 +26,8 @@ enum Clock {
         #endif
     }
 
-    /// Nanoseconds on a clock that is cheap to read and steps by a few milliseconds. It may stand still while the machine
-    /// sleeps, never while only the process does.
+    /// Nanoseconds on a cheap clock with a resolution of a few milliseconds. It may stop during system sleep, but keeps
+    /// running while only this OS process is suspended.
     static func coarseNanoseconds() -> Int64 {
         #if canImport(Darwin)
             nanoseconds(CLOCK_MONOTONIC_RAW_APPROX)
@@ -36,7 +36,7 @@ enum Clock {
         #endif
     }
 
-    /// What all threads of this process have used.
+    /// The CPU time used by all threads of this OS process.
     static func processorNanoseconds() -> Int64 { nanoseconds(CLOCK_PROCESS_CPUTIME_ID) }
 
     static func elapsed() -> Instant {

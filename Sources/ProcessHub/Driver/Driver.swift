@@ -3,33 +3,33 @@
 internal import HubCore
 internal import Synchronization
 
-/// Runs one machine on real time: the only one that tells it what happened and does what it says.
+/// Runs one state machine in real time: delivers all of its events and performs its effects.
 ///
-/// Events go to an inbox. Whoever puts one into an idle inbox becomes the driver and leaves when the inbox is empty;
-/// whoever comes meanwhile only appends, so no event costs a wake-up of another thread. The driver takes the whole inbox,
-/// lets the machine handle it, and then performs the effects in the order produced, without waiting for any: what takes
-/// time comes back as an event. After a few batches it hands over to a loop that serves no connection, so that nobody is kept
-/// for long. That loop keeps the work until it is done, so the machine's memory stays in one core's cache.
+/// Events go to an inbox. A thread that posts to an idle inbox drains it. Other threads only append meanwhile, so no
+/// event costs a thread wake-up. The draining thread takes the whole inbox, runs the machine, and performs the effects
+/// in order without blocking; slow work reports back as an event. After a few batches it hands over to an event loop
+/// that serves no connections, so no poster is held for long. That loop finishes the work, which keeps the machine's
+/// memory in one core's cache.
 ///
-/// Nothing is handled before ``start(with:)``. Passing time is told after everything that had arrived. When the machine's timer is late (the process was stopped,
-/// or the machine slept), every event loop first hands over what it finds to be read, so that silence which nobody
-/// listened to is never taken for the silence of a peer.
+/// Nothing is handled before ``start(with:)``. A tick is delivered after all queued events. If the timer fires late
+/// (the OS process was suspended or the system slept), every event loop first reads its pending input, so that unread
+/// messages are not mistaken for a silent peer.
 final class Driver<M: Machine>: Sendable {
     private struct Inbox {
         var events: [M.Event] = []
-        /// What each peer's events in the inbox weigh.
+        /// The queued bytes of each peer.
         var shares: [NodeName: Int] = [:]
         var tick = Tick.none
         var alarm = Alarm.off
-        /// Before then no alarm rings again.
+        /// The earliest time for the next alarm.
         var quietUntil = Instant.zero
         var lastReading: UInt64 = 0
-        /// Somebody drives, and will see what is appended, or will once the driver starts.
+        /// A thread is draining the inbox, or will once the driver starts.
         var isDriven = true
         var isOver = false
     }
 
-    /// What the machine is to hear of time.
+    /// The pending tick.
     private enum Tick {
         case none
         /// The alarm rang.
@@ -41,7 +41,7 @@ final class Driver<M: Machine>: Sendable {
     private enum Alarm: Equatable {
         case off
         case set(Instant)
-        /// The event loops read, in the round of this number; the tick follows.
+        /// Waiting for the read round with this number. The tick follows it.
         case reading(UInt64)
     }
 
@@ -53,17 +53,17 @@ final class Driver<M: Machine>: Sendable {
     private let time: any DriverTime
     private let spacing: Duration
     private let inbox = Mutex(Inbox())
-    /// Never waited for: only the one who drives touches it, but for looks from outside.
+    /// Uncontended except for `look`: only the draining thread uses it.
     private let core: Mutex<Core>
     private let performer: Mutex<Callback<M.Effect>?>
     private let onTick: @Sendable () -> Void
     private let onPerformed: @Sendable () -> Void
 
     /// - Parameters:
-    ///   - perform: does one effect, quickly and without waiting; what it posts is handled in a later batch. It is
-    ///   called by whoever posted, so nothing may be posted under a lock that it takes.
-    ///   - spacing: how long an alarm rests after it rang; what falls due meanwhile is told together.
-    ///   - onTick: called whenever the machine has heard that time has passed, after the effects of that.
+    ///   - perform: performs one effect without blocking. Events that it posts are handled in a later batch. It runs on
+    ///     the posting thread, so never post while holding a lock that it takes.
+    ///   - spacing: the minimum interval between alarms. Timers due within it share one tick.
+    ///   - onTick: called after each tick and its effects.
     ///   - onPerformed: called after effects were performed, before anything else is handled.
     init(
         _ machine: M, time: any DriverTime = LoopTime(), spacing: Duration = .zero,
@@ -78,27 +78,27 @@ final class Driver<M: Machine>: Sendable {
         performer = Mutex(Callback(perform))
     }
 
-    /// Lets the machine begin: with these events, then with what was posted before.
+    /// Starts the machine with these events, followed by any that were posted earlier.
     func start(with first: [M.Event] = []) {
         inbox.withLock { $0.events.insert(contentsOf: first, at: 0) }
         arm(core.withLock { $0.machine.nextTick })
         drive()
     }
 
-    /// Tells the machine that something happened. Returns before or after the machine has heard it.
+    /// Posts an event. May return before the machine has handled it.
     func post(_ event: M.Event) {
         enter { $0.events.append(event) }
     }
 
-    /// Tells the machine what a peer caused, unless the inbox holds too much of that peer already.
+    /// Posts an event from a peer, unless that peer's share of the inbox is full.
     ///
-    /// - Parameter bytes: what the event weighs, at least.
+    /// - Parameter bytes: a lower bound on the event's size.
     /// - Returns: whether there was room.
     func post(_ event: M.Event, from peer: NodeName, bytes: Int) -> Bool {
         var hasRoom = false
         enter { inbox in
             let share = inbox.shares[peer, default: 0]
-            // The last that comes in may be larger than what is left, or the state of a process never would.
+            // The last event may exceed the limit. Otherwise a large process state would never fit.
             hasRoom = share < Limits.peerInboxBytes
             guard hasRoom else { return }
             inbox.shares[peer] = share + max(bytes, Limits.leastMessageBytes)
@@ -107,7 +107,7 @@ final class Driver<M: Machine>: Sendable {
         return hasRoom
     }
 
-    /// Nothing is handled any more, and nothing of this driver stays in memory through what it performs.
+    /// Stops handling events and releases `perform` to break retain cycles.
     func stop() {
         inbox.withLock { inbox in
             inbox.isOver = true
@@ -118,14 +118,14 @@ final class Driver<M: Machine>: Sendable {
         performer.withLock { $0 = nil }
     }
 
-    /// Looks at the machine, between two batches.
+    /// Reads the machine's state between batches.
     func look<R: Sendable>(_ body: (borrowing M) -> R) -> R { core.withLock { body($0.machine) } }
 }
 
 // MARK: - Driving
 
 extension Driver {
-    /// Changes the inbox, and drives if nobody does.
+    /// Modifies the inbox, then drains it unless another thread is doing so.
     private func enter(_ change: (inout Inbox) -> Void) {
         let mustDrive = inbox.withLock { inbox in
             guard !inbox.isOver else { return false }
@@ -136,10 +136,10 @@ extension Driver {
         if mustDrive { drive() }
     }
 
-    /// - Parameter batches: after so many a loop that serves no connection goes on, one at a time, so that machines that
-    ///   share it take turns.
+    /// - Parameter batches: how many batches to handle before handing over to an event loop without connections. That
+    ///   loop handles one batch at a time, so the machines that share it take turns.
     private func drive(batches: Int = Limits.driverBatches) {
-        // Time comes last: what is done at once needs no alarm.
+        // Arm the timer last: work that finishes immediately needs no alarm.
         defer { arm(core.withLock { $0.machine.nextTick }) }
         for _ in 0..<batches {
             guard let work = take() else { return }
@@ -149,7 +149,7 @@ extension Driver {
         time.soon { self.drive(batches: 1) }
     }
 
-    /// Takes the whole inbox; `nil` if there is nothing, and from then on nobody drives.
+    /// Takes the whole inbox. If it is empty, marks it idle and returns `nil`.
     private func take() -> (events: [M.Event], tick: Tick)? {
         inbox.withLock { inbox in
             guard !inbox.events.isEmpty || inbox.tick != .none else {
@@ -191,7 +191,7 @@ extension Driver {
 // MARK: - Time
 
 extension Driver {
-    /// Tells the machine that time has passed, or sees first that nothing lies unread.
+    /// Delivers a tick. If the tick is late, reads pending input first.
     private func handle(_ tick: Tick) {
         guard tick != .none else { return }
         let now = time.now()
@@ -206,7 +206,7 @@ extension Driver {
         onTick()
     }
 
-    /// Waits for the event loops, but not for one that does not come back: time goes on for the others.
+    /// Waits for a read round, with a timeout so that one blocked event loop cannot stop the ticks.
     private func readFirst() {
         let reading = inbox.withLock { inbox in
             inbox.lastReading += 1
@@ -242,7 +242,7 @@ extension Driver {
         time.wake(after: time.now().duration(to: at)) { self.ring(at) }
     }
 
-    /// An alarm rang; one that was set anew for an earlier time is not heard.
+    /// Handles an alarm, unless it has been rescheduled.
     private func ring(_ due: Instant) {
         let isHeard = inbox.withLock { inbox in
             guard inbox.alarm == .set(due) else { return false }
@@ -255,7 +255,7 @@ extension Driver {
 }
 
 extension Array {
-    /// Gives away its elements and is empty.
+    /// Moves the elements out, leaving the array empty.
     fileprivate mutating func taken() -> [Element] {
         var elements: [Element] = []
         swap(&self, &elements)

@@ -3,14 +3,14 @@
 internal import HubCore
 internal import HubTransport
 
-/// Time and the event loops as a driver needs them. Tests have a clock of their own.
+/// The clock and event loops that a driver uses. Tests substitute their own.
 protocol DriverTime: Sendable {
     func now() -> Instant
     /// Calls `body` after `delay`, at once if that is not positive; never before this returns.
     func wake(after delay: Duration, _ body: @escaping @Sendable () -> Void)
     /// Calls `body` soon, on another stack.
     func soon(_ body: @escaping @Sendable () -> Void)
-    /// Calls `body` once every event loop has handed on what its connections had received until now.
+    /// Calls `body` once every event loop has delivered the input received so far.
     func afterReading(_ body: @escaping @Sendable () -> Void)
 }
 

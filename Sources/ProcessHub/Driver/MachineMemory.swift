@@ -2,7 +2,7 @@
 
 internal import Foundation
 
-/// How much memory this process may use: that of the machine, or less if its control group, a container's say, has a limit.
+/// The memory available to this OS process: physical memory, or the cgroup (container) limit if that is lower.
 enum MachineMemory {
     /// In bytes; does not change while a process runs.
     static let available: UInt64 = {
@@ -11,15 +11,15 @@ enum MachineMemory {
         return limits.reduce(ProcessInfo.processInfo.physicalMemory, min)
     }()
 
-    /// What this process holds now, in bytes; 0 where the system does not say.
+    /// The resident set size in bytes; 0 if unavailable.
     static var used: UInt64 {
         let lines = read("/proc/self/status")?.split(separator: "\n") ?? []
         let held = lines.first { $0.hasPrefix("VmRSS:") }?.split(whereSeparator: \.isWhitespace)
         return (held?.dropFirst().first.flatMap { UInt64($0) } ?? 0) * 1_024
     }
 
-    /// Where the limits of a process's groups stand, by what the system says of these: each group is bound by those above
-    /// it. Inside a container only the last ones may be there.
+    /// The paths of the memory limit files for the contents of `/proc/self/cgroup`. Includes ancestor groups, whose
+    /// limits also apply. Inside a container, only the last paths may exist.
     static func files(of groups: String) -> [String] {
         var files: [String] = []
         for line in groups.split(separator: "\n") {
@@ -38,7 +38,7 @@ enum MachineMemory {
         return files
     }
 
-    /// What such a file says, `nil` for no limit.
+    /// Parses a limit file; `nil` means no limit.
     static func bytes(of text: String) -> UInt64? {
         UInt64(text.trimmingCharacters(in: .whitespacesAndNewlines))
     }

@@ -3,10 +3,10 @@
 internal import CoreMetrics
 internal import Synchronization
 
-/// What a node counts. Names and dimensions are part of the product: dashboards are built on them.
+/// A node's metrics. Names and dimensions are public API, because dashboards depend on them.
 struct Meters: Sendable {
     enum Event: String, CaseIterable {
-        /// A cast's turn ended with an error, which nobody is told.
+        /// A cast threw an error, which no caller receives.
         case failedCast = "failed_casts"
         /// A cast was in the queue of a process that stopped or moved.
         case droppedCast = "dropped_casts"
@@ -14,23 +14,23 @@ struct Meters: Sendable {
         case overdueTurn = "overdue_turns"
         /// A call was refused because a queue or the node's memory for waiting calls was full.
         case refusedCall = "refused_calls"
-        /// An answer found no room on the way to its caller.
+        /// A reply could not be queued on its connection.
         case droppedAnswer = "dropped_answers"
-        /// A peer sent what this node does not take.
+        /// A peer sent an invalid or unsupported frame.
         case refusedFrame = "refused_frames"
-        /// A message between the machines of two nodes found no room or no connection.
+        /// A state machine message was dropped because of a full queue or a missing connection.
         case droppedMessage = "dropped_machine_messages"
         /// A node's status could not be written.
         case failedStatus = "failed_status_writes"
-        /// A hub's store took nothing.
+        /// A write to a hub's store failed.
         case failedStore = "failed_store_writes"
-        /// An epoch lay more than a year ahead.
+        /// An epoch was more than a year ahead.
         case refusedEpoch = "refused_epochs"
         /// A hook threw, or changed a child into one that breaks a limit.
         case failedHook = "failed_hooks"
-        /// A hook took longer than it may.
+        /// A hook timed out.
         case overdueHook = "overdue_hooks"
-        /// A hook was not told of something, because it was too slow before.
+        /// A hook call was dropped because earlier calls were too slow.
         case droppedHook = "dropped_hook_calls"
     }
 
@@ -41,14 +41,14 @@ struct Meters: Sendable {
         counters[event]?.increment()
     }
 
-    // Made at once, as those above: a rate needs the zero before the first event.
+    // Created eagerly, like those above: a rate needs a zero sample before the first event.
     private let memberships = Dictionary(
         uniqueKeysWithValues: MembershipWord.allCases.map { word in
             (word, Counter(label: "process_hub_membership_events_total", dimensions: [("event", word.rawValue)]))
         })
     private let transports = WordCounters(label: "process_hub_transport_events_total")
 
-    /// Counts what membership notices: deaths, suspicions and the like.
+    /// Counts a membership event, such as a death or a suspicion.
     func membership(_ word: MembershipWord) {
         memberships[word]?.increment()
     }
@@ -58,19 +58,19 @@ struct Meters: Sendable {
         Gauge(label: "process_hub_certificate_seconds_left").record(seconds)
     }
 
-    /// Shows how many records of a hub its store has yet to take.
+    /// Returns a setter for the gauge of a hub's unsaved records.
     func unsavedRecords(of hub: String) -> @Sendable (Int) -> Void {
         let gauge = Gauge(label: "process_hub_unsaved_records", dimensions: [("hub", hub)])
         return { gauge.record($0) }
     }
 
-    /// Counts what the transport reports, by its word: refused handshakes, lost links and the like.
+    /// Counts a transport event by name, such as a refused handshake or a lost connection.
     func transport(_ word: String) {
         transports.count(word)
     }
 }
 
-/// A counter for each word, made when it first comes up and kept.
+/// One lazily created counter per event name.
 private final class WordCounters: Sendable {
     private let label: String
     private let counters = Mutex<[String: Counter]>([:])
@@ -85,7 +85,7 @@ private final class WordCounters: Sendable {
     }
 }
 
-/// The events that membership is counted by: part of the product, as the names of metrics are.
+/// The `event` dimension of the membership counter. Public API, like the metric names.
 enum MembershipWord: String, CaseIterable {
     case joined, suspected, cleared, died, left, draining, damped, paused, renewed, alone
     case nameClash = "name-clash"

@@ -3,9 +3,9 @@
 internal import HubCore
 internal import Synchronization
 
-/// Tells the hooks of one hub, and who reads its events, what happens there.
+/// Dispatches one hub's events to its hooks and event streams.
 ///
-/// While there are neither, telling costs one look at a flag.
+/// Without listeners, dispatching costs one atomic load.
 final class HookDispatcher: Sendable {
     private struct State {
         var hooks = HookTable()
@@ -19,7 +19,7 @@ final class HookDispatcher: Sendable {
         weak var reader: HookReader?
     }
 
-    /// Somebody may be listening.
+    /// Whether there may be a hook or a reader.
     private let isHeard = Atomic(false)
     private let state = Mutex(State())
     private let queue: HookQueue
@@ -31,7 +31,7 @@ final class HookDispatcher: Sendable {
 
     /// - Parameters:
     ///   - limit: how long one hook may take.
-    ///   - check: what a child has to keep to that a hook changed.
+    ///   - check: validates a child that a hook has changed.
     init(
         _ deadlines: Deadlines, codec: Codec, faults: HookFaults, limit: Duration = Limits.hookTime,
         check: @escaping @Sendable (Child) throws(HubError) -> Void = { _ in }
@@ -44,18 +44,17 @@ final class HookDispatcher: Sendable {
         queue = HookQueue(deadlines, codec: codec, faults: faults, limit: limit)
     }
 
-    /// Whether anybody listens to anything.
     @inline(__always)
     var isListening: Bool { isHeard.load(ordering: .relaxed) }
 
-    /// Whether anybody listens to a key.
+    /// Whether a hook or a reader receives events of this key.
     func hears<Payload: Sendable>(_ key: HookKey<Payload>) -> Bool {
         isListening && state.withLock { !$0.readers.isEmpty || !$0.hooks[key.name].isEmpty }
     }
 
-    /// Tells what happened, and returns before anybody has heard it.
+    /// Dispatches an event without waiting for its listeners.
     ///
-    /// - Parameter payload: made only if somebody listens.
+    /// - Parameter payload: evaluated only if there is a listener.
     func tell<Payload: Sendable>(_ key: HookKey<Payload>, _ payload: @autoclosure () -> Payload) {
         guard isListening else { return }
         let (hooks, readers) = listeners(of: key.name)
@@ -77,7 +76,7 @@ final class HookDispatcher: Sendable {
     }
 }
 
-// MARK: - Who listens
+// MARK: - Registration
 
 extension HookDispatcher {
     /// - Throws: ``HubError``: two hooks of one key have the same id; none was added.
@@ -89,7 +88,7 @@ extension HookDispatcher {
         }
     }
 
-    /// - Returns: whether there was one.
+    /// - Returns: whether the hook was registered.
     func remove(_ id: String, key: String) -> Bool {
         state.withLock { state in
             let wasThere = state.hooks.remove(id, key: key)
@@ -111,12 +110,12 @@ extension HookDispatcher {
         return HookEvents(reader: reader)
     }
 
-    /// Waits until all that was told has been heard, at most so long.
+    /// Waits up to `time` for the queued hook calls to finish.
     func settled(atMost time: Duration) async {
         if isListening, time > .zero { await queue.settled(atMost: time) }
     }
 
-    /// The hub has ended: what was told is still heard, and then nothing of the hooks stays in memory.
+    /// Releases the hooks and finishes the event streams. Queued events are still delivered.
     func end() {
         let readers = state.withLock { state in
             defer { state = State(isOver: true) }
@@ -127,14 +126,14 @@ extension HookDispatcher {
     }
 }
 
-// MARK: - Hooks that are waited for
+// MARK: - Awaited hooks
 
 extension HookDispatcher: StartHooks {
     var preparesStarts: Bool { hears(.preChildrenStart) }
     var altersChildren: Bool { hears(.childDataAlter) }
 
     func prepare(_ orders: [StartOrder]) async {
-        // What was told before is heard before, unless a hook takes its time: perhaps it waits for this very start.
+        // Deliver earlier events first, but with a timeout: a slow hook may be waiting for this start.
         await queue.settled(atMost: Limits.hookOrder)
         for cause in ActivationCause.allCases {
             let children = orders.filter { $0.cause == cause }.map(\.child)
@@ -157,7 +156,7 @@ extension HookDispatcher: StartHooks {
             guard case .altering(let body) = registered.hook.body else { continue }
             let before = child
             let changed = await run(registered.hook) {
-                // While it waits for the hub it keeps no place among the starts.
+                // The hook gives up its start slot while it waits for the hub.
                 try await Placement.$current.withValue(Placement(in: start)) {
                     var child = before
                     try await body(&child, cause)

@@ -3,24 +3,25 @@
 public import HubCore
 internal import Synchronization
 
-/// Something that hooks are told, as `hub.events` gives it.
+/// A hook event, as delivered by `hub.events`.
 public struct HookEvent: Sendable {
     /// The name of the key: ``HookKey/name``.
     public let key: String
-    /// What hooks of that key are told.
+    /// The value passed to the hooks of that key.
     public let payload: any Sendable
-    /// How many events came between the one before and this one, and are lost: their reader was too slow.
+    /// The number of events dropped just before this one because the reader was too slow.
     public internal(set) var missed = 0
 
-    /// What hooks of a key are told, if this is an event of that key.
+    /// The typed payload, or `nil` if the event has a different key.
     public subscript<Payload: Sendable>(key: HookKey<Payload>) -> Payload? {
         key.name == self.key ? payload as? Payload : nil
     }
 }
 
-/// Everything that happens in a hub on one node, in order, from when this value was asked for until the hub ends there.
+/// A hub's events on one node, in order, from the creation of this sequence until the hub ends on that node.
 ///
-/// One task reads it. For a reader that is too slow the oldest events are dropped, and the next one says how many.
+/// Iterate it from one task only. If that task is too slow, the oldest events are dropped, and the next event reports
+/// how many.
 public struct HookEvents: AsyncSequence, Sendable {
     public typealias Failure = Never
 
@@ -40,11 +41,11 @@ public struct HookEvents: AsyncSequence, Sendable {
     }
 }
 
-/// Keeps the events that one reader has yet to see.
+/// Buffers one reader's unread events.
 final class HookReader: Sendable {
     fileprivate struct State {
         var events: [HookEvent] = []
-        /// Those before it were read, or dropped.
+        /// The index of the first unread event.
         var first = 0
         var missed = 0
         var waiting: Promise<HookEvent?>?
@@ -68,7 +69,7 @@ final class HookReader: Sendable {
         }
     }
 
-    /// Nothing comes any more.
+    /// Finishes the stream.
     func end() {
         state.withLock { state in
             state.isOver = true
@@ -84,7 +85,7 @@ final class HookReader: Sendable {
             } else if state.isOver {
                 promise.fulfill(nil)
             } else {
-                // Of two tasks that read, the one that came first gives way.
+                // If two tasks read concurrently, the earlier one gets `nil`.
                 state.waiting.take()?.fulfill(nil)
                 state.waiting = promise
             }

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Logging
 
-/// Counts and logs what goes wrong in hooks: all that ever comes of it.
+/// Counts and logs hook failures. They have no other effect.
 struct HookFaults: Sendable {
     let logger: Logger
     let meters: Meters
@@ -19,13 +19,13 @@ struct HookFaults: Sendable {
         log("a hook failed", hook, ["error": "\(Escaped("\(error)".capped(bytes: Limits.shownBytes)))"])
     }
 
-    /// It is cancelled, and nobody waits for it any longer.
+    /// The hook timed out. It is cancelled and no longer awaited.
     func overran(_ hook: Hook) {
         meters.count(.overdueHook)
         log("a hook took too long, and is left behind", hook, [:])
     }
 
-    /// It was not told of something, because an earlier call of it has not returned, or too much waits.
+    /// A call was dropped because an earlier call of the hook has not returned, or the queue is full.
     func skipped(_ hook: Hook) {
         meters.count(.droppedHook)
         log("a hook was not told of something: it is too slow", hook, [:])

@@ -3,31 +3,30 @@
 internal import HubCore
 internal import Synchronization
 
-/// Runs the hooks that nobody waits for, one after another, in the order of what they are told.
+/// Runs the hooks that are not awaited, serially and in event order.
 ///
-/// One task works through the queue while there is something in it. A hook that takes too long keeps that task, and another
-/// one goes on with the rest.
+/// One worker task drains the queue. A hook that times out keeps that task, and a new worker takes over.
 final class HookQueue: Sendable {
     fileprivate struct Call: Sendable {
         let registered: RegisteredHook
         let payload: any Sendable
-        /// Counts the calls of the queue.
+        /// The call's sequence number.
         let number: UInt64
     }
 
     fileprivate struct State {
         var waiting: [Call] = []
-        /// What was taken from there, and how far it is.
+        /// The current batch from `waiting`; `next` indexes into it.
         var taken: [Call] = []
         var next = 0
-        /// What works through the queue; `nil` while it is empty.
+        /// The task that drains the queue; `nil` while the queue is empty.
         var worker: Task<Void, Never>?
-        /// The number of the call under way; 0 between two.
+        /// The number of the running call; 0 between calls.
         var running: UInt64 = 0
         var lastNumber: UInt64 = 0
         /// Hooks that took too long and have not returned.
         var stuck: Set<ObjectIdentifier> = []
-        /// Who waits until everything before them was heard: by the number of the last call that was told then.
+        /// The waiters of `settled`, each with the number of the last call it waits for.
         var marks: [(number: UInt64, isReached: Latch)] = []
     }
 
@@ -58,7 +57,7 @@ final class HookQueue: Sendable {
         if isFull { for hook in hooks { faults.skipped(hook.hook) } }
     }
 
-    /// Waits until all that was told so far has been heard, at most so long.
+    /// Waits up to `time` for the calls queued so far to finish.
     func settled(atMost time: Duration) async {
         let isReached = state.withLock { state -> Latch? in
             guard state.worker != nil else { return nil }
@@ -69,7 +68,7 @@ final class HookQueue: Sendable {
         _ = await isReached?.wait(atMost: time)
     }
 
-    /// Begins to work through the queue. The task ends when that is empty, or with a hook that took too long.
+    /// Starts a worker. It ends when the queue is empty or after a hook that timed out.
     private func work() -> Task<Void, Never> {
         Task.detached {
             await ArgumentCoding.$codec.withValue(self.codec) {
@@ -102,7 +101,7 @@ final class HookQueue: Sendable {
         faults.overran(call.registered.hook)
     }
 
-    /// - Returns: whether whoever ran it goes on with the next.
+    /// - Returns: whether this worker should continue.
     private func returned(_ call: Call) -> Bool {
         state.withLock { state in
             guard state.running == call.number else {
@@ -114,7 +113,7 @@ final class HookQueue: Sendable {
         }
     }
 
-    /// The next call of a hook that is free; `nil` if there is none, and from then on nobody works.
+    /// Returns the next call, skipping stuck hooks. On `nil` the worker must end.
     private func take() -> Call? {
         while true {
             let (call, isStuck, reached) = state.withLock { $0.take() }

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// A hook while it is registered: the same one may be registered again later.
+/// The identity of one registration. The same hook may be registered again later.
 final class RegisteredHook: Sendable {
     let hook: Hook
     init(_ hook: Hook) { self.hook = hook }
@@ -18,7 +18,7 @@ struct HookTable {
 
     /// Adds all of them, or none.
     ///
-    /// - Throws: ``HubError``: two of one key have the same id.
+    /// - Throws: ``HubError`` if two hooks of one key have the same id.
     mutating func add(_ new: [Hook]) throws(HubError) {
         var changed = hooks
         for hook in new {
@@ -35,7 +35,7 @@ struct HookTable {
         hooks = changed
     }
 
-    /// - Returns: whether there was one.
+    /// - Returns: whether the hook was registered.
     mutating func remove(_ id: String, key: String) -> Bool {
         guard let place = hooks[key]?.firstIndex(where: { $0.hook.id == id }) else { return false }
         hooks[key]?.remove(at: place)

@@ -8,20 +8,20 @@ extension Child {
 
     /// A child of a process type.
     ///
-    /// Nothing is checked here: a child that breaks a limit, or whose arguments cannot be encoded, is refused by the
-    /// operation it is given to, which says why.
+    /// The child is not validated here. If it exceeds a limit or its arguments cannot be encoded, the operation that
+    /// you pass it to rejects it with the reason.
     ///
     /// - Parameters:
     ///   - type: the kind of process.
     ///   - id: unique in the hub; 1 to 255 UTF-8 bytes without control characters.
-    ///   - arguments: what each instance is made from; at most 512 KiB encoded.
-    ///   - nodes: where it is to run, by preference, for a hub whose distribution looks at it, as a guided one does.
-    ///   - metadata: what lookups show of it; at most 4 KiB encoded.
-    ///   - tags: by which it is found; at most 16 of at most 64 bytes each.
+    ///   - arguments: passed to each instance's initializer; at most 512 KiB encoded.
+    ///   - nodes: the preferred nodes, for distributions that use them, such as a guided one.
+    ///   - metadata: values returned by lookups; at most 4 KiB encoded.
+    ///   - tags: labels to find the child by; at most 16 of at most 64 bytes each.
     ///   - restart: when an instance that ended is started again.
-    ///   - shutdown: how long an instance may take to end its turns and its `run()`, and as long again for `terminate`.
-    ///   - revision: for a child that a configuration declares. Raise it whenever you change what is said here: the highest that
-    ///     any member names takes the place of what runs, whose instance ends and begins anew.
+    ///   - shutdown: the time an instance has to finish its turns and `run()`. `terminate` gets the same time again.
+    ///   - revision: for a child declared in a configuration. Increase it whenever you change the declaration. The
+    ///     highest revision on any member replaces the running one, which restarts the instance.
     public init<P: HubProcess>(
         _ type: P.Type, id: ChildID, _ arguments: P.Arguments, on nodes: [NodeName] = [],
         metadata: [String: MetadataValue] = [:],
@@ -52,6 +52,6 @@ extension Child {
 }
 
 extension Codec {
-    /// Encodes what children are made from: references in it need no system to be written.
+    /// Encodes child arguments. Encoding a reference needs no actor system.
     static let forArguments = Codec { nil }
 }

@@ -2,12 +2,12 @@
 
 public import HubCore
 
-/// Why an operation did not do what was asked for one of its children.
+/// The failure of an operation for one child.
 public struct ChildFailure: Sendable, CustomStringConvertible {
     public let child: ChildID
-    /// The node that it failed on, if it got so far.
+    /// The node where the failure occurred, if the operation reached one.
     public let node: NodeName?
-    /// Why, and whether it may have been done all the same.
+    /// The error. Its outcome says whether the operation may still have taken effect.
     public let error: HubError
 
     init(_ child: ChildID, _ error: HubError, on node: NodeName? = nil) {

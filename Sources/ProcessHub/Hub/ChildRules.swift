@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// What a child must keep to before any node hears of it.
+/// Validates a child before it is sent to any node.
 enum ChildRules {
     /// - Throws: ``HubError``; nothing was done.
     static func check(_ child: Child) throws(HubError) {
@@ -65,7 +65,7 @@ enum ChildRules {
 }
 
 extension MetadataValue {
-    /// Whether lists and maps in it are nested at most so deep.
+    /// Whether lists and maps are nested at most `depth` levels deep.
     fileprivate func isFlat(within depth: Int) -> Bool {
         switch self {
         case .string, .integer, .double, .bool: true
@@ -74,7 +74,7 @@ extension MetadataValue {
         }
     }
 
-    /// The bytes that it takes at most when it is encoded.
+    /// An upper bound on the encoded size in bytes.
     fileprivate var weight: Int {
         switch self {
         case .string(let text): text.utf8.count + 3

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// One attempt to move everything of a hub off a node that stays.
+/// One attempt to drain a hub from a node that keeps running.
 final class Emptying: Sendable {
     private struct State {
         var moved: [DrainReceipt.Moved] = []

@@ -4,19 +4,19 @@ internal import HubCore
 internal import Synchronization
 
 extension Hub {
-    /// Ends the hub on this node, which goes on with its other hubs.
+    /// Stops the hub on this node, leaving the node's other hubs running.
     ///
-    /// Its processes move to other members as when a node leaves: calls are not lost, and those that conform to ``Handover`` take
-    /// their state along. If no other member runs the hub they are stopped. From then on what is asked of this hub fails with
-    /// ``HubError/Code/nodeStopped``, calls to its processes from this node with ``HubError/Code/unknownProcess``, and another hub
-    /// may have its id.
+    /// The processes move to other members, as when a node leaves: no calls are lost, and ``Handover`` processes keep
+    /// their state. If no other member runs the hub, they are stopped. Afterwards, operations on this hub fail with
+    /// ``HubError/Code/nodeStopped``, and calls from this node to its processes fail with
+    /// ``HubError/Code/unknownProcess``. A new hub may reuse the id.
     ///
-    /// - Parameter deadline: what has not moved by then is stopped.
+    /// - Parameter deadline: processes that have not moved within this time are stopped.
     public func stop(deadline: Duration = .seconds(25)) async { await node.end(runtime, within: deadline) }
 }
 
 extension Node {
-    /// Lets a component move everything off, and forgets it.
+    /// Drains a component and removes it.
     func end(_ component: any NodeComponent, within time: Duration) async {
         guard components[component.id] === component else { return }
         if let machine = membership.withLock({ $0 }) {

@@ -2,9 +2,9 @@
 
 public import HubCore
 
-/// Hooks while the hub runs. They hear what happens on this node; those of the configuration are among them.
+/// Manages this node's hooks at run time, including those from the configuration.
 extension Hub {
-    /// Everything that hooks are told, of all keys, from now on.
+    /// A stream of all future hook events, for all keys.
     ///
     /// ```swift
     /// for await event in hub.events {
@@ -16,13 +16,13 @@ extension Hub {
 
     /// Registers hooks.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if two of one key have the same id, those that are
-    ///   registered included. None of them is registered then.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if two hooks of one key, new or already
+    ///   registered, have the same id. No hook is added in that case.
     public func addHooks(_ hooks: [Hook]) throws(HubError) { try runtime.hooks.add(hooks) }
 
-    /// Ends the registration of a hook. What it was told before it may still hear.
+    /// Removes a hook. It may still receive events that are already queued.
     ///
-    /// - Returns: whether there was one.
+    /// - Returns: whether the hook was registered.
     @discardableResult
     public func removeHook<Payload: Sendable>(_ id: String, of key: HookKey<Payload>) -> Bool {
         runtime.hooks.remove(id, key: key.name)
@@ -31,7 +31,7 @@ extension Hub {
     /// The hooks of a key, in the order in which they run.
     public func hooks<Payload: Sendable>(of key: HookKey<Payload>) -> [Hook] { runtime.hooks.hooks(of: key.name) }
 
-    /// Tells the hooks of a key on this node, and returns at once: for keys of your own.
+    /// Sends an event to this node's hooks for a custom key, without waiting for them.
     ///
     /// ```swift
     /// extension HookKey where Payload == Invoice {

@@ -2,56 +2,55 @@
 
 public import HubCore
 
-/// What this node knows. Nothing here touches the network, and only ``whenReady()`` waits.
+/// Local lookups. None uses the network, and only ``whenReady()`` waits.
 extension Hub {
-    /// Waits until this node runs and knows what the hub runs on all members: from then on lookups and lists show it.
+    /// Waits until this node is running and its lookups and lists include the hub's children on all members.
     ///
-    /// Calls and operations need not wait for that: they do so by themselves, within their deadlines. The closure of
-    /// ``Node/run(_:)`` begins when all hubs of the node are ready.
+    /// You need not call this before calls and operations: they wait automatically, within their deadlines. The closure
+    /// of ``Node/run(_:)`` starts when all hubs of the node are ready.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/nodeStopped`` if the node has left, or could not run;
     ///   ``HubError/Code/cancelled`` if the task is cancelled.
     public func whenReady() async throws(HubError) { try await runtime.whenReady() }
 
-    /// Where a child runs, of which kind it is, its tags and metadata; `nil` if none of this id is desired, as far as
-    /// this node knows.
+    /// Returns a child's location, kind, tags and metadata, or `nil` if this node knows no desired child with this id.
     ///
-    /// A start that was awaited on this node is seen; what others did arrives within moments.
+    /// A start awaited on this node is visible immediately. Changes made on other nodes appear after a short delay.
     public func lookup(_ id: ChildID) -> RegistryEntry? {
         node.calls.table.listing(ProcessID(hub: self.id, child: id))
     }
 
-    /// Every child that is desired, in no order.
+    /// All desired children, unordered.
     public func children() -> [RegistryEntry] {
         node.calls.table.listings(of: id)
     }
 
-    /// The children that run on a node, in no order: `hub.children(on: hub.node.name)` are those of this one.
+    /// The children that run on a node, unordered. Use `hub.children(on: hub.node.name)` for the local ones.
     public func children(on node: NodeName) -> [RegistryEntry] {
         self.node.calls.table.listings(of: id, on: node)
     }
 
-    /// The children that carry a tag, in no order; takes as long as they are many, however many there are without it.
+    /// The children with a tag, unordered. The cost is proportional to the number of matches.
     public func tagged(_ tag: String) -> [RegistryEntry] {
         node.calls.table.listings(of: id, tagged: tag)
     }
 
-    /// The children whose metadata have all of these values, in no order: `hub.children(with: ["region": "eu"])`. Takes as long as
-    /// those with metadata or tags are many.
+    /// The children whose metadata contains all of these values, unordered: `hub.children(with: ["region": "eu"])`. The
+    /// cost is proportional to the number of children that have metadata or tags.
     public func children(with metadata: [String: MetadataValue]) -> [RegistryEntry] {
         metadata.isEmpty ? children() : node.calls.table.listings(of: id, with: metadata)
     }
 
-    /// What a child is made from: its arguments, policies and the nodes that were recorded for it; `nil` if none of this id is
-    /// desired. `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` gives the arguments as they were.
+    /// Returns a child's arguments, policies and recorded nodes, or `nil` if no child with this id is desired.
+    /// `hub.specification(of: "cart-17")?.arguments(of: Cart.self)` decodes the original arguments.
     ///
-    /// This asks what decides in the hub, and not what calls read: for many children use ``children()``.
+    /// This queries the hub's state machine instead of the lookup table. For many children, use ``children()``.
     public func specification(of id: ChildID) -> Child? { runtime.child(id) }
 
-    /// Whether children of this node change places, because a member came or went. Nothing waits for that:
-    /// ``HookKey/lockChanged`` tells when it begins and ends.
+    /// Whether this node's children are being redistributed because a member joined or left. This blocks no operation.
+    /// ``HookKey/lockChanged`` reports each change.
     public var isLocked: Bool { runtime.isLocked }
 
-    /// The members that run this hub, as this node sees them, itself among them; sorted by name. Empty until it knows.
+    /// The members that run this hub, including this node, sorted by name. Empty until this node has a view.
     public var members: [Member] { runtime.members }
 }

@@ -9,14 +9,15 @@ extension Hub {
     /// let counter = try await hub.start(Counter.self, id: "c-1", .init(start: 5), tags: ["billing"])
     /// ```
     ///
-    /// The child runs on the member that the hub's distribution names, which may be any, and is desired from then on:
-    /// should its node be lost, it is started elsewhere. This node's own lookups show it when this returns. A task that is
-    /// cancelled goes on waiting, and the start with it.
+    /// The hub's distribution chooses the member that runs the child. The child stays desired: if its node fails, it
+    /// restarts elsewhere. Lookups on this node show it once this method returns. Cancelling the task cancels neither
+    /// the wait nor the start.
     ///
-    /// - Returns: a reference to it.
-    /// - Throws: ``HubError``, which says whether the child may have been started all the same:
+    /// - Returns: a reference to the process.
+    /// - Throws: ``HubError``, whose outcome says whether the child may still have started:
     ///   ``HubError/Code/alreadyStarted``, ``HubError/Code/startFailed`` if its initializer threw or took too long,
-    ///   ``HubError/Code/unknownKind`` if no member that takes children runs its kind, ``HubError/Code/deadlineExceeded``, and others.
+    ///   ``HubError/Code/unknownKind`` if no eligible member runs its kind, ``HubError/Code/deadlineExceeded``, and
+    ///   others.
     @discardableResult
     public func start<P: HubProcess>(
         _ type: P.Type, id: ChildID, _ arguments: P.Arguments, metadata: [String: MetadataValue] = [:],
@@ -38,10 +39,10 @@ extension Hub {
             type, id: id, NoArguments(), metadata: metadata, tags: tags, restart: restart, options: options)
     }
 
-    /// Starts children, any number of them, and returns at once.
+    /// Starts any number of children and returns immediately.
     ///
-    /// A child that breaks a limit, or that the request names a second time, is refused by itself, and the others go on;
-    /// under ``StartOptions/FailurePolicy/rollBack`` nothing is started then.
+    /// A child that exceeds a limit or repeats an id in the request is rejected, and the others still start. With
+    /// ``StartOptions/FailurePolicy/rollBack``, none starts in that case.
     ///
     /// - Returns: the operation, which may be awaited once, many times or never.
     @discardableResult
@@ -51,9 +52,9 @@ extension Hub {
 
     /// Stops one child and waits until it is stopped.
     ///
-    /// Its instance is ended wherever it runs, and it is not started again by anything but a new start. A task that is
-    /// cancelled goes on waiting, and the stop with it. A process may stop itself: this returns, and it ends when the method
-    /// that asked has returned.
+    /// The instance ends wherever it runs, and only a new start brings the child back. Cancelling the task cancels
+    /// neither the wait nor the stop. A process may stop itself: this method returns, and the process ends after the
+    /// calling method returns.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/deadlineExceeded``, and others.
@@ -61,7 +62,7 @@ extension Hub {
         _ = try await stop([id], options: options).result.get()
     }
 
-    /// Stops children, any number of them, and returns at once.
+    /// Stops any number of children and returns immediately.
     ///
     /// - Returns: the operation, which may be awaited once, many times or never.
     @discardableResult
@@ -69,10 +70,10 @@ extension Hub {
         StopOperation(record: runtime.stop(ids, options))
     }
 
-    /// Moves a child to another member and waits until it runs there: with its state if its kind conforms to ``Handover``.
+    /// Moves a child to another member and waits until it runs there. A ``Handover`` process keeps its state.
     ///
-    /// Callers notice nothing. The place is recorded with the child: it stays there, whatever the hub's distribution says,
-    /// until that member leaves.
+    /// The move is transparent to callers. The child is pinned to that member, overriding the hub's distribution, until
+    /// the member leaves.
     ///
     /// - Parameters:
     ///   - id: the child to move.
@@ -80,37 +81,36 @@ extension Hub {
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/invalidConfiguration`` if no member of this name takes children of its kind, and
-    ///   ``HubError/Code/deadlineExceeded``: the place is recorded then, and the child goes there as soon as it can.
+    ///   ``HubError/Code/deadlineExceeded``, in which case the target is recorded and the child moves when it can.
     public func move(
         _ id: ChildID, to node: NodeName, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
         try await runtime.move(id, to: node, deadline: deadline).outcome().check()
     }
 
-    /// Makes the next instance of a child now, and waits until it runs: of one that failed and waits to be tried again, and of
-    /// one that runs, whose instance ends first.
+    /// Restarts a child now and waits until it runs. A failed child skips its backoff; a running instance ends first.
     ///
-    /// Any node may ask. Should it fail again, it is tried again as before.
+    /// You can call this on any node. If the child fails again, retries continue as before.
     ///
     /// - Parameters:
     ///   - id: the child to restart.
     ///   - deadline: for the whole operation.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
-    ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``, and
-    ///   others.
+    ///   ``HubError/Code/startFailed`` if its initializer threw or took too long, ``HubError/Code/deadlineExceeded``,
+    /// and others.
     public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
         try await runtime.restart(id, deadline: deadline).outcome().check()
     }
 
-    /// Changes metadata or tags of a child, for every node to see. `nil` leaves them as they are.
+    /// Changes a child's metadata or tags on all nodes. Pass `nil` to leave a value unchanged.
     ///
     /// - Parameters:
     ///   - id: the child to change.
     ///   - metadata: replaces all of its metadata.
     ///   - tags: replace all of its tags.
     ///   - deadline: for the whole operation.
-    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired, ``HubError/Code/tooLarge``,
-    ///   ``HubError/Code/deadlineExceeded``, and others.
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
+    ///   ``HubError/Code/tooLarge``, ``HubError/Code/deadlineExceeded``, and others.
     public func update(
         _ id: ChildID, metadata: [String: MetadataValue]? = nil, tags: Set<String>? = nil,
         deadline: Duration = StartOptions.defaultDeadline

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Splits of the cluster. Which side goes on is what ``HubConfiguration/partition`` says.
+/// Network partitions. ``HubConfiguration/partition`` decides which side keeps running.
 extension Hub {
-    /// Whether this node's side of the cluster has no quorum: it starts nothing, and calls fail with
-    /// ``HubError/Code/partitioned``. So it is, too, before ``HubConfiguration/minimumMembers`` have met; `false` until the
-    /// node knows who is there.
+    /// Whether this node's side of the cluster lacks a quorum. If so, it starts nothing, and calls fail with
+    /// ``HubError/Code/partitioned``. Also `true` until ``HubConfiguration/minimumMembers`` have joined, but `false`
+    /// before the node has its first membership view.
     public var isPartitioned: Bool { runtime.isPartitioned }
 
-    /// Says that no member is missing: those that this node sees are all of the cluster.
+    /// Declares that the members this node sees are the whole cluster.
     ///
-    /// After a shrink that you wanted and that nodes did not take part in, as when they were killed. All members learn it; ask
-    /// one. Asked on a side without quorum, that side goes on: ask it only if the others are gone for good.
+    /// Use it after a deliberate scale-down in which nodes did not leave gracefully, for example because they were
+    /// killed. Call it on one member; the others learn of it. A side without a quorum resumes, so call it only if the
+    /// missing nodes are permanently gone.
     public func resetClusterSize() { runtime.resetClusterSize() }
 }

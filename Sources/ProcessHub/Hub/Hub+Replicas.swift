@@ -4,12 +4,12 @@ internal import Distributed
 public import HubCore
 internal import Synchronization
 
-/// One instance of a child that is on several nodes.
+/// One instance of a replicated child.
 public struct Replica<Process: HubProcess>: Sendable {
     public let node: NodeName
     public let role: Role
     private let process: Process
-    /// It is the one that calls go to.
+    /// Whether ordinary calls are routed to this instance.
     private let isCalled: Bool
 
     init(_ process: Process, on node: NodeName, _ role: Role, isCalled: Bool) {
@@ -19,12 +19,12 @@ public struct Replica<Process: HubProcess>: Sendable {
         self.isCalled = isCalled
     }
 
-    /// Calls this very instance.
+    /// Calls this specific instance.
     ///
-    /// One that waits to take over answers the methods that ``Replicated/reads`` names.
+    /// A passive replica answers only the methods listed in ``Replicated/reads``.
     ///
-    /// - Throws: what the method throws, and ``HubError``: ``HubError/Code/notActive`` for a method that does more than read,
-    ///   ``HubError/Code/unknownProcess`` if there is no such instance on the node any more.
+    /// - Throws: the method's error, or ``HubError``: ``HubError/Code/notActive`` for a method that is not read-only,
+    ///   ``HubError/Code/unknownProcess`` if the instance no longer exists on the node.
     public func call<Value: Sendable>(_ body: @Sendable (Process) async throws -> Value) async throws -> Value {
         if isCalled { return try await body(process) }
         var frame = CallFrame.current
@@ -34,8 +34,8 @@ public struct Replica<Process: HubProcess>: Sendable {
 }
 
 extension Hub {
-    /// The instances of a child, the one that calls go to first; empty while nobody runs it. Where the others are follows from who is
-    /// there: one that was just named may need a moment to be made.
+    /// Returns a child's instances, starting with the one that receives calls; empty if the child is not running. The
+    /// other locations are computed from the membership, so a newly assigned replica may not exist yet.
     ///
     /// - Throws: ``HubError``: the id is invalid, the child is known and of another kind, or the type cannot be a kind.
     public func replicas<P: HubProcess>(_ id: ChildID, as type: P.Type) throws(HubError) -> [Replica<P>] {
@@ -46,20 +46,19 @@ extension Hub {
     }
 }
 
-/// What a copy of a process answered.
+/// The result of reading from a copy of a process.
 public struct CopiedValue<Value: Sendable>: Sendable {
     public let value: Value
-    /// How old the state was that it was read from; zero if the process answered itself.
+    /// The age of the state that was read; zero if the process itself answered.
     public let age: Duration
-    /// How many calls the process had finished by then; `nil` if it answered from another node.
+    /// The number of finished calls that the state reflects; `nil` if the answer came from another node.
     public let version: Int?
 }
 
 extension Replicated {
-    /// Asks the nearest copy, which is quick and may be a little behind.
+    /// Reads from the nearest copy, which is fast but may be slightly stale.
     ///
-    /// The methods that ``reads`` names are answered by this node's own copy, if it has one; all others, and those of a process that
-    /// has no copy here, by the process itself.
+    /// If this node has a copy, it answers the methods listed in ``reads``. All other calls go to the process itself.
     public nonisolated func read<Value: Sendable>(
         _ call: @Sendable (Self) async throws -> Value
     ) async throws -> CopiedValue<Value> {

@@ -12,11 +12,11 @@ extension Hub {
     package var isInformed: Bool { runtime.isInformed }
 }
 
-/// Why a child is where it is.
+/// Placement diagnostics.
 extension Hub {
-    /// Where the hub's rules have a child run now; `nil` if it stays wherever it is.
+    /// The node that the hub's rules currently assign to a child; `nil` if the child stays where it is.
     package func home(of id: ChildID) -> NodeName? { runtime.home(of: id) }
 
-    /// Whether hashing names the place of each child that nobody placed.
+    /// Whether children without an explicit node are placed by hashing.
     package var isHashed: Bool { runtime.isHashed }
 }

@@ -9,8 +9,8 @@ public import HubCore
 /// let hub = try Hub("carts", on: node) { $0.processes = [Cart.self] }
 /// ```
 ///
-/// Operations that are asked before the node runs wait for it, at most until their deadline. Lookups, lists and references
-/// never wait and never touch the network: they show what this node knows.
+/// Operations requested before the node runs wait for it, up to their deadline. Lookups, lists and references use local
+/// data: they never wait or use the network.
 public final class Hub: Sendable {
     public let id: HubID
     public let node: Node
@@ -20,9 +20,9 @@ public final class Hub: Sendable {
     /// Prepares a hub; nothing runs before its node does.
     ///
     /// - Throws: ``HubError``: the id or a kind's name is invalid, two types claim one kind name, a kind is generic or
-    ///   has two methods of one name, a child of the configuration breaks a limit or is named twice, two hooks of one key have
-    ///   the same id, or the node has a hub of this id already; and what `configure` throws. The hub does not exist then; kinds that were found in order
-    ///   before stay known to the node, which can call them.
+    ///   has two methods of one name, a declared child exceeds a limit or appears twice, two hooks of one key have the
+    ///   same id, or the node already has a hub with this id. Also rethrows errors from `configure`. No hub is created,
+    ///   but kinds registered before the error stay known to the node, which can call them.
     public init(
         _ id: HubID, on node: Node, _ configure: (inout HubConfiguration) throws -> Void = { _ in }
     ) throws {
@@ -45,7 +45,7 @@ public final class Hub: Sendable {
         try node.admit(runtime)
     }
 
-    /// The same hub once more.
+    /// Creates another handle to an existing hub.
     init(_ runtime: HubRuntime, on node: Node) {
         id = runtime.id
         self.node = node
@@ -63,32 +63,32 @@ public final class Hub: Sendable {
 
     /// A typed reference to a child, whether or not it runs.
     ///
-    /// Never waits and never touches the network. A call through the reference finds the process where it is then.
+    /// Never waits or uses the network. Each call through the reference goes to the process's current location.
     ///
     /// - Throws: ``HubError``: the id is invalid, the child is known and of another kind, or the type cannot be a kind.
     public func process<P: HubProcess>(_ id: ChildID, as type: P.Type) throws(HubError) -> P {
         try resolver.process(id, as: type)
     }
 
-    /// A typed reference to a child that begins when it is called, if it does not run.
+    /// A typed reference that starts the child on demand when it is called.
     ///
     /// ```swift
     /// let cart = try hub.process("cart-17", as: Cart.self, orStart: .init(), idle: .seconds(600))
     /// try await cart.add("book")
     /// ```
     ///
-    /// It begins once in the whole cluster, however many call at a time. This never waits and never touches the network. A reference
-    /// that is sent to another node does not say how to start the child.
+    /// The child starts once in the cluster, even if several calls race. This method never waits or uses the network. A
+    /// reference sent to another node does not carry the information needed to start the child.
     ///
     /// - Parameters:
     ///   - id: unique in the hub.
     ///   - type: the kind of process.
-    ///   - arguments: what it is made from, unless it runs or sleeps: then it keeps its own.
+    ///   - arguments: the initializer's arguments. A running or sleeping child keeps its original ones.
     ///   - metadata: its metadata, if a call starts it.
     ///   - tags: its tags, if a call starts it.
-    ///   - idle: it ends when nobody has called it for so long, up to a quarter more, and the next call of any node wakes it. With a
-    ///     ``HubConfiguration/store`` a process that conforms to ``Handover`` goes on with its state; any other begins anew, and only a
-    ///     reference like this one wakes it.
+    ///   - idle: the instance ends after this long without a call (up to 25% later). With a ``HubConfiguration/store``,
+    ///     the next call from any node wakes a ``Handover`` process with its state. Any other process starts fresh, and
+    ///     only through a reference like this one.
     /// - Throws: ``HubError`` as ``process(_:as:)`` does, and if the child breaks a limit.
     public func process<P: HubProcess>(
         _ id: ChildID, as type: P.Type, orStart arguments: P.Arguments, metadata: [String: MetadataValue] = [:],

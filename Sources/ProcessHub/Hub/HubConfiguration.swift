@@ -2,47 +2,47 @@
 
 public import HubCore
 
-/// What a hub is made from.
+/// The settings of a hub.
 public struct HubConfiguration: Sendable {
     /// The kinds that the hub may run on this node. Nothing else is ever decoded.
     public var processes: [any HubProcess.Type] = []
-    /// Children that the hub makes sure of: once its node is a member, those that are not desired yet are started,
-    /// wherever they belong; those that are, are left as they are, unless their ``Child/revision`` is lower. Every member may name the same ones. One that was stopped
-    /// stays so until somebody starts it, for as long as a member names it.
+    /// Declared children, which the hub starts on their owners once this node is a member. A child that is already
+    /// desired is left alone unless its ``Child/revision`` is lower. Every member may declare the same children. While
+    /// any member declares a stopped child, it stays stopped until you start it explicitly.
     public var children: [Child] = []
-    /// What becomes of declared children that no member names any more: an update left them out.
+    /// What happens to a declared child once no member declares it, for example after a deploy.
     public var undeclaredChildren = UndeclaredChildren.keep
-    /// How quickly children that failed on this node are tried again.
+    /// The restart backoff for children that fail on this node.
     public var restarts = RestartSettings()
-    /// Which member owns which child: by hashing unless another strategy is given. All members must have the same one.
+    /// Assigns children to members; consistent hashing by default. All members must use the same strategy.
     public var distribution: any DistributionStrategy = .consistentHashing
     /// When and how children move to another node: with their state, if their kind conforms to ``Handover``.
     public var migration: any MigrationStrategy = .hotSwap()
-    /// On how many nodes each child has an instance: on one, unless you say otherwise. The others wait to take over; of a kind that
-    /// conforms to ``Replicated`` they have its state.
+    /// How many nodes hold an instance of each child; one by default. The extra instances are standbys, which receive
+    /// the state if the kind conforms to ``Replicated``.
     public var redundancy: any RedundancyStrategy = .single
-    /// Where processes and states are kept that outlive every node: a directory, or a store of your own. Nothing is by default. The
-    /// product `HubEtcd` has a store in etcd.
+    /// Persists processes and their state across a full restart; `nil` by default. Use a directory, the etcd store in
+    /// the product `HubEtcd`, or your own store.
     public var store: (any HubStore)?
-    /// After a restart of all nodes, how long processes wait for members that were there before and may have later states of them.
-    /// A store that all nodes share has the latest, and nobody waits.
+    /// After a full restart, how long processes wait for previous members, which may hold newer state. With a shared
+    /// store, processes do not wait.
     public var formerMembersTime: Duration = .seconds(30)
-    /// Which side of a split goes on. By default every side does.
+    /// Which side of a network partition keeps running. By default, every side does.
     public var partition: any PartitionStrategy = .divergence
-    /// Who grants ownership of children, so that none ever runs twice: `nil`, the default, for nobody. All members must have the
-    /// same one. The product `HubEtcd` has one that asks etcd.
+    /// Grants ownership of children, so that none ever runs twice; `nil` by default. All members must use the same
+    /// authority. The product `HubEtcd` provides one backed by etcd.
     public var authority: (any Authority)?
-    /// Whom a node tells at once when children start, move or stop: everybody, or a few who pass it on, for large clusters. All
-    /// members should have the same one; they go on together while you change it node by node.
+    /// How a node announces starts, moves and stops: to all members or, in large clusters, to a few that relay them.
+    /// All members should use the same strategy, but you can change it in a rolling deploy.
     public var synchronization: any SynchronizationStrategy = .pubSub()
-    /// Before so many members have met, nothing is started: nodes that start together and find each other late would run
-    /// everything several times. Once they have, the hub goes on with fewer.
+    /// How many members must join before anything starts. This prevents duplicates when nodes boot together but
+    /// discover each other late. Once the number is reached, the hub keeps running with fewer.
     public var minimumMembers = 1
     /// How long each member remembers that a child was stopped: a day by default, and from a minute to a year.
     ///
     /// It must be longer than any partition in which both sides start children. See <doc:NetworkPartitions>.
     public var stopRetention: Duration = Limits.tombstoneLife
-    /// What is run when something happens in the hub on this node. Those of the strategies come before them.
+    /// Hooks for the hub's events on this node. The strategies' hooks are registered before these.
     public var hooks: [Hook] = []
 
     init() {}

@@ -5,8 +5,8 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// Asks a hub's distribution where children go, and measures what it decides by: on threads that hold up neither the hub's
-/// machine nor anybody's calls.
+/// Runs a hub's distribution strategy and measures the load for it, on threads that block neither the state machine nor
+/// calls.
 final class HubDistribution: Sendable {
     private let strategy: any DistributionStrategy
     private let handler: HubEffectHandler
@@ -20,7 +20,7 @@ final class HubDistribution: Sendable {
         var waiting = PiecedQueue<PlacementQuestion>()
         var underWay = 0
 
-        /// The next question; there is one less under way if there is none.
+        /// Pops the next question. If there is none, the calling worker ends and `underWay` is decremented.
         mutating func next() -> PlacementQuestion? {
             if waiting.count == 0 { underWay -= 1 }
             return waiting.popFirst()
@@ -33,7 +33,7 @@ final class HubDistribution: Sendable {
         self.calls = calls
     }
 
-    /// A strategy that never answers keeps a few threads, and no others.
+    /// Uses a bounded number of threads, so a strategy that hangs blocks only those.
     func ask(_ question: PlacementQuestion) {
         let isNext = questions.withLock { questions in
             guard questions.underWay < Limits.strategyThreads else {
@@ -53,7 +53,7 @@ final class HubDistribution: Sendable {
         }
     }
 
-    /// A start that the strategy refuses ends with its error.
+    /// If the strategy throws for a start, the start fails with that error.
     private func answer(_ question: PlacementQuestion) {
         var answer = PlacementAnswer.refused
         do throws(HubError) {
@@ -64,7 +64,7 @@ final class HubDistribution: Sendable {
         handler.post(.placed(question.reason, answer))
     }
 
-    /// Begins to measure, if the strategy looks at that.
+    /// Starts measuring load, if the strategy uses it.
     func begin() {
         guard let interval = strategy.loadMeasurement?.interval else { return }
         measure(every: max(interval, Limits.shortestLoadInterval))
@@ -97,12 +97,12 @@ final class HubDistribution: Sendable {
     }
 }
 
-/// How much of the processors this process uses.
+/// Measures the CPU usage of this OS process.
 struct ProcessorTime {
     private var used = Clock.processorNanoseconds()
     private var at = Clock.elapsedNanoseconds()
 
-    /// Since it was last asked: 0 to 1, of all processors.
+    /// The fraction of all cores used since the last call, from 0 to 1.
     mutating func share() -> Double {
         let (used, now) = (Clock.processorNanoseconds(), Clock.elapsedNanoseconds())
         defer { (self.used, at) = (used, now) }

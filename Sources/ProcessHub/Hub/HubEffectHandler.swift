@@ -6,7 +6,7 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// Does what a hub's machine decides.
+/// Performs the effects of a hub's state machine.
 final class HubEffectHandler: Sendable {
     private let hub: HubID
     private let instances: Instances
@@ -14,23 +14,23 @@ final class HubEffectHandler: Sendable {
     private let owner: InstanceOwner
     private let state: Outbox
     let sender: HubSender
-    /// Readers saw what the members have, or never will.
+    /// Opens when the initial sync is visible to readers, or when the hub ends.
     let ready = Latch()
-    /// They see it now.
+    /// Whether the read table currently reflects the members' registries.
     let isInformed = Atomic(false)
     /// This node's side of the cluster may run nothing.
     let isPartitioned = Atomic(false)
-    /// Children change places.
+    /// Whether children are being redistributed.
     let isLocked = Atomic(false)
-    /// Everything has moved off or is stopped: how many moved, and what did not.
+    /// Opens when every child has moved or stopped. See `drainResult`.
     let drained = Latch()
     let drainResult = Mutex<(moved: Int, left: [ChildID])>((0, []))
-    /// What became of the children of a node that is to be empty.
+    /// The drain in progress on a node that keeps running.
     private let emptying = Mutex<Emptying?>(nil)
     private let hooks: HubHooks
     let copies: HubCopies
     let storage: HubStorage?
-    /// Asks who grants ownership, if anybody does.
+    /// The client of the ownership authority, if one is configured.
     let claimant: Claimant?
 
     private var calls: CallDriver { instances.calls }
@@ -87,7 +87,7 @@ final class HubEffectHandler: Sendable {
         }
     }
 
-    /// Tells who hears what comes back from what was done.
+    /// Sets the receiver of the events that effects produce.
     func bind(_ post: @escaping @Sendable (HubEvent) -> Void) { state.bind(post) }
     func unbind() { state.bind(nil) }
 
@@ -129,7 +129,7 @@ final class HubEffectHandler: Sendable {
         }
     }
 
-    /// Something was done, and nothing more is at hand.
+    /// Flushes buffered output after a batch of effects.
     func hasPerformed() {
         sender.flush()
         hooks.flush()
@@ -160,14 +160,14 @@ final class HubEffectHandler: Sendable {
         return new
     }
 
-    /// What moved, and what is still here.
+    /// Returns a receipt of the children that moved and those that remain.
     func endEmptying(_ emptying: Emptying) -> DrainReceipt {
         self.emptying.withLock { if $0 === emptying { $0 = nil } }
         return emptying.receipt(of: hub, left: calls.table.listings(of: hub, on: calls.name).map(\.id))
     }
 }
 
-// MARK: - What is told
+// MARK: - Notes
 
 extension HubEffectHandler {
     /// Every note of the machine passes here, in order.
@@ -219,7 +219,7 @@ extension HubEffectHandler {
 }
 
 extension HubEffectHandler {
-    /// What an instance began with whose predecessor was lost, the machine does not know.
+    /// Fills in the real activation: the machine does not know whether a replacement instance restored any state.
     private func told(_ note: HubNote) -> HubNote {
         guard case .activated(let id, .fresh, let cause) = note, cause != .start,
             let instance = calls.table.instance(owner.process(id.child)), instance.epoch == id.epoch
@@ -228,7 +228,7 @@ extension HubEffectHandler {
     }
 }
 
-// MARK: - Operations under way
+// MARK: - Pending operations
 
 extension HubEffectHandler {
     func add(_ record: OperationRecord, as number: OperationID) { state.add(record, as: number) }
@@ -237,7 +237,7 @@ extension HubEffectHandler {
     func post(_ event: HubEvent) { state.post(event) }
     func takeOperations() -> [OperationRecord] { state.takeAll() }
 
-    /// Whoever asked is told when what was decided outlives the nodes, if the hub has a store.
+    /// Completes an operation, after its records are persisted if the hub has a store.
     private func finishOnceKept(_ number: OperationID, isRolledBack: Bool) {
         guard let storage else { return finish(number, isRolledBack: isRolledBack) }
         storage.afterWrites(of: state.operation(number)?.children ?? []) { fault in
@@ -252,7 +252,7 @@ extension HubEffectHandler {
     }
 }
 
-/// What comes back to the machine, and who waits for what it decides.
+/// Holds the callback that posts events to the machine, and the pending operations.
 private final class Outbox: Sendable {
     private struct State {
         var post: (@Sendable (HubEvent) -> Void)?

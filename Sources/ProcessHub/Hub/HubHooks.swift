@@ -3,9 +3,9 @@
 internal import HubCore
 internal import Synchronization
 
-/// Puts what a hub's machine and its instances do into the words of hooks.
+/// Translates state machine notes and instance reports into hook events.
 final class HubHooks: Sendable {
-    /// What is told together, if it happens together.
+    /// Events that are delivered in batches.
     fileprivate struct Gathered {
         var started: [ActivatedChild] = []
         var moved: [ChildrenMigrated] = []
@@ -22,7 +22,6 @@ final class HubHooks: Sendable {
         self.node = node
     }
 
-    /// What the machine tells.
     func note(_ note: HubNote) {
         guard dispatcher.isListening else { return }
         switch note {
@@ -75,7 +74,7 @@ final class HubHooks: Sendable {
         }
     }
 
-    /// Tells what was gathered, before anything else is done.
+    /// Dispatches the batched events. Call it before any other effect, to preserve their order.
     func flush() {
         guard dispatcher.isListening else { return }
         let all = gathered.withLock { gathered in
@@ -87,7 +86,7 @@ final class HubHooks: Sendable {
         if !all.started.isEmpty { dispatcher.tell(.processStartups, all.started) }
     }
 
-    /// What became of instances that the machine ordered.
+    /// Reports successful and failed starts.
     func note(_ report: InstanceOwner.Report) {
         guard dispatcher.isListening else { return }
         switch report {
@@ -101,7 +100,7 @@ final class HubHooks: Sendable {
         }
     }
 
-    /// What goes to another node.
+    /// Reports starts that are forwarded to another node.
     func note(_ message: HubMessage, to peer: NodeName) {
         guard dispatcher.isListening, case .operation(.asked(let request)) = message, request.hops > 0,
             case .start(let items, _) = request.work
@@ -113,9 +112,9 @@ final class HubHooks: Sendable {
 // MARK: - The registry
 
 extension HubHooks {
-    /// What readers of this node are about to learn.
+    /// The registry changes in rows that are about to be published.
     ///
-    /// - Parameter shown: where they see a child run so far.
+    /// - Parameter shown: a child's hosts before the rows are published.
     func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
         guard dispatcher.isListening, hearsOfRegistry else { return [] }
         return watch.news(in: rows, shown: shown)
@@ -136,7 +135,7 @@ extension HubHooks {
         }
     }
 
-    /// These nodes run the hub.
+    /// Updates the set of nodes that run the hub.
     func see(_ members: Set<NodeName>) { watch.see(members) }
 }
 

@@ -6,10 +6,10 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// Runs the machine of one hub on one node: tells it what happens, and does what it decides.
+/// Runs one hub's state machine on one node: feeds it events and performs its effects.
 final class HubRuntime: NodeComponent {
     private struct State {
-        /// What was asked before the node ran.
+        /// Operations requested before the node was running.
         var early: [Early] = []
         var view: MemberView?
         var hasBegun = false
@@ -24,7 +24,7 @@ final class HubRuntime: NodeComponent {
     }
 
     let id: HubID
-    /// Those that the hub may run on this node.
+    /// The kinds that the hub may run on this node.
     let kinds: Set<ProcessKind>
     let instances: Instances
     let logger: Logger
@@ -34,15 +34,15 @@ final class HubRuntime: NodeComponent {
     private let handler: HubEffectHandler
     private let distribution: HubDistribution
     private let recall: StoreRecall?
-    /// Hashing names the place of each child that nobody moved: nodes that are named for one would not be looked at.
+    /// Whether children are placed by hashing unless explicitly moved. Hashing would ignore a child's preferred nodes.
     let isHashed: Bool
     private let state = Mutex(State())
-    /// Children that are to begin because they are called.
+    /// Children that are being started on demand.
     let waking = Mutex<[ChildID: Waking]>([:])
 
     var calls: CallDriver { instances.calls }
 
-    /// - Parameter clock: of an earlier hub of this id on the node.
+    /// - Parameter clock: the clock of an earlier hub with this id on this node.
     init(
         _ id: HubID, _ configuration: HubConfiguration, kinds: Set<ProcessKind>, instances: Instances,
         clock: StampClock? = nil, network: Node.Network = .sameRegion
@@ -89,7 +89,7 @@ final class HubRuntime: NodeComponent {
         recall = handler.storage.map { StoreRecall($0, calls.deadlines, logger) }
         isHashed = configuration.distribution is RendezvousHashing
         declared = configuration.children
-        // Of operations that are over much falls due one by one, and is nothing.
+        // Spacing coalesces ticks: finished operations leave many timers that expire with nothing to do.
         driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: { handler.hasPerformed() }) {
             if case .place(let question) = $0 { distribution.ask(question) } else { handler.perform($0) }
         }
@@ -98,7 +98,7 @@ final class HubRuntime: NodeComponent {
     }
 }
 
-// MARK: - What the node tells
+// MARK: - Node events
 
 extension HubRuntime {
     var storage: HubStorage? { handler.storage }
@@ -143,9 +143,9 @@ extension HubRuntime {
             return
         }
         handler.see(own)
-        handler.copies.see(own)  // before anything is begun for it
+        handler.copies.see(own)  // Before the view can start any instance.
         driver.post(.viewChanged(own))
-        // Whoever sees a member may send a child there at once: the machine must have heard of it.
+        // Post first: code that sees a new member may send a child there, so the machine must know the member.
         state.withLock { $0.view = own }
     }
 
@@ -154,11 +154,11 @@ extension HubRuntime {
     var members: [Member] { state.withLock { $0.view?.members ?? [] } }
 
     var isInformed: Bool { handler.isInformed.load(ordering: .relaxed) }
-    /// After a restart of all nodes: those whose directories may have later states are back, or had the time to.
+    /// After a full restart, whether the members that may hold newer state have returned or timed out.
     var isReunited: Bool { driver.look { $0.isReunited(at: Clock.elapsed()) } }
     var isLocked: Bool { handler.isLocked.load(ordering: .relaxed) }
 
-    /// What the hub's machine wishes for.
+    /// The desired child with this id.
     func child(_ id: ChildID) -> Child? { Self.child(id, of: driver) }
 
     private static func child(_ id: ChildID, of driver: Driver<HubMachine>) -> Child? {
@@ -168,7 +168,7 @@ extension HubRuntime {
         }
     }
 
-    /// The nodes that have an instance of a child, that of the one that is called first.
+    /// The nodes that have an instance of a child, starting with the one that receives calls.
     func replicas(of id: ChildID) -> [(node: NodeName, role: Role)] {
         guard let host = calls.table[ProcessID(hub: self.id, child: id)]?.route?.node, let child = child(id) else {
             return []
@@ -177,10 +177,10 @@ extension HubRuntime {
         return ([host] + others).map { ($0, handler.copies.role(of: id, on: $0, host: host, among: others)) }
     }
 
-    /// Where the hub's rules have a child run now; `nil` if it stays wherever it is.
+    /// The node that the hub's rules currently assign to a child; `nil` if the child stays where it is.
     func home(of id: ChildID) -> NodeName? {
         driver.look { machine -> NodeName? in
-            // To ask it is to change it: a copy answers.
+            // `home(of:)` is mutating, so use a copy.
             var asked = copy machine
             return asked.home(of: id)
         }
@@ -253,22 +253,22 @@ extension HubRuntime {
     private func moveOff(within time: Duration) async {
         driver.post(.drainAsked(deadline: time))
         guard hasBegun else { return }
-        // What is left at the deadline is stopped then, which takes a moment.
+        // Allow extra time to stop the children that remain at the deadline.
         guard await handler.drained.wait(atMost: time + Limits.childShutdown) else { return }
         let (moved, left) = handler.drainResult.withLock(\.self)
         if left.isEmpty { return logger.info("drained", metadata: ["moved": "\(moved)"]) }
-        // Where nobody stays this is how it ends; else somebody may miss them.
+        // Expected on the last member; otherwise a warning.
         let shown = left.prefix(10).map { Escaped($0.rawValue).description }.joined(separator: ", ")
         logger.log(
             level: isLast ? .info : .warning, "children were stopped that no member took",
             metadata: ["moved": "\(moved)", "left": "\(left.count)", "children": "\(shown)"])
     }
 
-    /// No other member goes on.
+    /// Whether no other member will keep running.
     private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
-        // Who goes on has the states, and writes them in time.
+        // Otherwise the remaining members have the states and will write them.
         guard let storage, isLast else { return }
         let left = await storage.finish(by: end)
         guard left > 0 else { return }
@@ -314,7 +314,7 @@ extension HubRuntime {
     func ended() async { await claimant?.ended() }
 }
 
-// MARK: - What users ask
+// MARK: - Operations
 
 extension HubRuntime {
     /// Starts children. One that is asleep counts as started already.
@@ -393,9 +393,9 @@ extension HubRuntime {
         }
     }
 
-    /// Takes out what no node needs to hear of.
+    /// Rejects invalid children before any node sees them.
     ///
-    /// - Parameter isUnique: whether a child that is named again is taken out too; otherwise the machine refuses it.
+    /// - Parameter isUnique: whether to reject duplicate ids here. Otherwise the machine rejects them.
     private func sift(
         _ children: [Child], _ nodes: [ChildID: [NodeName]], _ taken: [Int: ChildFailure], isUnique: Bool
     ) -> (accepted: [Child], refused: [Int: ChildFailure]) {
@@ -403,7 +403,7 @@ extension HubRuntime {
         var seen: Set<ChildID> = []
         let isUnique = isUnique && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
-        // Where they lie: to copy a child counts a reference to each of its parts.
+        // Use indices: copying a child retains each of its fields.
         for place in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[place])
@@ -436,7 +436,7 @@ extension HubRuntime {
         for (place, id) in ids.enumerated() {
             do throws(HubError) {
                 try id.validate()
-                // Stopping twice what is named twice is no error, and one order does it.
+                // A duplicate id is not an error; one stop covers both.
                 if seen.insert(id).inserted { accepted.append(id) }
             } catch {
                 refused[place] = ChildFailure(id, error)
@@ -462,7 +462,7 @@ extension HubRuntime {
         return ask(record, waking: [id], deadline) { number, time in .restartAsked(number, id, deadline: time) }
     }
 
-    /// Processes that cannot end before the code has that asks for it: for that code they have ended when they begin to.
+    /// Avoids a deadlock when a process awaits its own stop: the process counts as stopped once the stop reaches it.
     private func letGo(_ children: [ChildID], before record: OperationRecord) {
         for process in calls.occupied(among: children, of: id) {
             process.awaitsOwnStop { [weak record, child = process.id.child, count = children.count] in
@@ -471,7 +471,7 @@ extension HubRuntime {
         }
     }
 
-    /// - Throws: ``HubError`` if what is asked for breaks a limit; nothing was done.
+    /// - Throws: ``HubError`` if the change exceeds a limit. Nothing is changed in that case.
     func change(
         _ id: ChildID, metadata: [String: MetadataValue]?, tags: Set<String>?, deadline: Duration
     ) throws(HubError) -> OperationRecord {
@@ -490,7 +490,7 @@ extension HubRuntime {
         }
     }
 
-    /// Lets the machine hear of an operation as soon as the node runs.
+    /// Submits an operation to the machine, or queues it until the node runs.
     private func ask(
         _ record: OperationRecord, _ isEmpty: Bool, _ time: Duration,
         _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
@@ -531,7 +531,7 @@ extension HubRuntime {
         record.arm(calls.deadlines, at: instant) { self.overdue(record, number, since: instant) }
     }
 
-    /// The deadline passed. The machine keeps it by itself; should it not, its caller is told a little later all the same.
+    /// Handles an operation's deadline. The machine enforces it too, so a submitted operation gets a grace period.
     private func overdue(_ record: OperationRecord, _ number: OperationID, since deadline: Instant) {
         if record.wasSent, deadline.duration(to: Clock.elapsed()) < Limits.operationGrace {
             return arm(record, number, at: deadline.advanced(by: Limits.operationGrace))
@@ -545,7 +545,7 @@ extension HubRuntime {
         }
     }
 
-    /// The deadline of an operation passed before the machine heard of it.
+    /// The error for an operation that timed out before it was submitted.
     private func neverAsked() -> HubError {
         let why = isPrepared ? "has not been run" : "has not been run, or waits for the store of hub \(id)"
         return hasBegun
@@ -561,12 +561,12 @@ extension HubRuntime {
 // MARK: - Children that the configuration declares
 
 extension HubRuntime {
-    /// Makes sure of the declared children: again after a while, until each is desired or cannot be started.
+    /// Starts the declared children, retrying until each is desired or has failed permanently.
     private func ensureDeclared() {
         guard !declared.isEmpty else { return }
         var options = StartOptions(existing: .keep)
         options.isDeclared = true
-        // It ends with the hub: its operations do, and so does the wait between them.
+        // The task ends with the hub, which fails its operations and ends the retry loop.
         Task.detached {
             var missing = self.declared
             while !missing.isEmpty, !self.isOver {
@@ -585,7 +585,7 @@ extension HubRuntime {
         }
     }
 
-    /// The children that may yet be started if they are tried again. Those that cannot be are named in the log.
+    /// Returns the children to retry, and logs permanent failures.
     private func unsettled(of children: [Child], after outcome: OperationOutcome) -> [Child] {
         zip(children, outcome.children).compactMap { child, decision in
             guard let error = decision.1.error(of: child.id) else { return nil }
@@ -598,12 +598,12 @@ extension HubRuntime {
         }
     }
 
-    /// Why a child may not be started now, and may be later.
+    /// Transient errors, which are retried.
     private static let passing: Set<HubError.Code> = [
         .deadlineExceeded, .noOwner, .partitioned, .overloaded, .nodeStopped,
     ]
 
-    /// Somebody stopped it; or it runs, says a member of a version that knows no declarations.
+    /// The child was stopped explicitly, or an older member without declarations reports it as running.
     private static let settled: Set<HubError.Code> = [.unknownProcess, .alreadyStarted]
 
     var isOver: Bool { state.withLock { $0.isOver } }

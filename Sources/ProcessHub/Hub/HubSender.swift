@@ -5,16 +5,16 @@ internal import HubTransport
 internal import HubWire
 internal import Synchronization
 
-/// Sends the messages of one hub, ahead of all calls but for the states of processes. Those that follow each other and go to
-/// one peer are written together.
+/// Sends one hub's messages. Except for process states, they have priority over calls. Consecutive messages to one peer
+/// are batched.
 final class HubSender: Sendable {
     private struct Letter {
         let peer: NodeName
-        /// Encoded, each for a frame of its own.
+        /// The encoded messages, one frame each.
         var messages: [[UInt8]]
     }
 
-    /// A delta as it was encoded last: it mostly goes to several members in a row.
+    /// Caches the last encoded delta, which is usually sent to several members in a row.
     private struct SharedDelta {
         var number: UInt64
         var birth: Stamp
@@ -28,7 +28,7 @@ final class HubSender: Sendable {
     private let letters = Mutex<[Letter]>([])
     private let lastDelta = Mutex<SharedDelta?>(nil)
 
-    /// - Parameter post: tells the hub's machine of states that do not arrive.
+    /// - Parameter post: notifies the hub's machine of failed state transfers.
     init(
         _ hub: HubID, _ calls: CallDriver, _ carrier: StateCarrier, post: @escaping @Sendable (HubEvent) -> Void
     ) {
@@ -38,7 +38,7 @@ final class HubSender: Sendable {
         self.post = post
     }
 
-    /// Takes a message, which goes out with the next ``flush()``. To be called by one thread at a time, the one that drives.
+    /// Buffers a message until the next ``flush()``. Call only from the thread that drives the machine.
     func send(_ message: HubMessage, to peer: NodeName) {
         switch message {
         case .move(.state(let child, let epoch, let state)): return send(state, of: child, epoch, to: peer)
@@ -55,7 +55,7 @@ final class HubSender: Sendable {
         }
     }
 
-    /// Hands every connection what it is to write.
+    /// Writes the buffered messages to their connections.
     func flush() {
         let letters = letters.withLock { letters in
             defer { letters = [] }
@@ -86,12 +86,12 @@ final class HubSender: Sendable {
         }
     }
 
-    /// A small state waits with the calls, a large one travels beside them.
+    /// Sends a small state in the calls lane and a large one in the bulk lane.
     private func send(_ state: HandedState, of child: ChildID, _ epoch: Epoch, to peer: NodeName) {
         guard let connection = calls.switchboard?.connection(to: peer) else {
             return calls.meters.count(.droppedMessage)
         }
-        // Its source goes on with it, as if the target had refused.
+        // Treat a lost state as declined by the target, so the source instance resumes.
         let isLost: @Sendable () -> Void = { [post, calls] in
             calls.meters.count(.droppedMessage)
             post(.received(.move(.declined(child, epoch)), from: peer, connection.incarnation))
@@ -116,7 +116,7 @@ final class HubSender: Sendable {
             over: connection, isLost: isLost)
     }
 
-    /// About copies: from any thread, each by itself. What is lost is sent again.
+    /// Sends a replication message from any thread, without batching. The replication protocol retries lost messages.
     func send(_ message: CopyMessage, to peer: NodeName) {
         guard let connection = calls.switchboard?.connection(to: peer) else {
             return calls.meters.count(.droppedMessage)
@@ -125,7 +125,7 @@ final class HubSender: Sendable {
         if state.count <= Limits.smallStateBytes, let bytes = Self.bytes(of: .copy(message)),
             bytes.count <= Limits.smallStateBytes || move == nil
         {
-            // A dismissal must not overtake the last state.
+            // A `dropped` message must not overtake the last state.
             let isInOrder = if case .dropped = message { true } else { move != nil }
             let isWritten = connection.send(isInOrder ? .calls : .control) { writer, _ in write(bytes, to: &writer) }
             if isWritten != .queued { calls.meters.count(.droppedMessage) }
@@ -159,7 +159,7 @@ final class HubSender: Sendable {
 }
 
 extension CopyMessage {
-    /// What is left of it without its state, which may travel beside the calls.
+    /// Splits off the state bytes, so they can be sent in the bulk lane.
     fileprivate func parted(_ hub: HubID) -> (rest: CopyMessage, state: [UInt8], move: StateCarrier.Move?) {
         switch self {
         case .state(let child, var copy):
@@ -178,7 +178,7 @@ extension CopyMessage {
 }
 
 extension HubMessage {
-    /// The message with the state that travelled beside it; `nil` for one that has none.
+    /// Reattaches state bytes that were sent separately; `nil` if this message carries no state.
     func carrying(_ state: [UInt8]) -> HubMessage? {
         switch self {
         case .move(.state(let child, let epoch, var handed)):

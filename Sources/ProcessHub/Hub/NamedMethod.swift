@@ -2,13 +2,13 @@
 
 package import HubCore
 
-/// A method of a kind for those who know the kind by its name alone: a command line, an HTTP API.
+/// A method for callers that know its kind only by name, such as a command line or an HTTP API.
 package struct NamedMethod: Sendable {
     fileprivate let plan: MethodPlan
 
     package var name: MethodName { plan.name }
 
-    /// What it takes; `nil` if it can be called through its type alone.
+    /// The parameter types; `nil` if the method can only be called through a typed reference.
     package var parameters: [any Codable.Type]? {
         guard let types = plan.signature?.parameters else { return nil }
         let known = types.compactMap { $0 as? any Codable.Type }
@@ -30,7 +30,7 @@ extension Hub {
         node.calls.kinds.plan(of: kind)?.methods.values.sorted { $0.name < $1.name }.map(NamedMethod.init)
     }
 
-    /// Returns once the child runs, if it slept: until then nobody knows its kind.
+    /// Wakes a sleeping child and waits until it runs. Its kind is unknown until then.
     package func wake(_ id: ChildID) async throws {
         if runtime.storage != nil { try await runtime.wake([id]) }
     }
@@ -38,7 +38,7 @@ extension Hub {
     /// Calls a method, wherever the child runs.
     ///
     /// - Parameter arguments: of the types that ``NamedMethod/parameters`` names.
-    /// - Returns: what the method returns; `nil` if that is nothing.
+    /// - Returns: the method's result; `nil` for `Void`.
     /// - Throws: ``HubError``, and what the method throws.
     package func call(
         _ method: NamedMethod, of id: ChildID, _ arguments: [any Codable]

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// A start that is under way, whether or not anybody awaits it.
+/// A start in progress. It proceeds whether or not you await it.
 ///
 /// ```swift
 /// let many = hub.start(children)
@@ -12,38 +12,38 @@ public struct StartOperation: Sendable {
     let record: OperationRecord
     let resolver: Resolver
 
-    /// What came of it, once every child is decided, at the latest when the deadline is over. May be awaited once, many
-    /// times or never, by any task: a task that is cancelled goes on waiting, and the operation with it. What it says is in
-    /// this node's own registry by then.
+    /// The result, available once every child has an outcome or the deadline has passed. Any task may await it any
+    /// number of times. Cancelling that task cancels neither the wait nor the operation. This node's registry already
+    /// reflects the result.
     ///
     /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
-    ///   ``HubError/Code/nodeNotRunning`` if the node did not run until the deadline, ``HubError/Code/nodeStopped``.
+    ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
     public var result: StartResult {
         get async throws(HubError) { try await record.outcome().started(resolver) }
     }
 }
 
-/// A stop that is under way, whether or not anybody awaits it.
+/// A stop in progress. It proceeds whether or not you await it.
 public struct StopOperation: Sendable {
     let record: OperationRecord
 
-    /// What came of it, once every child is decided, at the latest when the deadline is over. May be awaited once, many
-    /// times or never, by any task: a task that is cancelled goes on waiting, and the operation with it.
+    /// The result, available once every child has an outcome or the deadline has passed. Any task may await it any
+    /// number of times. Cancelling that task cancels neither the wait nor the operation.
     ///
     /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
-    ///   ``HubError/Code/nodeNotRunning`` if the node did not run until the deadline, ``HubError/Code/nodeStopped``.
+    ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
     public var result: StopResult {
         get async throws(HubError) { try await record.outcome().stopped() }
     }
 }
 
-/// What became of the children of an operation, in the order they were asked for.
+/// The per-child outcomes of an operation, in request order.
 struct OperationOutcome: Sendable {
     enum One: Sendable {
         case done(ChildOutcome)
         case failed(ChildFailure)
 
-        /// Why it was not done; `nil` if it was.
+        /// The error; `nil` on success.
         func error(of child: ChildID) -> HubError? {
             switch self {
             case .done(.failed(let fault)): HubError(fault, of: child)
@@ -99,7 +99,7 @@ struct OperationOutcome: Sendable {
 }
 
 extension ChildOutcome {
-    /// Why an operation that should have ended otherwise ended so.
+    /// Converts a failed or unexpected outcome to a failure.
     func failure(of child: ChildID) -> ChildFailure {
         if case .failed(let fault) = self { return ChildFailure(child, fault) }
         return ChildFailure(

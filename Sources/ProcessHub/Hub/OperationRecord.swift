@@ -3,10 +3,10 @@
 internal import HubCore
 internal import Synchronization
 
-/// One operation from its being asked until its last child is decided.
+/// Tracks an operation from the request until every child has an outcome.
 final class OperationRecord: Sendable {
     private struct State {
-        /// By child; those that the machine has not decided are missing.
+        /// The machine's answers so far.
         var answers: [ChildAnswer] = []
         /// The children that were refused before the machine was asked, by index.
         var refused: [Int: ChildFailure] = [:]
@@ -19,15 +19,15 @@ final class OperationRecord: Sendable {
         var isRolledBack = false
         /// Why no child was tried.
         var fault: HubError?
-        /// Why the children that are not decided never were.
+        /// The error for children that never got an outcome.
         var leftover: HubError?
         var isOver = false
 
-        /// Nothing is awaited any more but what waits for the operation itself.
+        /// Whether only insiders remain, which are themselves waiting for this operation.
         var isDecided: Bool { !insiders.isEmpty && answers.count + insiders.count >= stopping }
     }
 
-    /// In the order they were asked for; a child that is named twice stands here twice.
+    /// In request order, including duplicates.
     let children: [ChildID]
     private let state = Mutex(State())
     private let ended = Latch()
@@ -36,14 +36,13 @@ final class OperationRecord: Sendable {
 
     func refuse(_ refused: [Int: ChildFailure]) { if !refused.isEmpty { state.withLock { $0.refused = refused } } }
 
-    /// It names no child at all.
     var isOfNothing: Bool { children.isEmpty }
 
-    // MARK: What happens to it
+    // MARK: Progress
 
-    /// The machine hears of it now.
+    /// Marks the operation as submitted to the machine.
     ///
-    /// - Returns: whether it is to: it may be over.
+    /// - Returns: `false` if it has already ended and must not be submitted.
     func isSent() -> Bool {
         state.withLock { state in
             state.isSent = true
@@ -51,7 +50,7 @@ final class OperationRecord: Sendable {
         }
     }
 
-    /// Does something at an instant, unless the operation is over by then.
+    /// Schedules an action, which is cancelled if the operation ends first.
     func arm(_ deadlines: Deadlines, at instant: Instant, _ action: @escaping @Sendable () -> Void) {
         let timer = deadlines.add(.action(action), at: instant)
         let isOver = state.withLock { state in
@@ -74,8 +73,8 @@ final class OperationRecord: Sendable {
         if isDecided { finish(isRolledBack: false) }
     }
 
-    /// The stop of a child has arrived whose own code may await this operation: that counts as stopped, for it ends once the
-    /// code has.
+    /// Records that a stop reached a child whose own code may be awaiting this operation. The child counts as stopped,
+    /// because it ends once that code returns.
     ///
     /// - Parameter count: how many children the machine was asked to stop.
     func stopArrived(at child: ChildID, on node: NodeName, of count: Int) {
@@ -97,7 +96,7 @@ final class OperationRecord: Sendable {
         end { $0.fault = fault }
     }
 
-    /// Whatever is not decided by now cannot be told.
+    /// Ends the operation, failing all undecided children with `leftover`.
     func abandon(_ leftover: HubError) {
         end { $0.leftover = leftover }
     }
@@ -114,7 +113,7 @@ final class OperationRecord: Sendable {
         if let timer { timer.deadlines.cancel(timer.id) }
     }
 
-    // MARK: What came of it
+    // MARK: Outcome
 
     /// Waits for the end.
     func outcome() async throws(HubError) -> OperationOutcome {

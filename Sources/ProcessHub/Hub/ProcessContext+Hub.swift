@@ -3,7 +3,7 @@
 internal import HubCore
 
 extension ProcessContext {
-    /// The hub that runs this process: to start, find and stop others.
+    /// The hub that runs this process. Use it to start, find and stop other processes.
     ///
     /// ```swift
     /// distributed func open(_ room: ChildID) async throws {
@@ -11,8 +11,8 @@ extension ProcessContext {
     /// }
     /// ```
     ///
-    /// A process may keep it. For an actor that was made by calling its initializer, and once the node has left, it is a hub
-    /// that knows no child, and whose operations fail with ``HubError/Code/nodeStopped``.
+    /// You may store the hub. For an actor that you initialized directly, or after the node has left, this is an empty
+    /// hub whose operations fail with ``HubError/Code/nodeStopped``.
     public var hub: Hub {
         let calls = actorSystem.calls
         if let node = calls.home as? Node, let runtime = node.components[id.hub] as? HubRuntime {

@@ -3,19 +3,19 @@
 internal import HubCore
 internal import Synchronization
 
-/// What is new about where a child runs.
+/// A change in where a child runs.
 enum RegistryNews: Equatable {
     case inserted(RegisteredChild)
     case removed(RegisteredChild)
     case updated(RegisteredChild)
 }
 
-/// Finds out what is new in the rows that readers are given, while hooks want to know.
+/// Derives registry hook events from the published rows, while such hooks are registered.
 ///
-/// A child that is just being started again is still where it was, for as long as its node is there.
+/// A restarting child keeps its previous location as long as that node is a member.
 final class RegistryWatch: Sendable {
     fileprivate struct State {
-        /// Where hooks believe children to run, in parts, so that no single growth is long.
+        /// The hosts last reported to hooks. Sharded to keep each dictionary resize short.
         var told = [[ChildID: [Host]]](repeating: [:], count: 64)
         var members: Set<NodeName> = []
     }
@@ -24,11 +24,11 @@ final class RegistryWatch: Sendable {
 
     func see(_ members: Set<NodeName>) { state.withLock { $0.members = members } }
 
-    /// - Parameter shown: where readers see a child run until they are given the rows.
+    /// - Parameter shown: a child's hosts before the rows are published.
     func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
         state.withLock { state in
             let news = rows.flatMap { state.news(in: $0, shown: shown) }
-            // Only now: a child may be named twice, and readers see none of it yet.
+            // Forget last: a child may appear twice, and `shown` does not reflect these rows yet.
             for row in rows where row.content == .gone { state.forget(row.child) }
             return news
         }
@@ -53,7 +53,7 @@ extension RegistryWatch.State {
             return before.map { .removed(RegisteredChild(row.child, $0)) }
         }
         let now = row.isComing ? [] : routes.map(Host.init)
-        // While nobody runs it, it is where it was.
+        // A child without an instance keeps its previous hosts.
         let after = now.isEmpty ? before.filter { members.contains($0.node) } : now
         told[part][row.child] = after
         if before == after { return [] }

@@ -2,31 +2,31 @@
 
 public import HubCore
 
-/// What came of a start of one or many children.
+/// The result of starting one or more children.
 public struct StartResult: Sendable {
     /// A child that runs.
     public struct Started: Hashable, Sendable {
         public let child: ChildID
         /// Where it runs, and under which epoch.
         public let host: Host
-        /// How many nodes hold the wish that it runs: it is forgotten only when all of them are lost.
+        /// How many nodes have recorded the child as desired. It is forgotten only if all of them are lost.
         public let holders: Int
     }
 
     public enum Status: Hashable, Sendable {
         /// Every child runs.
         case ok
-        /// At least one does not.
+        /// At least one child failed to start.
         case failed
     }
 
-    /// Those that run, in the order they were asked for.
+    /// The running children, in request order.
     public let started: [Started]
-    /// Those that could not be started, in the order they were asked for.
+    /// The children that failed to start, in request order.
     public let errors: [ChildFailure]
-    /// Those that were taken back because others failed: ``StartOptions/FailurePolicy/rollBack``.
+    /// The children rolled back because others failed. See ``StartOptions/FailurePolicy/rollBack``.
     public let rolledBack: [ChildID]
-    /// Whether what the operation started was stopped again.
+    /// Whether the operation stopped the children that it had started.
     public let isRolledBack: Bool
     private let resolver: Resolver
 
@@ -42,26 +42,26 @@ public struct StartResult: Sendable {
     }
 
     public var status: Status { errors.isEmpty && !isRolledBack ? .ok : .failed }
-    /// The ids of those that run.
+    /// The ids of the running children.
     public var ids: [ChildID] { started.map(\.child) }
-    /// The first that runs.
+    /// The first running child.
     public var first: Started? { started.first }
-    /// Where the first one runs.
+    /// The node of the first running child.
     public var node: NodeName? { started.first?.host.node }
-    /// Where they run, each node once, in the order of the children.
+    /// The distinct nodes of the running children, in request order.
     public var nodes: [NodeName] { started.map(\.host.node).withoutRepetition }
 
-    /// What runs, if every child does.
+    /// Returns the running children, or throws if any child failed.
     ///
-    /// - Throws: ``HubError`` of the first child that failed. Its outcome speaks for the whole operation: `notExecuted` if
-    ///   nothing runs because of it and nothing will, else `unknown`; ``started`` and ``errors`` say which.
+    /// - Throws: ``HubError`` of the first child that failed. Its outcome covers the whole operation: `notExecuted` if
+    ///   no child runs or will run as a result, otherwise `unknown`. See ``started`` and ``errors`` for details.
     @discardableResult
     public func get() throws(HubError) -> [Started] {
         if status == .ok { return started }
         throw errors.summary(somethingWasDone: !started.isEmpty, wasTakenBack: isRolledBack)
     }
 
-    /// A reference to the first that runs.
+    /// A reference to the first running child.
     ///
     /// - Throws: ``HubError`` if it is of another kind.
     public func process<P: HubProcess>(as type: P.Type) throws(HubError) -> P? {
@@ -69,7 +69,7 @@ public struct StartResult: Sendable {
         return try resolver.process(first.child, as: type)
     }
 
-    /// References to all that run.
+    /// References to all running children.
     ///
     /// - Throws: ``HubError`` if one is of another kind.
     public func processes<P: HubProcess>(as type: P.Type) throws(HubError) -> [P] {
@@ -79,7 +79,7 @@ public struct StartResult: Sendable {
     }
 }
 
-/// What came of a stop of one or many children.
+/// The result of stopping one or more children.
 public struct StopResult: Sendable {
     /// A child that is stopped.
     public struct Stopped: Hashable, Sendable {
@@ -93,24 +93,24 @@ public struct StopResult: Sendable {
     public enum Status: Hashable, Sendable {
         /// Every child is stopped.
         case ok
-        /// At least one may not be.
+        /// At least one child may not be stopped.
         case failed
     }
 
-    /// Those that are stopped, in the order they were asked for.
+    /// The stopped children, in request order.
     public let stopped: [Stopped]
-    /// Those that are not known to be, in the order they were asked for.
+    /// The children whose stop failed or is unconfirmed, in request order.
     public let errors: [ChildFailure]
 
     public var status: Status { errors.isEmpty ? .ok : .failed }
-    /// The ids of those that are stopped.
+    /// The ids of the stopped children.
     public var ids: [ChildID] { stopped.map(\.child) }
-    /// The first that is stopped.
+    /// The first stopped child.
     public var first: Stopped? { stopped.first }
-    /// The nodes that ran them, each once, in the order of the children.
+    /// The distinct nodes that ran the stopped children, in request order.
     public var nodes: [NodeName] { stopped.flatMap(\.nodes).withoutRepetition }
 
-    /// What is stopped, if every child is.
+    /// Returns the stopped children, or throws if any stop failed.
     ///
     /// - Throws: ``HubError`` of the first child that failed; its outcome is `notExecuted` if nothing was stopped and
     ///   nothing will be, else `unknown`.
@@ -122,7 +122,7 @@ public struct StopResult: Sendable {
 }
 
 extension [ChildFailure] {
-    /// One error for all of them.
+    /// Combines the failures into one error.
     fileprivate func summary(somethingWasDone: Bool, wasTakenBack: Bool) -> HubError {
         guard var error = first?.error else {
             return HubError(.rolledBack, "the children were taken back", outcome: .notExecuted)

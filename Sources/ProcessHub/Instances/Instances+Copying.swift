@@ -4,13 +4,13 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-// What the copies of a process need of its instances: states between two turns, and the word that tells a role.
+// Replication support: state snapshots between turns, and role notifications.
 
 extension Instances {
-    /// The state of an instance as it is between two turns, which goes on at once.
+    /// Briefly pauses an instance between turns and takes its state.
     ///
-    /// - Returns: `nil` if it moves or ends, or its turns take long.
-    /// - Throws: why it gave none.
+    /// - Returns: `nil` if the instance is moving or ending, or its turns do not end in time.
+    /// - Throws: ``SealFault`` if the state could not be taken.
     func snapshot(of instance: Instance) async throws(SealFault) -> HandedState? {
         await instance.untilTurnsResume(atMost: Limits.copyRetry)
         guard let pause = instance.pauseTurns() else { return nil }
@@ -18,7 +18,7 @@ extension Instances {
         guard await instance.turnsEnded(for: pause, atMost: Limits.pauseLimit) else { return nil }
         do throws(SealFault) {
             let state = try await restingState(of: instance)
-            // A move that began meanwhile takes a later one.
+            // A move that started meanwhile takes a newer state.
             return instance.isSealed(by: pause) ? state : nil
         } catch {
             if case .busy = error { return nil }
@@ -26,7 +26,7 @@ extension Instances {
         }
     }
 
-    /// The last state of an instance that moves goes to its copies too: whoever waits for that is answered before.
+    /// Replicates a moving instance's final state, so replies waiting for replication are sent before the move.
     func copy(_ state: HandedState, of instance: Instance) async {
         guard let copies = instance.copies, copies.isSynchronous else { return }
         copies.took(state)
@@ -35,17 +35,17 @@ extension Instances {
         _ = await isHeld.wait(atMost: Limits.pauseLimit / 2)
     }
 
-    /// Whether the last state of an instance that ends goes to its copies: another one is to go on with it.
+    /// Whether an ending instance's final state must be replicated for a successor.
     func isCopied(_ instance: Instance, _ end: End) -> Bool {
         guard end.closing == .ended, let copies = instance.copies, copies.hasState, !instance.info.isStopAsked else {
             return false
         }
         if end.sleeps { return true }
-        if case .failed = end.exit { return false }  // what made it fail may be in its state
+        if case .failed = end.exit { return false }  // The state may have caused the failure.
         return true
     }
 
-    /// - Returns: whether all that are to have it do.
+    /// - Returns: whether all required copies acknowledged the final state.
     func copyLast(of instance: Instance) async -> Bool {
         guard let copies = instance.copies, instance.isQuiet, let state = try? await restingState(of: instance) else {
             return false
@@ -59,14 +59,14 @@ extension Instances {
         return await isHeld.value()
     }
 
-    /// An instance that moved here is told that it works, and then its turns and its body begin.
+    /// Notifies an instance that moved here of its active role, then starts its turns and body.
     ///
-    /// - Parameter pause: of its turns; `nil` if it is told nothing.
+    /// - Parameter pause: the pause that holds its turns; `nil` if no notification is needed.
     func takeUpWork(_ instance: Instance, after pause: Instance.Sealing?) {
         guard let pause, let process = instance.actor as? any HubProcess else {
             return beginBody(of: instance)
         }
-        // It ends when the process has heard it.
+        // The task ends after `roleChanged` returns.
         Task.detached {
             await Self.tell(.active, to: process)
             self.calls.run(instance.resumeTurns(after: pause), in: instance)
@@ -78,7 +78,7 @@ extension Instances {
         await process.whenLocal { await $0.roleChanged(to: role) }
     }
 
-    /// What an instance begins with whose predecessor was lost, or failed.
+    /// Finds the initial state for an instance whose predecessor was lost, failed or went to sleep.
     func beginning(of start: PendingStart, _ kind: KindPlan) async -> Beginning? {
         guard let copies = start.owner.copies, start.order.cause != .start || start.order.child.idle != nil,
             !start.order.isHidden, start.order.state == nil
@@ -86,7 +86,7 @@ extension Instances {
         return await copies.beginning(of: start.order, kind)
     }
 
-    /// Takes the actor out of an instance that waited to take over: another one goes on with it.
+    /// Retires a standby instance, so that a new instance can reuse its actor.
     func retire(_ standby: Instance) async {
         guard standby.beginEnding() else { return }
         calls.close(standby, .ended, cancellingTurns: false)
@@ -96,7 +96,7 @@ extension Instances {
 }
 
 extension SealFault {
-    /// As an operator reads it.
+    /// A description for operators.
     var text: String {
         switch self {
         case .busy: "a call to it ran for too long"

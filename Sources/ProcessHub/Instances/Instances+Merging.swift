@@ -4,10 +4,10 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-// Two instances of a process that met: the one that ends leaves its state, the other one merges it with its own.
+// Resolves duplicate instances of a process: the loser hands over its state, and the survivor merges it.
 
 extension Instances {
-    /// An instance that met another one gives its state away, if its kind merges states.
+    /// Hands over the losing duplicate's state, if its kind merges states.
     func leaveState(of instance: Instance) async {
         guard let handover = instance.kind.handover, instance.isQuiet else { return }
         let (actor, codec) = (instance.actor, calls.codec)
@@ -24,7 +24,7 @@ extension Instances {
         }
     }
 
-    /// An instance that goes on takes in what the one left that it met. It ends in time, and is reported in any case.
+    /// Merges the loser's state into the surviving instance. Has a time limit and always reports completion.
     func merge(_ order: HandoverOrder, for owner: InstanceOwner) {
         guard let instance = calls.table.instance(owner.process(order.instance.child)) else {
             return owner.report(.took(order.instance))
@@ -51,7 +51,7 @@ extension Instances {
         guard case .failure(let error) = await inTime({ try await handover.merge(mine, theirs, actor, codec) }) else {
             return
         }
-        // Half of the merged state is worse than none of it.
+        // Roll back, so that no partially merged state remains.
         _ = await give(mine, to: instance)
         throw .noState(Self.text(of: error))
     }

@@ -4,16 +4,16 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-// Instances that move. On the old node: sealed, asked for their state, ended or let go on. On the new one: made in secret,
-// given the state, opened.
+// Moves. The old node seals the instance, takes its state, then ends or resumes it. The new node creates a hidden
+// instance, gives it the state, and opens it.
 
-/// Instances that are made and that nobody reaches yet, with what their gates begin with.
+/// Instances that exist but are not reachable yet, with their initial gate state.
 struct HiddenInstances {
     private var all: [ProcessID: [Hidden]] = [:]
 
     struct Hidden {
         let instance: Instance
-        /// What its predecessor knew of calls; `nil` if it has none whose state it took.
+        /// The predecessor's gate state; `nil` if no state was handed over.
         var gate: GateCopy?
     }
 
@@ -46,9 +46,9 @@ extension Instances {
                 owner.report(.notSealed(order.instance, .noState("it has ended")))
                 continue
             }
-            // At once, for an order to unseal it may follow.
+            // Seal synchronously, because an unseal order may follow.
             let sealing = instance.beginSealing()
-            // It ends when the state is taken, or in time; the hub's machine waits for what it reports.
+            // The task has a time limit. The hub's machine waits for its report.
             Task.detached {
                 let report: InstanceOwner.Report
                 do throws(SealFault) {
@@ -75,7 +75,7 @@ extension Instances {
 
     /// The state of an instance in which no turn runs.
     ///
-    /// - Throws: `busy` if one does, or did meanwhile: nobody could say which calls are in the state.
+    /// - Throws: `busy` if a turn runs or ran meanwhile, because it is then unknown which calls the state includes.
     func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
         guard let handover = instance.kind.handover else { throw .noState("it hands nothing over") }
         let (actor, codec) = (instance.actor, calls.codec)
@@ -90,7 +90,7 @@ extension Instances {
         return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
     }
 
-    /// Instances that were sealed go on: their bodies begin again, and calls that waited run.
+    /// Resumes sealed instances: restarts their bodies and runs their queued calls.
     func unseal(_ instances: [InstanceID], for owner: InstanceOwner) {
         for id in instances {
             if let instance = instance(id, of: owner) { unseal(instance) }
@@ -115,9 +115,9 @@ extension Instances {
 // MARK: - The new node
 
 extension Instances {
-    /// A hidden instance is made: it waits for its state, or to be opened.
+    /// Keeps a new instance hidden until it receives its state or is opened.
     func hide(_ instance: Instance, _ start: PendingStart) {
-        _ = instance.startIsReported()  // it never will be, and its end does not wait for that
+        _ = instance.startIsReported()  // This start is never reported, so the end report must not wait for it.
         let (fate, timer) = start.finish()
         if let timer { calls.deadlines.cancel(timer) }
         var isLeaving = false
@@ -144,7 +144,7 @@ extension Instances {
 
     /// Ends a hidden instance.
     ///
-    /// - Returns: whether there was one.
+    /// - Returns: whether the instance was found.
     @discardableResult
     func discard(_ order: StopOrder, for owner: InstanceOwner) -> Bool {
         let id = owner.process(order.instance.child)
@@ -162,7 +162,7 @@ extension Instances {
             }
             let id = owner.process(order.instance.child)
             guard let instance = state.withLock({ $0.hidden.find(id, order.instance.epoch) }) else { continue }
-            // It ends when the state is taken in, or in time; the hub's machine waits for what it reports.
+            // The task has a time limit. The hub's machine waits for its report.
             Task.detached { await self.handOver(order, to: instance, for: owner) }
         }
     }
@@ -181,7 +181,7 @@ extension Instances {
         owner.report(.took(order.instance))
     }
 
-    /// - Returns: why it could not be taken in.
+    /// - Returns: the error text; `nil` on success.
     func give(_ handed: HandedState, to instance: Instance) async -> String? {
         guard let handover = instance.kind.handover else { return "the kind takes no state over on this node" }
         let (actor, codec) = (instance.actor, calls.codec)
@@ -190,7 +190,7 @@ extension Instances {
         return nil
     }
 
-    /// Lets hidden instances go into service.
+    /// Makes hidden instances reachable.
     func open(_ orders: [OpenOrder], for owner: InstanceOwner) {
         for order in orders {
             let id = owner.process(order.instance.child)
@@ -208,7 +208,7 @@ extension Instances {
         }
     }
 
-    /// An instance that no call reaches yet takes over what its predecessor knew of calls.
+    /// Restores the predecessor's gate state in an instance that is not reachable yet.
     func goOn(from copy: GateCopy, in instance: Instance, under epoch: Epoch, isUnbroken: Bool) {
         instance.gate.withLock { gate in
             gate = InstanceGate(
@@ -219,11 +219,11 @@ extension Instances {
         calls.memory.adopt(copy, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
     }
 
-    /// Runs the body of an instance whose initializer ran before, in a task of its own.
+    /// Runs an initialized instance's body in a new task.
     func beginBody(of instance: Instance) {
         guard !instance.kind.hasNoBody, let process = instance.actor as? any HubProcess else { return }
         let handle = TurnHandle()
-        // It ends with the body, which the instance owns.
+        // The instance owns the task, which ends with the body.
         handle.runs(Task.detached { await self.runBody(of: process, instance, in: handle) })
     }
 }

@@ -3,10 +3,10 @@
 internal import HubCore
 internal import Synchronization
 
-// Instances of a side without quorum: they keep their states, and serve nobody until the side has quorum again.
+// Without a quorum, instances keep their state but serve no calls until the quorum returns.
 
 extension Instances {
-    /// Refuses who waits and who comes, and ends the bodies. Turns that run go on to their ends.
+    /// Refuses queued and new calls, and cancels the bodies. Running turns finish.
     func suspend(_ instances: [InstanceID], for owner: InstanceOwner) {
         for id in instances {
             guard let instance = instance(id, of: owner) else { continue }
@@ -16,7 +16,7 @@ extension Instances {
         }
     }
 
-    /// Admits calls again, and begins the bodies anew that were ended.
+    /// Admits calls again and restarts the cancelled bodies.
     func resume(_ instances: [InstanceID], for owner: InstanceOwner) {
         for id in instances {
             guard let instance = instance(id, of: owner) else { continue }

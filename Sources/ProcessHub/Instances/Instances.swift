@@ -6,40 +6,39 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-/// Makes the instances of one node, runs their bodies and ends them: all on orders of the hubs' machines, each of which is
-/// answered once, through the ``InstanceOwner`` that gave it.
+/// Creates, runs and ends a node's instances on orders from the hubs' state machines. Each order is answered once,
+/// through its ``InstanceOwner``.
 final class Instances: Sendable {
     struct State {
-        /// The node leaves: nothing is made any more.
+        /// The node is leaving, so no new instances are created.
         var isLeaving = false
-        /// What is being made, from before its initializer is called until calls reach it.
+        /// Starts in progress, from before the initializer is called until the instance is reachable.
         var starts = PendingStarts()
-        /// What is made and not to be reached yet.
         var hidden = HiddenInstances()
-        /// What the table no longer shows and has not ended yet.
+        /// Instances that have left the read table but have not ended yet.
         var ending: [ProcessID: [Instance]] = [:]
 
         var isSettled: Bool { isLeaving && starts.isEmpty }
     }
 
-    /// How the turns that run when an instance ends are ended.
+    /// How running turns are treated when an instance ends.
     enum Manner {
-        /// Those that have a task of their own are cancelled at once.
+        /// Turns with their own task are cancelled immediately.
         case firm
-        /// They are cancelled once the shutdown time is over: one of them asked for the end, or the process goes on elsewhere.
+        /// Turns are cancelled after the shutdown time. Used if a turn requested the stop or the process moves.
         case gentle
     }
 
-    /// Why an instance ends: what it is told, what the hub is told, and what callers are told.
+    /// Why an instance ends, as reported to the process, the hub and the callers.
     struct End {
         var reason: TerminationReason
         var exit: ExitReason
         var closing: Closing
         var shutdown: Duration
         var manner = Manner.firm
-        /// It met another instance, which may merge its state.
+        /// The instance lost to a duplicate, which may merge its state.
         var leavesState = false
-        /// Nobody called it: the next call makes another one, with its state.
+        /// The instance was idle. The next call starts a new one with its state.
         var sleeps = false
     }
 
@@ -47,12 +46,12 @@ final class Instances: Sendable {
     private let actorSystem: HubActorSystem
     let logger: Logger
     let state = Mutex(State())
-    /// Takes the large states of processes that move to other nodes, and brings theirs.
+    /// Transfers large process states to and from other nodes.
     let carrier: StateCarrier
-    /// Nothing is being made, and nothing will be.
+    /// Opens once the node is leaving and no start is pending.
     private let settled = Latch()
     private let lastOperation = Atomic<UInt64>(0)
-    /// From when on starts give way to other threads, in nanoseconds.
+    /// The earliest time for the next `sched_yield`, in nanoseconds.
     private let nextYield = Atomic<Int64>(.min)
 
     init(calls: CallDriver, actorSystem: HubActorSystem, logger: Logger) {
@@ -62,20 +61,20 @@ final class Instances: Sendable {
         carrier = StateCarrier(calls.deadlines)
     }
 
-    /// This very activation, while calls reach it.
+    /// The reachable instance with exactly this epoch.
     func instance(_ id: InstanceID, of owner: InstanceOwner) -> Instance? {
         calls.table.instance(owner.process(id.child)).flatMap { $0.epoch == id.epoch ? $0 : nil }
     }
 
-    /// Numbers the operations of all hubs of the node: one that is stopped and begun again uses no number twice.
+    /// Returns an id that is unique across the node, so a hub that is stopped and recreated never reuses one.
     func nextOperation() -> OperationID { OperationID(lastOperation.add(1, ordering: .relaxed).newValue) }
 }
 
-// MARK: - The beginning
+// MARK: - Starting
 
 extension Instances {
-    /// Makes instances, all at the same time: an initializer that is slow or throws keeps no other one waiting. Nobody
-    /// finds an instance before its initializer has returned.
+    /// Creates instances concurrently, so a slow or throwing initializer delays no other. An instance is unreachable
+    /// until its initializer has returned.
     func start(_ orders: [StartOrder], for owner: InstanceOwner) {
         var starts: [PendingStart] = []
         starts.reserveCapacity(orders.count)
@@ -90,7 +89,7 @@ extension Instances {
         }
         let queue = StartQueue(starts)
         guard let hooks = owner.hooks, hooks.preparesStarts else { return begin(queue, of: starts.count) }
-        // It ends when the hooks have heard of the children, or had their time.
+        // The task ends when the hooks return or time out.
         Task.detached {
             await hooks.prepare(orders)
             self.begin(queue, of: orders.count)
@@ -99,12 +98,12 @@ extension Instances {
 
     private func begin(_ queue: StartQueue, of count: Int) {
         for _ in 0..<min(Limits.startingTasks, (count - 1) / Limits.startsAtOnce + 1) {
-            // It ends when the queue is empty; what it begins is owned by what is made.
+            // The task ends when the queue is empty. Each start owns the task launched for it.
             Task.detached { self.work(through: queue) }
         }
     }
 
-    /// - Returns: whether the node does not leave.
+    /// - Returns: `false` if the node is leaving.
     func insert(_ starts: [PendingStart]) -> Bool {
         state.withLock { state in
             if !state.isLeaving { for start in starts { state.starts.insert(start) } }
@@ -122,8 +121,8 @@ extension Instances {
         }
     }
 
-    /// Of a machine with few cores starts would take all: a thread that has just been woken, for a probe or a call, would wait until
-    /// the time slice of this one ends. Where other programs keep the cores busy, each yield waits for all of them, so it is rare.
+    /// Yields the CPU. With few cores, starts would make a thread woken for a probe or a call wait a full time slice.
+    /// If other programs keep the cores busy, each yield is slow, so a slow yield backs off for a second.
     private func giveWay() {
         let before = Clock.elapsed()
         guard before.nanoseconds >= nextYield.load(ordering: .relaxed) else { return }
@@ -133,7 +132,7 @@ extension Instances {
         nextYield.store(after.advanced(by: .seconds(1)).nanoseconds, ordering: .relaxed)
     }
 
-    /// Makes an instance on this thread, as far as that goes without waiting.
+    /// Creates an instance, running on this thread until the first suspension.
     private func launch(_ start: PendingStart) {
         let hooks = start.owner.hooks.flatMap { $0.altersChildren ? $0 : nil }
         let task = ImmediateTask.begin {
@@ -158,7 +157,7 @@ extension Instances {
         if stop != nil { start.owner.report(.ended(start.activation, .stopped)) }
     }
 
-    /// - Parameter hooks: may change the child first; they have a limit of their own, and the initializer's time begins after.
+    /// - Parameter hooks: may alter the child first, under their own timeout. The start deadline begins afterwards.
     private func make(_ start: PendingStart, _ hooks: (any StartHooks)?) async {
         guard let plan = start.plan, let type = plan.type as? any HubProcess.Type else {
             return fail(start, .unknownKind)
@@ -224,7 +223,7 @@ extension Instances {
         if stop != nil { start.owner.report(.ended(start.activation, .stopped)) }
     }
 
-    /// The initializer has returned: lets calls reach the instance, or ends it.
+    /// Opens or ends an instance after its initializer has returned.
     ///
     /// - Returns: whether it is open.
     private func admit(_ instance: Instance, _ start: PendingStart) -> Bool {
@@ -253,10 +252,10 @@ extension Instances {
         reportStart(of: instance, start)
         if let stop { begin(ending: instance, End(stop)) }
         if let displaced { begin(ending: displaced, End(.superseded, displaced)) }
-        // Last, because the initializer may have asked for it already.
+        // Last, because the initializer may already have requested a stop.
         if instance.info.begin(instance) { endAsAsked(instance) }
         if instance.isEnding { instance.info.end() }
-        // After everything, so that whoever waits for the node to settle finds the instance in the table.
+        // Only now, so that a task waiting for `settled` finds the instance in the table.
         leavePlace(of: start)
         return displaced !== instance
     }
@@ -284,7 +283,7 @@ extension Instances {
         if isSettled { settled.open() }
     }
 
-    /// What an error says, with the name of its type.
+    /// An error's type name and description.
     static func text(of error: any Error) -> String {
         "\(TypeText(type(of: error))): \(error)".capped(bytes: Limits.shownBytes)
     }
@@ -301,7 +300,7 @@ extension Instances {
                 try await process.whenLocal { try await $0.run() }
             }
         } catch {
-            // Whatever a cancelled body throws, it was ended by a stop.
+            // An error from a cancelled body is not a failure.
             if !Task.isCancelled { bodyFailed(instance, error) }
         }
         if instance.endBody() { beginBody(of: instance) }
@@ -318,23 +317,23 @@ extension Instances {
     }
 }
 
-// MARK: - Going on
+// MARK: - Renewing
 
 extension Instances {
-    /// Instances go on in place under a higher epoch and begin a new line of state.
+    /// Gives running instances a higher epoch, which starts a new state history.
     func renew(_ orders: [RenewOrder], for owner: InstanceOwner) {
         for order in orders {
             let id = owner.process(order.instance.child)
             if let instance = instance(order.instance, of: owner) {
                 calls.renew(instance, under: order.epoch)
             } else if let ending = ending(id, order.instance.epoch) {
-                ending.gate.withLock { $0.take(order.epoch) }  // it is known by that when it is to be stopped
+                ending.gate.withLock { $0.take(order.epoch) }  // A later stop order uses the new epoch.
             }
         }
     }
 }
 
-// MARK: - The end
+// MARK: - Ending
 
 extension Instances.End {
     init(_ order: StopOrder) {
@@ -346,18 +345,18 @@ extension Instances.End {
         case .shutdown: (reason, closing) = (.shutdown, .ended)
         case .superseded(let route):
             (reason, closing) = (.superseded, route.map(Closing.superseded) ?? .ended)
-            manner = .gentle  // their callers did nothing to have them cancelled
+            manner = .gentle  // Let the running calls finish.
         }
     }
 
-    /// An end that no order of the hub is behind.
+    /// An end that the hub did not order.
     init(_ reason: TerminationReason, _ instance: Instance) {
         self.init(reason: reason, exit: .stopped, closing: .ended, shutdown: instance.shutdown)
     }
 }
 
 extension Instances {
-    /// Ends instances, all at the same time; one that is being made is ended when it is.
+    /// Ends instances concurrently. An instance that is still initializing ends when its initializer returns.
     func stop(_ orders: [StopOrder], for owner: InstanceOwner) {
         for order in orders {
             let id = owner.process(order.instance.child)
@@ -366,7 +365,7 @@ extension Instances {
             } else if let start = state.withLock({ $0.starts.find(id, order.instance.epoch) }), start.stop(order) {
                 continue
             } else if let instance = instance(order.instance, of: owner) {
-                stop(instance, order)  // It was made in between.
+                stop(instance, order)  // It was opened between the two lookups.
             } else if discard(order, for: owner) {
                 continue
             } else if let ending = ending(id, order.instance.epoch) {
@@ -377,7 +376,7 @@ extension Instances {
         }
     }
 
-    /// An instance whose own code awaits the stop ends when that code has.
+    /// An instance whose own code awaits the stop ends after that code returns.
     private func stop(_ instance: Instance, _ order: StopOrder) {
         let isAsked = order.cause == .stopped || order.cause == .superseded(nil)
         let insiders = isAsked ? instance.takeInsiders() : []
@@ -397,7 +396,7 @@ extension Instances {
             End(reason: .stopped, exit: .normal, closing: .ended, shutdown: instance.shutdown, manner: .gentle))
     }
 
-    /// Nobody calls a process. It ends when its state is safe, and goes on if that cannot be.
+    /// Puts an idle process to sleep. If its state cannot be saved, the end is reported as a failure instead.
     func sleep(_ instance: Instance) {
         var end = End(.idle, instance)
         end.exit = .normal
@@ -406,10 +405,10 @@ extension Instances {
         begin(ending: instance, end)
     }
 
-    /// Stops every process of this node and lets no more be made. A process that is just being made is waited for, at
-    /// most for the shutdown time; one whose initializer returns later is ended then.
+    /// Stops all local processes and prevents new starts. Waits up to the shutdown time for running initializers; an
+    /// instance whose initializer returns later is ended then.
     ///
-    /// - Parameter end: what still runs then is left behind, and named.
+    /// - Parameter end: the deadline. Processes still running then are logged and abandoned.
     func stopAll(_ reason: TerminationReason, by end: Instant) async {
         let hasEnded = Latch()
         Task.detached {
@@ -436,11 +435,11 @@ extension Instances {
             logger.warning(
                 "processes are still being made", metadata: ["processes": "\(late.joined(separator: ", "))"])
         }
-        // What was opened between the two.
+        // End the instances that opened since the first pass.
         await endAll(reason)
     }
 
-    /// Whether nothing of a hub that was to end is left.
+    /// Whether the hub has no starting or ending instances left.
     func hasEnded(_ hub: HubID) -> Bool {
         state.withLock { state in
             state.ending.keys.allSatisfy { $0.hub != hub } && state.starts.all.allSatisfy { $0.id.hub != hub }
@@ -448,15 +447,14 @@ extension Instances {
     }
 
     private func endAll(_ reason: TerminationReason) async {
-        // In this order: an instance is among the ending ones before it leaves the table.
+        // Read in this order: an instance is added to `ending` before it leaves the table.
         let running = calls.table.instances() + state.withLock { $0.hidden.instances }
         let ending = state.withLock { $0.ending.values.flatMap(\.self) }
         for instance in running { begin(ending: instance, End(reason, instance)) }
         for instance in running + ending { await instance.untilEnded() }
     }
 
-    /// Begins to end an instance, unless that has begun: from now on no call is admitted. It may have ended when this
-    /// returns.
+    /// Stops admitting calls and starts ending an instance, unless it is already ending. May complete synchronously.
     func begin(ending instance: Instance, _ end: End, isReported: Bool = true) {
         guard instance.beginEnding() else { return }
         instance.info.end()
@@ -466,7 +464,7 @@ extension Instances {
         if instance.kind.hasNoEnd, !end.leavesState, !isCopied(instance, end), instance.isQuiet {
             return hasEnded(instance, end, isReported)
         }
-        // Detached: an end inherits neither deadline, chain nor priority of who asked for it. It is kept among the ending.
+        // Detached, so it inherits no deadline, call chain or priority. Tracked through `state.ending`.
         Task.detached {
             var end = end
             if await !self.finish(instance, end), end.sleeps {
@@ -497,9 +495,9 @@ extension Instances {
         }
     }
 
-    /// Awaits body and turns, at most for the shutdown time, calls `terminate` and awaits that, for as long again.
+    /// Waits for the body and turns, then calls `terminate`. Each wait is limited to the shutdown time.
     ///
-    /// - Returns: whether its state is where another instance finds it, if that was to be.
+    /// - Returns: `false` if the final state had to be replicated and was not.
     private func finish(_ instance: Instance, _ end: End) async -> Bool {
         var isCopied = true
         if end.manner == .gentle, await !instance.untilQuiet(atMost: end.shutdown) { instance.cancelTurns() }
@@ -510,7 +508,7 @@ extension Instances {
         if self.isCopied(instance, end) { isCopied = await copyLast(of: instance) }
         guard !instance.kind.hasNoEnd, let process = instance.actor as? any HubProcess else { return isCopied }
         let terminated = Latch()
-        // It ends when `terminate` returns, whoever still waits for that.
+        // The task ends when `terminate` returns, even if the wait below has timed out.
         _ = ImmediateTask.begin {
             await Placement.$current.withValue(Placement(in: instance)) {
                 await Self.terminate(process, end.reason)

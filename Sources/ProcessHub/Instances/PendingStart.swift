@@ -3,14 +3,14 @@
 internal import HubCore
 internal import Synchronization
 
-/// One start order while it is carried out: the task that makes the instance and then runs its body.
+/// A start in progress. Owns the task that creates the instance and then runs its body.
 final class PendingStart: TurnTask {
-    /// What is to become of the instance.
+    /// What to do with the instance once it is initialized.
     enum Fate: Sendable {
         case open
-        /// A stop came meanwhile: its order is answered, and it is ended without ever having been open.
+        /// A stop arrived meanwhile. The start is reported, and the instance ends without opening.
         case stopped(StopOrder)
-        /// Nobody waits for it any more.
+        /// The start timed out.
         case givenUp
     }
 
@@ -18,14 +18,14 @@ final class PendingStart: TurnTask {
         var task: Task<Void, Never>?
         var timer: TimerID?
         var isMade = false
-        /// It is made, and calls do not reach it yet.
+        /// The instance is initialized but not reachable yet.
         var isOpening = false
         var isGivenUp = false
         var isCancelled = false
         /// The body has ended too, or there was none.
         var isOver = false
         var stop: StopOrder?
-        /// Of the initializer's code that awaits the stop.
+        /// Callbacks for initializer code that awaits the instance's own stop.
         var insiders: [@Sendable () -> Void] = []
     }
 
@@ -34,7 +34,7 @@ final class PendingStart: TurnTask {
     /// `nil` for a kind that does not run here.
     let plan: KindPlan?
     let batch: StartBatch
-    /// Among all that is being made; touched under the lock of those alone.
+    /// The index in `PendingStarts`. Accessed only under that collection's lock.
     fileprivate let place = Atomic(-1)
     private let state = Mutex(State())
 
@@ -60,7 +60,7 @@ final class PendingStart: TurnTask {
         return !isMade
     }
 
-    /// There is nothing left to cancel. A task that is kept keeps its memory, which the next one takes over while it is warm.
+    /// Releases the finished task, so the next task can reuse its memory while it is still in the CPU cache.
     func end() {
         state.withLock { state in
             state.isOver = true
@@ -70,7 +70,7 @@ final class PendingStart: TurnTask {
 
     /// Keeps the timer of the order's deadline.
     ///
-    /// - Returns: whether it is needed.
+    /// - Returns: whether the timer is still needed.
     func arm(_ timer: TimerID) -> Bool {
         state.withLock { state in
             if !state.isMade { state.timer = timer }
@@ -80,7 +80,7 @@ final class PendingStart: TurnTask {
 
     /// The initializer has returned or thrown.
     ///
-    /// - Returns: what is to become of the instance, and the timer that nobody needs any more.
+    /// - Returns: the instance's fate, and the timer to cancel.
     func finish() -> (fate: Fate, timer: TimerID?) {
         state.withLock { state in
             state.isMade = true
@@ -91,7 +91,7 @@ final class PendingStart: TurnTask {
         }
     }
 
-    /// What was to be opened is found in the table, or never will be: a stop finds it there, or nothing.
+    /// Marks the opening as finished or abandoned. Later stops must look in the read table.
     ///
     /// - Returns: the stop order that came since ``finish()``.
     func opened() -> StopOrder? {
@@ -101,9 +101,9 @@ final class PendingStart: TurnTask {
         }
     }
 
-    /// A stop order for what is being made.
+    /// Records a stop order for an instance that is still starting.
     ///
-    /// - Returns: whether it is in time.
+    /// - Returns: `false` if the start has already finished or timed out.
     func stop(_ order: StopOrder) -> Bool {
         let insiders = state.withLock { state -> [@Sendable () -> Void]? in
             guard !state.isGivenUp, !state.isMade || state.isOpening else { return nil }
@@ -143,8 +143,8 @@ extension PendingStart: Occupied {
     func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) { state.withLock { $0.insiders.append(tell) } }
 }
 
-/// What is being made on a node, under its lock. The hubs bound how much that is; each knows its place, so that coming and
-/// going needs no search.
+/// A node's starts in progress, guarded by the lock of `Instances`. The hubs bound their number. Each start stores its
+/// index, so insertion and removal are O(1).
 struct PendingStarts {
     private(set) var all: [PendingStart] = []
 
@@ -155,7 +155,7 @@ struct PendingStarts {
         all.append(start)
     }
 
-    /// Takes it out, if it is still in.
+    /// Does nothing if the start was already removed.
     mutating func remove(_ start: PendingStart) {
         let place = start.place.exchange(-1, ordering: .relaxed)
         guard place >= 0, let last = all.popLast(), place < all.count else { return }
@@ -166,7 +166,7 @@ struct PendingStarts {
     func find(_ id: ProcessID, _ epoch: Epoch) -> PendingStart? { all.first { $0.order.epoch == epoch && $0.id == id } }
 }
 
-/// The orders that one worker carries out in one go: those that are done at once are reported together.
+/// The starts that one worker runs in a row. Those that finish without suspending are reported together.
 final class StartBatch: Sendable {
     struct Started {
         var activation: InstanceID
@@ -180,7 +180,7 @@ final class StartBatch: Sendable {
 
     private let state = Mutex(State())
 
-    /// - Returns: whether the batch reports it; otherwise it is over, and the caller does.
+    /// - Returns: `false` if the batch is closed, in which case the caller must report the start.
     func add(_ started: Started) -> Bool {
         state.withLock { state in
             if !state.isOver { state.started.append(started) }
@@ -188,7 +188,7 @@ final class StartBatch: Sendable {
         }
     }
 
-    /// Nothing is added any more.
+    /// Closes the batch and returns its starts.
     func close() -> [Started] {
         state.withLock { state in
             state.isOver = true
@@ -204,7 +204,7 @@ final class StartQueue: Sendable {
 
     init(_ starts: [PendingStart]) { self.starts = starts }
 
-    /// The next so many.
+    /// Takes up to `Limits.startsAtOnce` starts.
     func take() -> ArraySlice<PendingStart>? {
         let first = next.add(Limits.startsAtOnce, ordering: .relaxed).oldValue
         guard first < starts.count else { return nil }

@@ -5,10 +5,9 @@ internal import HubTransport
 internal import HubWire
 internal import Synchronization
 
-/// Carries the large states of processes that move, in pieces beside the calls: those that leave this node and those that
-/// come to it.
+/// Sends and receives large process states in chunks, separately from calls.
 final class StateCarrier: Sendable {
-    /// What a state on its way is known by.
+    /// Identifies a state in transit.
     struct Move: Hashable, Sendable {
         let hub: HubID
         let child: ChildID
@@ -19,11 +18,11 @@ final class StateCarrier: Sendable {
         }
     }
 
-    /// What one connection takes to its peer.
+    /// The outgoing transfers of one connection.
     private struct Lane {
         let connection: PeerConnection
         var departures = StateDepartures()
-        /// By the numbers of their transfers.
+        /// Keyed by transfer number.
         var orders: [UInt64: Order] = [:]
 
         mutating func remove(_ transfer: UInt64) -> StatePiece? {
@@ -38,7 +37,7 @@ final class StateCarrier: Sendable {
     }
 
     private struct Departing {
-        /// By the ids of their connections.
+        /// Keyed by connection id.
         var lanes: [UInt64: Lane] = [:]
         var lastTransfer: UInt64 = 0
     }
@@ -54,7 +53,7 @@ final class StateCarrier: Sendable {
 
     init(_ deadlines: Deadlines) { self.deadlines = deadlines }
 
-    /// The connection is gone, or its bulk connection is: nothing that was on the way arrives.
+    /// Fails all transfers of a connection after it or its bulk connection has closed.
     func lost(_ connection: PeerConnection) {
         arriving.withLock { $0.arrivals.drop(connection.id) }
         let lane = departing.withLock { $0.lanes.removeValue(forKey: connection.id) }
@@ -63,10 +62,10 @@ final class StateCarrier: Sendable {
     }
 }
 
-// MARK: - What leaves
+// MARK: - Sending
 
 extension StateCarrier {
-    /// - Parameter isLost: called at most once, if the state does not arrive and nobody gave it up here.
+    /// - Parameter isLost: called at most once, if the transfer fails without having been cancelled locally.
     func send(
         _ parcel: StateParcel, of move: Move, over connection: PeerConnection, isLost: @escaping @Sendable () -> Void
     ) {
@@ -79,7 +78,7 @@ extension StateCarrier {
         sendMore(over: connection)
     }
 
-    /// The state is not to arrive any more.
+    /// Cancels a transfer.
     func giveUp(_ move: Move) {
         let last = departing.withLock { state -> (PeerConnection, StatePiece)? in
             for (id, lane) in state.lanes {
@@ -93,7 +92,7 @@ extension StateCarrier {
         sendMore(over: connection)
     }
 
-    /// How far the peer is.
+    /// Handles a peer's acknowledgement of chunks.
     func acknowledged(_ payload: UnsafeRawBufferPointer, on connection: PeerConnection) throws(WireFault) {
         var reader = ByteReader(payload)
         let receipt = try BulkAcknowledgement(from: &reader)
@@ -112,7 +111,7 @@ extension StateCarrier {
         var result = SendResult.queued
         while result == .queued {
             result = connection.send(.bulk) { writer, _ in
-                // Taken under the lock of the queue, so that pieces stand there in their order.
+                // Take the chunk under the send queue's lock, so chunks are queued in order.
                 let piece = self.departing.withLock { $0.lanes[connection.id]?.departures.next() }
                 return piece.map { Self.write($0, to: &writer) } ?? false
             }
@@ -135,10 +134,10 @@ extension StateCarrier {
     }
 }
 
-// MARK: - What comes
+// MARK: - Receiving
 
 extension StateCarrier {
-    /// - Parameter hand: takes a state that is whole, and says whether there was room for it.
+    /// - Parameter hand: receives a complete state and returns whether there was room for it.
     func received(
         _ payload: UnsafeRawBufferPointer, on connection: PeerConnection,
         hand: (StateParcel, PeerConnection) throws(WireFault) -> Bool
@@ -161,7 +160,7 @@ extension StateCarrier {
         connection.send(.control) { writer, _ in (try? writer.frame(.bulkAcknowledgement, receipt)) != nil }
     }
 
-    /// Looks after a while for transfers that nobody goes on with.
+    /// Schedules the removal of stalled transfers.
     private func watch() {
         let due = arriving.withLock { state -> Instant? in
             guard !state.isWatched, let due = state.arrivals.due else { return nil }

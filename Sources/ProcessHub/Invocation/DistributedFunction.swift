@@ -12,11 +12,11 @@ internal import Distributed
     internal import MachO
 #endif
 
-/// A distributed function of the running binary, as the table says it that the compiler writes into each image.
+/// A distributed function of the running binary, read from a table that the compiler emits in each image.
 ///
-/// Nobody has to declare the names of a kind's methods: the section `swift5_accessible_functions` lists each distributed
-/// function. On ELF the runtime walks that section for us, on Mach-O the images are asked (written after the documents of
-/// the format, and not yet tried on a machine).
+/// The section `swift5_accessible_functions` lists every distributed function, so users need not declare method names.
+/// On ELF the runtime enumerates the sections. On Mach-O we query the images; that code follows the format's
+/// documentation and is untested.
 struct DistributedFunction: Sendable {
     /// The target identifier, a mangled name.
     let identifier: String
@@ -25,8 +25,8 @@ struct DistributedFunction: Sendable {
     /// The functions of all images, sorted by identifier, each once; `nil` where the table cannot be read.
     static let all: [DistributedFunction]? = read()
 
-    /// What the identifier means in words: `distributed thunk Lib.Room.leave(Swift.String) async throws -> ()`. For people
-    /// only, since it may read differently with another toolchain.
+    /// The readable name: `distributed thunk Lib.Room.leave(Swift.String) async throws -> ()`. For display only,
+    /// because it may differ between toolchains.
     var demangled: String {
         guard let text = swift_demangle(identifier, identifier.utf8.count, nil, nil, 0) else { return identifier }
         defer { free(text) }
@@ -40,12 +40,12 @@ struct DistributedFunction: Sendable {
         return count.flatMap { $0 < 0 ? nil : $0 }
     }
 
-    /// What the method takes and returns, and whose it is; `nil` if it is generic, or its type is not understood.
+    /// The parameter, result and actor types; `nil` if the method is generic or its type cannot be parsed.
     var signature: FunctionType.Signature? { parameterCount.flatMap(type.signature(parameters:)) }
 
     private static let recordBytes = 20
 
-    /// - Parameter record: relative pointers to the identifier, to what is generic and to the function's type.
+    /// - Parameter record: relative pointers to the identifier, the generic environment and the function type.
     private init(record: UnsafeRawPointer) {
         identifier = String(cString: Self.target(of: record, field: 0).assumingMemoryBound(to: CChar.self))
         type = FunctionType(at: Self.target(of: record, field: 2))
@@ -56,7 +56,7 @@ struct DistributedFunction: Sendable {
         return field + Int(field.load(as: Int32.self))
     }
 
-    /// Adds what the records of one image say; `false` if they are no such records.
+    /// Adds the functions of one image; `false` if the section has an unexpected size.
     private static func collect(
         _ start: UnsafeRawPointer, _ length: Int, into functions: inout [String: DistributedFunction]
     ) -> Bool {

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// The error types of a kind that cross the wire as themselves.
+/// A kind's registered error types, which keep their type across the wire.
 struct ErrorForms: Sendable {
     private let encoders: [ObjectIdentifier: Form]
     private let decoders: [String: Form]
@@ -39,7 +39,7 @@ struct ErrorForms: Sendable {
             decode: { bytes, codec in try codec.decode(E.self, from: bytes) })
     }
 
-    /// Whether errors of this type arrive as themselves.
+    /// Whether the error's type is registered.
     func contains(_ error: any Error) -> Bool {
         encoders[ObjectIdentifier(type(of: error))] != nil
     }

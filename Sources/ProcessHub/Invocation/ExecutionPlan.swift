@@ -2,8 +2,8 @@
 
 internal import Distributed
 
-/// The entry point beneath `executeDistributedTarget`: it takes what that function works out anew on every call by
-/// demangling the target's name.
+/// The runtime entry point beneath `executeDistributedTarget`. Its arguments are the values that function recomputes on
+/// every call by demangling the target's name.
 @_silgen_name("swift_distributed_execute_target")
 private func executeTarget<D: DistributedTargetInvocationDecoder>(
     on actor: AnyObject, _ name: UnsafePointer<UInt8>, _ length: UInt, argumentDecoder: inout D,
@@ -22,8 +22,7 @@ struct ExecutionPlan: @unchecked Sendable {  // The pointers are written before 
     let parameters: [any Any.Type]
     let result: any Any.Type
 
-    /// The plan for a function of the binary, or `nil` where its type is not understood and `executeDistributedTarget` has
-    /// to serve: a generic method, an unusual type.
+    /// Fails for a generic method or a type that cannot be parsed. Such methods use `executeDistributedTarget`.
     init?(of function: DistributedFunction) {
         guard let signature = function.signature else { return nil }
         let types = UnsafeMutablePointer<any Any.Type>.allocate(capacity: max(signature.parameters.count, 1))
@@ -40,7 +39,8 @@ struct ExecutionPlan: @unchecked Sendable {  // The pointers are written before 
 
     /// Runs the method on `actor`, which must be an instance of the type that the plan was made for.
     ///
-    /// - Parameter result: memory for one value of ``result``; initialized when the call returns, untouched if it throws.
+    /// - Parameter result: memory for one value of ``result``; initialized when the call returns, untouched if it
+    ///   throws.
     @inline(__always)
     func execute<D: DistributedTargetInvocationDecoder>(
         on actor: AnyObject, arguments: inout D, result: UnsafeMutableRawPointer

@@ -3,22 +3,20 @@
 internal import CSwiftRuntime
 internal import Synchronization
 
-/// The type of a distributed function as the compiler writes it for the runtime: mangled, with the address of each type that
-/// is not of the standard library. So it leads to types that the runtime cannot find by name, because they are private to a
-/// file or a function.
-struct FunctionType: @unchecked Sendable {  // It points into the binary, which nobody writes to.
+/// The mangled type of a distributed function, with a symbolic reference to each type outside the standard library. The
+/// references reach file-private and local types, which the runtime cannot find by name.
+struct FunctionType: @unchecked Sendable {  // Points into read-only memory of the binary.
     private let start: UnsafeRawPointer
 
     init(at start: UnsafeRawPointer) { self.start = start }
 
-    /// What the function takes and returns, and whose method it is.
     struct Signature {
         let parameters: [any Any.Type]
         let actor: any Any.Type
         let result: any Any.Type
     }
 
-    /// - Returns: `nil` for a generic function, or a type that is written in another way than known.
+    /// - Returns: `nil` for a generic function or an unrecognized mangling.
     func signature(parameters count: Int) -> Signature? {
         // The parameters, the actor, the result if there is one, and the error.
         guard let ends = operandEnds(), ends.count == count + 2 || ends.count == count + 3,
@@ -29,8 +27,8 @@ struct FunctionType: @unchecked Sendable {  // It points into the binary, which 
             result: types.count > count + 1 ? types[count + 1] : Void.self)
     }
 
-    /// The runtime reads one type at a time, and later ones mention parts of earlier ones. So all are read as one tuple, behind
-    /// an `Int`, from a copy that lies in the same image, as the addresses in it are distances of 32 bits.
+    /// The runtime parses one type at a time, but later types refer back to earlier ones, so parse them all as one
+    /// tuple with a leading `Int`. The buffer must be in the same image, because references are 32-bit offsets.
     private func types(upTo end: Int) -> [any Any.Type]? {
         Self.copy.withLock { _ -> [any Any.Type]? in
             let (head, tail) = ("Si_".utf8, UInt8(ascii: "t"))
@@ -61,8 +59,7 @@ struct FunctionType: @unchecked Sendable {  // It points into the binary, which 
 
     private static let copy = Mutex(())
 
-    /// As the metadata of a tuple is laid out: its sort, the number of its elements, their names, and for each its type and
-    /// its place.
+    /// Reads tuple metadata: the kind, the element count, the labels, then each element's type and offset.
     private static func elements(ofTuple type: any Any.Type) -> [any Any.Type] {
         let metadata = unsafeBitCast(type, to: UnsafeRawPointer.self)
         let word = MemoryLayout<Int>.size
@@ -79,15 +76,14 @@ struct FunctionType: @unchecked Sendable {  // It points into the binary, which 
         return Array(UnsafeRawBufferPointer(start: start, count: end))
     }
 
-    /// Where each of the function's types ends. They are written one after the other in postfix order, so an operator takes
-    /// back what it is made of.
+    /// The end offset of each of the function's types. The mangling is postfix, so each operator pops its operands.
     private func operandEnds() -> [Int]? {
         let name = MangledName(bytes)
         var stack: [(part: MangledName.Part, end: Int)] = []
         for (part, end) in zip(name.parts, name.ends) {
             switch part {
             case .mark("p") where stack.last?.part == .mark("y"):
-                // Any type: protocols of which there are none.
+                // `Any`: an empty protocol list.
                 stack.removeLast()
                 stack.append((.type, end))
                 continue
@@ -100,7 +96,7 @@ struct FunctionType: @unchecked Sendable {  // It points into the binary, which 
             case .mark("G"):
                 while let last = stack.popLast(), last.part != .mark("y") {}
             case .mark("p"):
-                // Protocols, of which the first is followed by a mark; one that is spelled out has its module before it.
+                // A protocol list: `_` follows the first protocol, and a named protocol is preceded by its module.
                 while let last = stack.popLast(), last.part != .mark("_") {}
                 if case .name = stack.last?.part { stack.removeLast() }
             default: return nil

@@ -74,7 +74,7 @@ public struct HubInvocationDecoder: DistributedTargetInvocationDecoder {
         return try opened(value)
     }
 
-    @inline(never)  // An optional of an argument's type is looked up wherever it is used, on every call.
+    @inline(never)  // Keeps the metadata lookup for `Argument?` off the fast path.
     private static func cast<Value, Argument>(_ value: Value) throws -> Argument {
         guard let argument = value as? Argument else {
             throw ArgumentFault(reason: "an argument is not a \(Argument.self)")

@@ -3,7 +3,7 @@
 public import Distributed
 internal import HubCore
 
-/// Takes note of a call's arguments as values; only a call that leaves the node encodes them.
+/// Records a call's arguments as values. They are encoded only if the call leaves the node.
 public struct HubInvocationEncoder: DistributedTargetInvocationEncoder {
     public typealias SerializationRequirement = any Codable
 
@@ -17,7 +17,7 @@ public struct HubInvocationEncoder: DistributedTargetInvocationEncoder {
             outcome: .notExecuted)
     }
 
-    @inlinable  // Made for the caller's types, it looks no conformance up.
+    @inlinable  // Specialized for the caller's types, which avoids conformance lookups.
     public mutating func recordArgument<Value: Codable>(_ argument: RemoteCallArgument<Value>) throws {
         arguments.append(argument.value)
     }

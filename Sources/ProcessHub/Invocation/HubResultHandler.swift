@@ -2,11 +2,11 @@
 
 public import Distributed
 
-/// Takes the outcome of a method where no plan of its execution could be made and `executeDistributedTarget` serves.
+/// Receives the result of a method that has no execution plan and runs through `executeDistributedTarget`.
 public struct HubResultHandler: DistributedTargetInvocationResultHandler {
     public typealias SerializationRequirement = any Codable
 
-    /// Called with the address of the value; `Void` is announced with its own type.
+    /// Called with the result's type and address, also for `Void`.
     let onValue: (any Any.Type, UnsafeMutableRawPointer) throws -> Void
 
     public func onReturn<Success: Codable>(value: Success) async throws {

@@ -4,7 +4,7 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// A registered process type: its name for the wire, its methods and the errors that arrive as themselves.
+/// A registered process type: its wire name, methods and registered error types.
 final class KindPlan: Sendable {
     let kind: ProcessKind
     let type: any DistributedActor.Type
@@ -12,11 +12,11 @@ final class KindPlan: Sendable {
     let isConcurrent: Bool
     let methods: [MethodName: MethodPlan]
     let errors: ErrorForms
-    /// How its state goes from one instance to another; `nil` for a kind that has none to take along.
+    /// How state is handed over between instances; `nil` if the kind has no handover.
     let handover: HandoverPlan?
-    /// How its state is copied to other nodes; `nil` for a kind whose state is not.
+    /// How state is replicated; `nil` if the kind is not replicated.
     let replication: CopyPlan?
-    /// Its `run` and its `terminate` are those that every process has, and do nothing: known once one was called.
+    /// Whether `run` and `terminate` are the default no-ops. Each flag is set when the default is first called.
     private let bodyIsUsual = Atomic(false)
     private let endIsUsual = Atomic(false)
 
@@ -25,8 +25,8 @@ final class KindPlan: Sendable {
     func noteUsualBody() { bodyIsUsual.store(true, ordering: .relaxed) }
     func noteUsualEnd() { endIsUsual.store(true, ordering: .relaxed) }
 
-    /// - Throws: ``HubError`` if the type is generic, two of its methods or errors share a name, or `idempotent` names a
-    ///   method that it does not have; nothing was registered.
+    /// - Throws: ``HubError`` if the type is generic, two of its methods or errors share a name, or `idempotent` names
+    ///   a method that it does not have; nothing was registered.
     init<P: DistributedActor>(
         _ type: P.Type, kind: ProcessKind, isConcurrent: Bool, idempotent: Set<MethodName>, errors: ErrorForms,
         handover: HandoverPlan? = nil, replication: CopyPlan? = nil, fallback: @escaping TargetExecutor
@@ -61,7 +61,7 @@ final class KindPlan: Sendable {
 
 /// How the state of a kind gets to other nodes, or to a store, while it runs.
 struct CopyPlan: Sendable {
-    /// Between two copies; each answer waits for its own if `isSynchronous`.
+    /// The time between copies. If `isSynchronous`, each reply waits for its own copy.
     let interval: Duration
     let isSynchronous: Bool
     /// The methods that a copy answers.
@@ -71,12 +71,12 @@ struct CopyPlan: Sendable {
 /// How the state of a kind is taken from one instance and given to another.
 struct HandoverPlan: Sendable {
     let version: Int
-    /// To a store.
+    /// How often the state is saved to a store.
     let saving: CopyPlan
     let take: @Sendable (any DistributedActor, Codec) async throws -> [UInt8]
     let give: @Sendable (HandedState, any DistributedActor, Codec) async throws -> Void
-    /// For an instance that it met; `nil` if the kind merges no states.
+    /// Encodes the state of a losing duplicate; returns `nil` if the kind does not merge states.
     let leave: @Sendable (any DistributedActor, GateCopy, Codec) async throws -> [UInt8]?
-    /// Its own state first, then what the other one left.
+    /// Takes the survivor's state first, then the loser's.
     let merge: @Sendable (HandedState, HandedState, any DistributedActor, Codec) async throws -> Void
 }

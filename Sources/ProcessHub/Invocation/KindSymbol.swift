@@ -3,11 +3,11 @@
 internal import Distributed
 internal import HubCore
 
-/// How a kind is called in the identifiers of its methods.
+/// How to recognize a kind in the mangled identifiers of its methods.
 ///
-/// An identifier begins with what surrounds the method. For most types that is what the runtime calls the type. Of a type
-/// that is private to a file or a function the runtime knows no more than the name, while an identifier spells out which file
-/// or function it is; there the type of the method says whose it is.
+/// An identifier starts with the method's context, which is usually the type's runtime mangled name. For a file-private
+/// or local type, the identifier includes the file or function but the runtime name does not. Those methods are matched
+/// by the actor type in their signature.
 enum KindSymbol {
     /// The mangled name of the type.
     case mangled(String)
@@ -20,9 +20,9 @@ enum KindSymbol {
         self = MangledName(mangled).parts.contains(.mark("XZ")) ? .hidden(type) : .mangled(mangled)
     }
 
-    /// The name of the method that the function is, or `nil` if it is another type's.
+    /// The function's method name, or `nil` if it belongs to another type.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/unsupportedKind`` if it is one and no name can be read.
+    /// - Throws: ``HubError`` with ``HubError/Code/unsupportedKind`` if it belongs to this kind but cannot be parsed.
     func name(of function: DistributedFunction) throws(HubError) -> MethodName? {
         let identifier = function.identifier
         let start: Int?
@@ -48,13 +48,13 @@ enum KindSymbol {
 }
 
 extension MangledName {
-    /// Where the name of a method begins, behind the class of this name that it is declared in.
+    /// The index of the method name that follows the declaring class `name`.
     fileprivate func method(ofClass name: String) -> Int? {
         for index in parts.indices where parts[index] == .name(name) {
             let end = self.end(ofName: index)
             guard self[end] == .mark("C") else { continue }
             let next = end + 1
-            // Classes come before the method's name as what is around its own, and as what the function around that takes.
+            // Skip matches that are an enclosing type, or a parameter type of an enclosing function.
             guard case .name = self[next], !isType(at: next), !isTypeOfModule(at: next) else { continue }
             return next
         }
@@ -73,7 +73,7 @@ extension MangledName {
         part == .mark("C") || part == .mark("V") || part == .mark("O") || part == .mark("P")
     }
 
-    /// Behind a name and what tells it from the same one in another file or function.
+    /// The index after a name and its private or local discriminator.
     private func end(ofName index: Int) -> Int {
         if self[index + 1] == .mark("L") { return index + 2 }
         if case .name = self[index + 1], self[index + 2] == .mark("LL") { return index + 3 }
@@ -82,9 +82,9 @@ extension MangledName {
 
     /// The name of the method that is declared here, labels included.
     ///
-    /// - Parameter start: behind the type that the method belongs to.
+    /// - Parameter start: the index after the method's declaring type.
     fileprivate func methodName(at start: Int, parameters: Int) -> MethodName? {
-        // An extension in another module names that first.
+        // For an extension in another module, the module name comes first.
         let start = self[start + 1] == .mark("E") ? start + 2 : start
         guard case .name(let base) = self[start] else { return nil }
         var labels = ""
@@ -103,8 +103,8 @@ extension MangledName {
         return MethodName(Self.shortened("\(base)(\(labels))"))
     }
 
-    /// A name in backticks may have dots. Only what follows the last one before a parenthesis is used, and has to stay, as
-    /// nodes that run call it so.
+    /// A backticked name may contain dots. Keeps only the part after the last dot before the parenthesis. This must not
+    /// change, because deployed nodes use the shortened name.
     private static func shortened(_ name: String) -> String {
         let open = name.firstIndex(of: "(") ?? name.endIndex
         guard let dot = name[..<open].lastIndex(of: ".") else { return name }

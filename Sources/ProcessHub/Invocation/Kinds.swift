@@ -10,12 +10,12 @@ final class Kinds: Sendable {
         var byName: [ProcessKind: KindPlan] = [:]
         var byType: [ObjectIdentifier: KindPlan] = [:]
         var byTarget: [String: MethodPlan] = [:]
-        /// By where the name lies in memory. The name is kept, so that an address cannot come to mean another.
+        /// Keyed by the name's address. The name is retained, so the address cannot be reused for another name.
         var byAddress: [UInt: (name: String, plan: MethodPlan)] = [:]
     }
 
     private let state = Mutex(State())
-    /// Registers a kind that is first met in a reference; set by the room that knows what a process is.
+    /// Registers a kind first seen in a reference. Injected by the layer that defines `HubProcess`.
     private let onDemand: @Sendable (Kinds, any DistributedActor.Type) throws(HubError) -> Void
 
     init(onDemand: @escaping @Sendable (Kinds, any DistributedActor.Type) throws(HubError) -> Void) {
@@ -31,7 +31,8 @@ final class Kinds: Sendable {
 
     /// Adds a kind; adding the same type again changes nothing.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/duplicateKind`` if another type has the name; nothing was registered.
+    /// - Throws: ``HubError`` with ``HubError/Code/duplicateKind`` if another type has the name; nothing was
+    ///   registered.
     func register(_ plan: KindPlan) throws(HubError) -> KindPlan {
         let known = state.withLock { state -> KindPlan in
             if let known = state.byName[plan.kind] { return known }
@@ -57,9 +58,9 @@ final class Kinds: Sendable {
         state.withLock { $0.byType[ObjectIdentifier(type)] }
     }
 
-    /// The method that a call made in this binary means.
+    /// Looks up a method by its target identifier in this binary.
     ///
-    /// The name is a literal of the call's own code, so its address nearly always tells which it is without reading it.
+    /// The identifier is a string literal at the call site, so its address almost always finds it without hashing it.
     func method(target identifier: String) -> MethodPlan? {
         let address = identifier.utf8.withContiguousStorageIfAvailable { UInt(bitPattern: $0.baseAddress) } ?? 0
         return state.withLock { state in

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A mangled name cut into its parts, as far as it takes to read the name of a distributed method out of it.
+/// Tokenizes a mangled name, as far as needed to extract the name of a distributed method.
 ///
-/// The mangling is the compiler's interface to other programs (`docs/ABI/Mangling.rst` there), while what the runtime prints
-/// for a name is for people and may read differently with the next toolchain. Parts stand in postfix order: what an
-/// identifier means is told by the operator behind it.
+/// The mangling is a stable interface (`docs/ABI/Mangling.rst` in the Swift repository), whereas demangled text may
+/// change between toolchains. Parts are in postfix order: the operator after an identifier gives its meaning.
 struct MangledName {
     enum Part: Hashable {
         /// An identifier, in plain text.
         case name(String)
-        /// Anything else that is mentioned again, or a type of the standard library.
+        /// A substitution of anything but an identifier, or a standard library type.
         case type
         /// An operator without its numbers.
         case mark(String)
@@ -21,7 +20,7 @@ struct MangledName {
     private(set) var ends: [Int] = []
     private let text: [UInt8]
     private var offset: Int
-    /// What may be mentioned again: each identifier and each type.
+    /// The substitution table: every identifier and type so far.
     private var mentioned: [Part] = []
     private var words: [ArraySlice<UInt8>] = []
 
@@ -62,8 +61,7 @@ struct MangledName {
         }
     }
 
-    /// What the compiler writes for the runtime may hold addresses of types, behind a byte that says of which sort. This is
-    /// how long one is, with that byte.
+    /// The length of the symbolic reference that starts with this kind byte, including the byte; `nil` if it is none.
     static func length(ofReference first: UInt8) -> Int? {
         switch first {
         case 1..<0x18: 5
@@ -101,7 +99,7 @@ struct MangledName {
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// Words of earlier identifiers, by letters of which the last is upper case, and text between them.
+    /// Reads an identifier with word substitutions. Letters select earlier words, and the last one is uppercase.
     private mutating func assembledText() -> String? {
         var name = ""
         while true {
@@ -126,7 +124,7 @@ struct MangledName {
         }
     }
 
-    /// A word ends before an underscore and before a capital that follows no capital; it begins with no digit.
+    /// A word ends before an underscore or before a capital that follows a non-capital. It never starts with a digit.
     private mutating func learnWords(of bytes: ArraySlice<UInt8>) {
         let capitals = UInt8(ascii: "A")...UInt8(ascii: "Z")
         var start: Int?
@@ -141,9 +139,9 @@ struct MangledName {
         }
     }
 
-    // MARK: What was mentioned before
+    // MARK: Substitutions
 
-    /// One or more at once: `AaeB` are the first, the fifth and the second, `A3C` three times the third.
+    /// Reads one or more substitutions: `AaeB` is the first, fifth and second; `A3C` is the third, three times.
     private mutating func readMentioned() -> Bool {
         offset += 1
         while true {
@@ -162,7 +160,7 @@ struct MangledName {
         return true
     }
 
-    /// A type of the standard library by a letter, an optional, or a module that stands for C.
+    /// Reads a standard library type, an optional, or the module of imported C declarations.
     private mutating func readStandardType() -> Bool {
         offset += 1
         let count = number() ?? 1
@@ -276,7 +274,7 @@ struct MangledName {
         return false
     }
 
-    /// Which generic parameter is meant.
+    /// Consumes a generic parameter index.
     private mutating func takeParameter() -> Bool {
         if take("z") || take("s") { return true }
         return take("d") ? takeIndex() && takeIndex() : takeIndex()

@@ -3,15 +3,16 @@
 internal import Distributed
 internal import HubCore
 
-/// The stable names of a kind's methods and what they are in this binary.
+/// Maps the stable names of a kind's methods to their functions in this binary.
 struct MethodNames {
     /// Sorted by name.
     let functions: [(name: MethodName, function: DistributedFunction)]
 
     /// Reads the names of a type's distributed methods.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/unsupportedKind`` for a generic type and one whose methods cannot be told
-    ///   from another's, and with ``HubError/Code/duplicateMethod`` for two methods of one name; nothing was registered.
+    /// - Throws: ``HubError`` with ``HubError/Code/unsupportedKind`` for a generic type and one whose methods cannot be
+    ///   distinguished from another's, and with ``HubError/Code/duplicateMethod`` for two methods of one name; nothing
+    ///   was registered.
     init<P: DistributedActor>(of type: P.Type) throws(HubError) {
         guard let kind = KindSymbol(of: type) else {
             throw HubError(

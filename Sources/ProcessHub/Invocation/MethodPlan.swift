@@ -4,7 +4,7 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// Executes a target the slow way, where the runtime refused to make an ``ExecutionPlan``.
+/// The slow path, for targets without an ``ExecutionPlan``.
 typealias TargetExecutor =
     @Sendable (any DistributedActor, String, inout HubInvocationDecoder, HubResultHandler) async throws -> Void
 
@@ -17,11 +17,11 @@ final class MethodPlan: Sendable {
     let ordinal = MethodPlan.lastOrdinal.add(1, ordering: .relaxed).newValue
     /// The target's name in this binary; it never crosses the wire.
     let identifier: String
-    /// Whether a call may be sent anew after an unknown outcome.
+    /// Whether a call may be retried after an unknown outcome.
     let isIdempotent: Bool
     /// Whether a parameter is or holds a distributed actor, so that a local call has to pass a reference to it.
     let takesActors: Bool
-    /// The same of the result.
+    /// Whether the result is or holds a distributed actor.
     @usableFromInline let returnsActors: Bool
     private static let lastOrdinal = Atomic<Int>(0)
     private let execution: ExecutionPlan?
@@ -44,16 +44,16 @@ final class MethodPlan: Sendable {
         returnsActors = execution.map { References.isCarried(by: $0.result) } ?? true
     }
 
-    /// What the method takes and returns; `nil` where the runtime alone knows.
+    /// The parameter and result types; `nil` without an execution plan.
     var signature: (parameters: [any Any.Type], result: any Any.Type)? {
         execution.map { ($0.parameters, $0.result) }
     }
 
-    /// Whether the quick way serves; if not, every call costs the runtime's demangling.
+    /// Whether the fast path is available. Without it, the runtime demangles the name on every call.
     var hasExecutionPlan: Bool { execution != nil }
 
     /// Runs the method with the caller's own values, in the caller's task.
-    @inline(__always)  // A function that waits costs several times what this one does.
+    @inline(__always)  // An extra async frame would cost several times as much as this body.
     func call(on actor: any DistributedActor, _ arguments: Arguments, into result: ResultPlace) async throws {
         var decoder = HubInvocationDecoder(arguments)
         guard let execution, execution.result == result.type else {

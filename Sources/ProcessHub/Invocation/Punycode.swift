@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Identifiers with letters beyond ASCII as they stand in mangled names: RFC 3492, with `_` before the digits and `A` to
-/// `J` for the last ten of them.
+/// Decodes non-ASCII identifiers in mangled names: RFC 3492, with `_` as the delimiter and `A` to `J` as the last ten
+/// digits.
 enum Punycode {
-    /// The text that the bytes mean, or `nil` if they mean none.
+    /// The decoded text; `nil` for invalid input.
     static func decoded(_ bytes: ArraySlice<UInt8>) -> String? {
         var scalars: [UInt32] = []
         var digits = bytes
@@ -28,7 +28,7 @@ enum Punycode {
         return text(scalars)
     }
 
-    /// The next number, whose digits have thresholds that follow from the bias.
+    /// Reads the next variable-length integer, with digit thresholds derived from the bias.
     private static func delta(_ digits: inout ArraySlice<UInt8>, bias: Int) -> Int? {
         var value = 0
         var weight = 1
@@ -61,7 +61,7 @@ enum Punycode {
         return bias + 36 * rest / (rest + 38)
     }
 
-    /// ASCII that no symbol may hold, as in a name in backticks, stands in the range of the surrogates.
+    /// ASCII characters that are illegal in symbols, as in backticked names, are encoded in the surrogate range.
     private static func text(_ scalars: [UInt32]) -> String? {
         var text = String.UnicodeScalarView()
         for value in scalars {

@@ -2,11 +2,11 @@
 
 internal import Distributed
 
-/// Puts references in the place of instances in what a call on one node passes on: an instance would bypass its gate.
+/// Replaces instances with references in a local call's arguments and result. An instance would bypass its gate.
 ///
 /// It looks into optionals, arrays and dictionaries; an instance inside another type is passed as it is.
 enum References {
-    /// Whether values of this type can be, or hold, a distributed actor where it would be found.
+    /// Whether the type is a distributed actor or a supported container of one.
     static func isCarried(by type: any Any.Type) -> Bool {
         if type is any DistributedActor.Type { return true }
         return (type as? any Carrier.Type)?.carriesActors ?? false

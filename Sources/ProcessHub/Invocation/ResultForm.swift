@@ -7,7 +7,7 @@ protocol ResultForm: Sendable {
     /// - Throws: ``ResultFault``
     func encode(_ address: UnsafeMutableRawPointer, _ codec: Codec) throws -> [UInt8]
     func destroy(_ address: UnsafeMutableRawPointer)
-    /// Initializes one place with a copy of what is in another.
+    /// Initializes `place` with a copy of the value at `address`.
     func copy(_ address: UnsafeMutableRawPointer, to place: UnsafeMutableRawPointer)
 }
 

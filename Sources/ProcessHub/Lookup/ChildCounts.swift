@@ -2,11 +2,11 @@
 
 package import HubCore
 
-/// How many children there are, counted without a look at their tags and metadata.
+/// Child counts, computed without copying tags or metadata.
 package struct ChildCounts: Hashable, Sendable {
-    /// Where they run. One with copies counts on each of their nodes.
+    /// Running children by node and kind. A replicated child counts on each of its nodes.
     package internal(set) var running: [NodeName: [ProcessKind: Int]] = [:]
-    /// Those that nobody runs because they failed.
+    /// Children that are not running because they failed.
     package internal(set) var failing = 0
 
     mutating func add(_ count: Int, of kind: ProcessKind, on node: NodeName) {

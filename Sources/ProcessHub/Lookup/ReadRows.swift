@@ -8,10 +8,10 @@ internal import HubCore
 struct ReadRows {
     private struct Row {
         var child: ChildID
-        /// Of the activation that calls go to, if there is one.
+        /// The epoch of the activation that receives calls, if any.
         var epoch = Epoch.none
         var instance: Instance?
-        /// Where it is.
+        /// The number of that activation's node.
         var node = Row.nowhere
         var kind: UInt16
         var hub: UInt16
@@ -25,7 +25,7 @@ struct ReadRows {
 
         static let nowhere = UInt16.max
 
-        /// The hub's machine published it; otherwise only an instance stands here.
+        /// The hub's machine published the child. Otherwise the row only holds a local instance.
         var isDesired: Bool {
             get { marks.contains(.wished) }
             set { marks.set(.wished, newValue) }
@@ -42,14 +42,14 @@ struct ReadRows {
             set { marks.set(.coming, newValue) }
         }
 
-        /// The hub's machine has named this activation; otherwise a call or an instance told of it first.
+        /// The hub's machine published this activation. Otherwise a call or an instance reported it first.
         var isPublished: Bool {
             get { marks.contains(.published) }
             set { marks.set(.published, newValue) }
         }
     }
 
-    /// In one byte, as every child has them.
+    /// Packed into one byte, because every row has these flags.
     private struct Marks: OptionSet {
         let rawValue: UInt8
         static let wished = Marks(rawValue: 1)
@@ -62,13 +62,13 @@ struct ReadRows {
         }
     }
 
-    /// What a hub's machine says of where calls go.
+    /// The routes published by a hub's machine.
     struct Whereabouts {
         var hosts: [Route]
         var isComing: Bool
     }
 
-    /// What few children have.
+    /// Rarely used fields, stored outside the row.
     private struct More {
         var about: About
         /// Hosts after the first.
@@ -87,7 +87,7 @@ struct ReadRows {
         var tag: String
     }
 
-    /// Slots with eight bits of their hashes, so that a row is seldom looked at in vain; linear probing; a power of two long.
+    /// Slot numbers tagged with 8 hash bits to skip most row comparisons. Linear probing; the size is a power of two.
     private var index: [UInt32] = []
     private var rows: [Row] = []
     private var free: [UInt32] = []
@@ -101,7 +101,7 @@ struct ReadRows {
 
     private static var emptyPlace: UInt32 { .max }
     private static var slotMask: UInt32 { 0xFF_FFFF }
-    /// Slots have 24 bits, and the last is no slot.
+    /// Slot numbers have 24 bits, and the highest value is reserved.
     private static var capacityLimit: Int { Int(slotMask) }
 
     @inline(__always)
@@ -132,7 +132,7 @@ extension ReadRows {
             instance: rows[Int(slot)].instance)
     }
 
-    /// Where calls to the child go. Asks for one field at a time: a copy of the row would retain its instance.
+    /// Reads one field at a time, because copying the row would retain its instance.
     private func route(_ slot: UInt32) -> Route? {
         let node = rows[Int(slot)].node
         return node == Row.nowhere ? nil : Route(node: nodes[node], epoch: rows[Int(slot)].epoch)
@@ -148,8 +148,7 @@ extension ReadRows {
         (rows[Int(slot)].node, rows[Int(slot)].epoch) = (number, route.epoch)
     }
 
-    /// A number for a node that has none. Once so many have come and gone that numbers get scarce, those that no child is
-    /// on give theirs back.
+    /// Assigns a number to a new node. When numbers run out, reclaims those of nodes that host no child.
     private mutating func number(_ node: NodeName) -> UInt16? {
         if nodes.count >= Int(Row.nowhere) - 1 {
             let old = nodes
@@ -179,7 +178,7 @@ extension ReadRows {
         return entry
     }
 
-    /// So many children of a hub there are at least, as far as that is known without counting.
+    /// A cheap estimate of a hub's child count, for reserving capacity; 0 if the shard has several hubs.
     func least(of hub: HubID) -> Int { hubs.count == 1 && hubs.number(of: hub) != nil ? count : 0 }
 
     func list(_ hub: HubID, on node: NodeName?, into entries: inout [RegistryEntry]) {
@@ -190,7 +189,7 @@ extension ReadRows {
         }
     }
 
-    /// Reads two numbers of each child, and more only of the few that have more.
+    /// Reads only each row's node and kind, plus the few entries in `more`.
     func tally(_ hub: HubID, into counts: inout ChildCounts) {
         guard let hub = hubs.number(of: hub) else { return }
         var places: [UInt32: Int] = [:]
@@ -242,9 +241,9 @@ extension ReadRows {
         keep(about, others: Array(whereabouts.hosts.dropFirst()), of: slot)
     }
 
-    /// Calls go where the hub says, unless this node knows of a newer activation, or that this one runs; an instance of this
-    /// node is here whatever the hub has heard yet. What the hub named itself it may take back: of two instances that met after a
-    /// split, the one with the lower epoch may be left.
+    /// Whether to keep the current route instead of the published one: this node knows a newer activation, knows that
+    /// this one is already running, or has a local instance. The hub may retract a route that it published itself,
+    /// because after a partition the duplicate with the lower epoch may survive.
     private func isKnownBetter(than told: Whereabouts, _ slot: UInt32) -> Bool {
         guard let known = route(slot) else { return false }
         guard let told = told.hosts.first.map({ ($0.epoch, told.isComing) }) else {
@@ -326,7 +325,7 @@ extension ReadRows {
             rows[Int(slot)] = row
         } else {
             slot = UInt32(rows.count)
-            // An eighth more at a time: much of what doubles lies idle.
+            // Grow by an eighth; doubling would waste memory.
             if rows.count == rows.capacity { rows.reserveCapacity(rows.count + max(4, rows.count / 8)) }
             rows.append(row)
         }
@@ -334,7 +333,7 @@ extension ReadRows {
         return slot
     }
 
-    /// Not kept, because it is seldom asked for: when a shard grows, and when a row goes.
+    /// Not stored, because it is needed only when the index grows or a row is removed.
     private func hash(_ slot: UInt32) -> UInt32 { ReadTable.placeHash(ReadTable.hash(rows[Int(slot)].child)) }
 
     private mutating func place(_ slot: UInt32, _ hash: UInt32) {
@@ -354,7 +353,7 @@ extension ReadRows {
         let mask = UInt32(index.count - 1)
         var hole = hash(slot) & mask
         while index[Int(hole)] & Self.slotMask != slot { hole = (hole + 1) & mask }
-        // Those behind the hole move up as far as their hashes let them, so that none is hidden by an empty place.
+        // Backward-shift deletion: move later entries up, so that the hole breaks no probe sequence.
         var next = (hole + 1) & mask
         while case let found = index[Int(next)], found != Self.emptyPlace {
             let home = hash(found & Self.slotMask) & mask
@@ -371,7 +370,7 @@ extension ReadRows {
     }
 }
 
-/// Numbers for names that many rows share.
+/// Interns names that many rows share.
 private struct NameNumbers<Text: TextName> {
     private var names: [Text] = []
     private var numbers: [Text: UInt16] = [:]
@@ -381,11 +380,11 @@ private struct NameNumbers<Text: TextName> {
     subscript(number: UInt16) -> Text { names[Int(number)] }
 
     func number(of name: Text) -> UInt16? {
-        // Nearly always there is one.
+        // Fast path: there is usually only one name.
         names.first == name ? 0 : numbers[name]
     }
 
-    /// - Returns: the number of a new name; `nil` if there are as many as there are numbers.
+    /// - Returns: the new name's number; `nil` if the numbers are exhausted.
     mutating func add(_ name: Text) -> UInt16? {
         guard names.count <= Int(UInt16.max) else { return nil }
         names.append(name)

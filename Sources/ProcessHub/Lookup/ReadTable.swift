@@ -3,21 +3,21 @@
 internal import HubCore
 internal import Synchronization
 
-/// What this node knows of one child, as far as a call has to know it.
+/// The information about a child that a call needs.
 struct ReadEntry: Sendable {
     var kind: ProcessKind
-    /// Where its activation is; `nil` while it is desired and nobody runs it.
+    /// The activation's location; `nil` while the child is desired but not running.
     var route: Route?
-    /// Nobody says yet that it runs there: it is on its way.
+    /// The activation at `route` is not confirmed as running yet.
     var isComing = false
     /// The instance, if it runs on this node.
     var instance: Instance?
 }
 
-/// The node's table of children behind every lookup and call: written by the hubs' machines and by instances that come
-/// and go, read by all.
+/// The node's table of children, read by every lookup and call. It is written by the hubs' machines and when instances
+/// open or close.
 ///
-/// Sixty-four shards, so that no single growth is long and readers rarely meet; each has its own lock and its own rows.
+/// It has 64 shards, each with its own lock, to keep resizes short and contention low.
 /// Rows are stored in columns behind an open-addressed index, at about a hundred bytes a child.
 final class ReadTable: Sendable {
     private static let shardBits = 6
@@ -28,7 +28,7 @@ final class ReadTable: Sendable {
 
     private let shards = (0..<(1 << ReadTable.shardBits)).map { _ in Shard() }
 
-    /// The hash that the registry has too.
+    /// The same hash as the registry uses.
     static func hash(_ child: ChildID) -> UInt { UInt(truncatingIfNeeded: SlotTable.hash(child.rawValue)) }
 
     /// The part of a hash that chooses a place in a shard.
@@ -61,17 +61,17 @@ extension ReadTable {
         read(id) { rows, slot in rows.entry(slot) }
     }
 
-    /// The instance of this node, if there is one: what every local call asks.
+    /// The local instance, if any. Read on every local call.
     func instance(_ id: ProcessID) -> Instance? {
         read(id) { rows, slot in rows.instance(slot) } ?? nil
     }
 
-    /// What lookups show of a child that is desired.
+    /// The registry entry of a desired child.
     func listing(_ id: ProcessID) -> RegistryEntry? {
         read(id) { rows, slot in rows.listing(slot) } ?? nil
     }
 
-    /// What lookups show of all children of a hub, shard by shard, in no order.
+    /// The registry entries of all children of a hub, unordered.
     ///
     /// - Parameter node: only those that run there; `nil` for all.
     func listings(of hub: HubID, on node: NodeName? = nil) -> [RegistryEntry] {
@@ -81,14 +81,14 @@ extension ReadTable {
         return all
     }
 
-    /// What lookups show of the children of a hub that carry a tag; takes as long as they are many.
+    /// The entries of a hub's children with a tag. The cost is proportional to the number of matches.
     func listings(of hub: HubID, tagged tag: String) -> [RegistryEntry] {
         var all: [RegistryEntry] = []
         for shard in shards { shard.rows.withLock { $0.list(hub, tagged: tag, into: &all) } }
         return all
     }
 
-    /// What lookups show of the children of a hub whose metadata have these values.
+    /// The entries of a hub's children whose metadata contains these values.
     func listings(of hub: HubID, with metadata: [String: MetadataValue]) -> [RegistryEntry] {
         var all: [RegistryEntry] = []
         for shard in shards { shard.rows.withLock { $0.list(hub, with: metadata, into: &all) } }
@@ -100,7 +100,7 @@ extension ReadTable {
         for shard in shards { shard.rows.withLock { $0.tally(hub, into: &counts) } }
     }
 
-    /// How many parts the table has, for those who go through it a part at a time.
+    /// The number of shards, for incremental scans.
     var partCount: Int { shards.count }
 
     /// The instances of this node in one part of the table.
@@ -117,9 +117,9 @@ extension ReadTable {
 // MARK: - Writing
 
 extension ReadTable {
-    /// A hub's machine tells what is to be read of a child from now on.
+    /// Publishes a child's row from a hub's machine.
     ///
-    /// - Parameter isComing: whether it is only on its way to its host.
+    /// - Parameter isComing: whether the child has yet to start on its host.
     func publish(_ content: ReadRow.Content, of id: ProcessID, isComing: Bool = false, failures: Int = 0) {
         write(id) { rows, hash in
             switch content {
@@ -132,24 +132,24 @@ extension ReadTable {
         }
     }
 
-    /// A process told of a newer activation than the table knows.
+    /// Records a newer activation reported by a process.
     ///
-    /// - Parameter isComing: whether that may not have begun.
-    /// - Returns: whether that is news.
+    /// - Parameter isComing: whether the activation may not have started yet.
+    /// - Returns: whether the route changed.
     func raise(_ id: ProcessID, to route: Route, isComing: Bool = true) -> Bool {
         write(id) { rows, hash in rows.raise(id, hash, to: route, isComing) }
     }
 
-    /// From now on calls find this instance, unless they would have found one with a higher epoch.
+    /// Routes calls to this instance, unless one with a higher epoch is open.
     ///
-    /// - Returns: the instance that calls find no longer, which is `instance` itself if its epoch is not the highest.
+    /// - Returns: the displaced instance, which is `instance` itself if its epoch is not the highest.
     func open(_ instance: Instance, at route: Route) -> Instance? {
         write(instance.id) { rows, hash in rows.open(instance, at: route, hash) }
     }
 
-    /// Calls find this instance no longer.
+    /// Stops routing calls to this instance.
     ///
-    /// - Parameter successor: where the process goes on, if that is known.
+    /// - Parameter successor: the process's next location, if known.
     func close(_ instance: Instance, successor: Route?) {
         write(instance.id) { rows, hash in rows.close(instance, hash, successor: successor) }
     }

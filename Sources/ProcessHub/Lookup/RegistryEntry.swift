@@ -2,16 +2,16 @@
 
 public import HubCore
 
-/// What this node knows of one child that is desired.
+/// This node's information about a desired child.
 public struct RegistryEntry: Hashable, Sendable {
     public let id: ChildID
     public let kind: ProcessKind
-    /// Where calls go; `nil` while nobody runs it, because it is just being started, moved or restarted.
+    /// The host that receives calls; `nil` while the child is starting, moving or restarting.
     public let host: Host?
     public internal(set) var tags: Set<String> = []
     public internal(set) var metadata: [String: MetadataValue] = [:]
-    /// How often in a row the child ended or could not be started, while nobody runs it: it is tried again after a while that
-    /// grows with them, or at once by `hub.restart`. 0 for a child that runs.
+    /// The number of consecutive exits or failed starts; 0 while the child runs. The hub retries with a backoff that
+    /// grows with this count. `hub.restart` retries immediately.
     public internal(set) var failures = 0
     var others: [Host] = []
 
@@ -21,7 +21,7 @@ public struct RegistryEntry: Hashable, Sendable {
         self.host = host
     }
 
-    /// Every activation, the one that calls go to first.
+    /// All activations, starting with the one that receives calls.
     public var hosts: [Host] { host.map { [$0] + others } ?? others }
 
     func runs(on node: NodeName) -> Bool {

@@ -4,15 +4,15 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// Finds turns that overrun the call deadline in the task of their caller, on its own node: nobody else bounds them.
+/// Detects local turns that overrun the call deadline. They run in their caller's task, so nothing else bounds them.
 ///
-/// Such turns come by the million, so none of them has a timer or a time: each part of the table is looked at once in a
-/// call deadline, and a turn that runs at two looks in a row has overrun it. It is told once.
+/// These turns are too frequent for a timer or timestamp each. Instead, each shard is scanned once per call deadline. A
+/// turn seen in two consecutive scans is overdue and is reported once.
 final class TurnWatch: Sendable {
     private struct State {
         var isOn = false
         var isOver = false
-        /// By part of the table: what ran at the last look, and whether it was told.
+        /// Per shard: the turns seen in the last scan, and whether each was reported.
         var seen: [[TurnID: Bool]]
         var tell: (@Sendable (_ process: String) -> Void)?
     }
@@ -27,12 +27,11 @@ final class TurnWatch: Sendable {
         state = Mutex(State(seen: Array(repeating: [:], count: table.partCount)))
     }
 
-    /// Says who is told.
     func onOverdue(_ tell: @escaping @Sendable (_ process: String) -> Void) {
         state.withLock { $0.tell = tell }
     }
 
-    /// Looks again and again from now on; on an event loop, because the turns may keep every other thread busy.
+    /// Starts periodic scans. They run on an event loop, because turns may occupy every other thread.
     func begin() {
         let isFirst = state.withLock { state in
             defer { state.isOn = true }
@@ -56,7 +55,7 @@ final class TurnWatch: Sendable {
         }
     }
 
-    /// Looks at one part of the table, which is to be done no sooner than a call deadline after the last look.
+    /// Scans one shard. Scans of the same shard must be at least a call deadline apart.
     func look(at part: Int) {
         let running = table.instances(inPart: part).flatMap { instance in
             instance.turnsOfCallers.map { ($0, instance) }

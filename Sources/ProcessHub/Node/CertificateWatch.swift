@@ -11,9 +11,9 @@ internal import HubCore
 internal import HubTransport
 internal import Logging
 
-/// Notices that files of certificates were written or replaced.
+/// Detects modified or replaced certificate files.
 package struct CertificateWatch: Sendable {
-    /// What tells one state of a file from another; all zero for one that is not there.
+    /// A file's fingerprint; all zero if the file is missing.
     private struct Look: Hashable {
         var inode: UInt64 = 0
         var size: Int64 = 0
@@ -24,7 +24,7 @@ package struct CertificateWatch: Sendable {
     private let paths: [String]
     private var looks: [Look]
 
-    /// Changes count from now on.
+    /// Takes the files' current state as the baseline.
     package init(_ paths: [String]) {
         self.paths = paths
         looks = paths.map(Self.look)
@@ -32,7 +32,7 @@ package struct CertificateWatch: Sendable {
 
     init(_ files: TLSFiles) { self.init([files.certificateChain, files.key, files.authority]) }
 
-    /// - Returns: whether a file is another than at the last look.
+    /// - Returns: whether any file changed since the last check.
     package mutating func hasChanged() -> Bool {
         let before = looks
         looks = paths.map(Self.look)
@@ -53,13 +53,13 @@ package struct CertificateWatch: Sendable {
     }
 }
 
-/// Decides when to say that a certificate expires soon: from thirty days before, once a day, and again for another one.
+/// Decides when to warn of certificate expiry: daily from 30 days before, and again if the certificate changes.
 struct ExpiryNotice: Sendable {
     private static let secondsPerDay: Int64 = 86_400
     private var told: (end: Int64, days: Int64)?
 
     /// - Parameters: both in seconds since 1970.
-    /// - Returns: the whole days that are left, if that is to be said now; below zero if it has expired.
+    /// - Returns: the whole days left if a warning is due; negative after expiry.
     mutating func daysToTell(ofEnd end: Int64, at now: Int64) -> Int64? {
         let left = end - now
         guard left <= Limits.certificateNotice.wholeNanoseconds / 1_000_000_000 else { return nil }
@@ -71,11 +71,11 @@ struct ExpiryNotice: Sendable {
 }
 
 extension Node {
-    /// Reads the files of ``TLS`` anew, for connections that are made from now on. A running node does this by itself
-    /// within a minute after one of them changed. Does nothing without TLS.
+    /// Reloads the ``TLS`` files for new connections. A running node does this automatically within a minute of a
+    /// change. Does nothing without TLS.
     ///
-    /// - Throws: ``HubError``: ``HubError/Code/untrusted`` if the files are not usable; the old certificates stay in use.
-    ///   ``HubError/Code/nodeNotRunning`` if the node does not run.
+    /// - Throws: ``HubError``: ``HubError/Code/untrusted`` if the files are not usable; the old certificates stay in
+    ///   use. ``HubError/Code/nodeNotRunning`` if the node does not run.
     public func reloadCertificates() throws(HubError) {
         guard let switchboard = calls.switchboard else {
             throw HubError(.nodeNotRunning, "node \(name) does not run", outcome: .notExecuted)
@@ -83,20 +83,20 @@ extension Node {
         try switchboard.reloadCertificates()
     }
 
-    /// Looks at the files at an interval and reads them anew when they changed, until the task is cancelled.
+    /// Polls the files and reloads them on a change, until the task is cancelled.
     ///
-    /// Files that were only half replaced are refused now and change again when they are whole.
+    /// A partly replaced set of files is rejected, then reloaded when the remaining files change.
     func reload(_ watch: CertificateWatch, every interval: Duration, _ switchboard: Switchboard) async {
         var watch = watch
         var notice = ExpiryNotice()
         repeat {
-            // It reports, and thereby logs, what came of it.
+            // The switchboard reports and logs the result.
             if watch.hasChanged() { try? switchboard.reloadCertificates() }
             tell(&notice, of: switchboard.certificateEnd)
         } while (try? await Task.sleep(for: interval, clock: .continuous)) != nil
     }
 
-    /// Says in the log and in a metric that the certificates end soon.
+    /// Updates the expiry metric, and logs a warning if one is due.
     private func tell(_ notice: inout ExpiryNotice, of end: Int64?) {
         guard let end else { return }
         let now = Int64(Clock.wallMilliseconds() / 1_000)

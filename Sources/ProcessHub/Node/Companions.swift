@@ -4,11 +4,11 @@ internal import HubCore
 package import Logging
 internal import Synchronization
 
-/// What runs beside a node from when it listens until it has left, and is cancelled then: a server that shows it, say.
+/// A task, such as a dashboard server, that starts when the node listens and is cancelled after it has left.
 package typealias Companion = @Sendable (Node) async throws(HubError) -> Void
 
 extension Node {
-    /// Takes in a companion, before the node runs. One that throws ends the node, whose `run()` throws the same.
+    /// Adds a companion before the node runs. If it throws, the node leaves and `run()` rethrows the error.
     ///
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node has begun to run.
     package func accompany(_ companion: @escaping Companion) throws(HubError) {
@@ -21,7 +21,7 @@ extension Node {
     /// Writes and reads values; references among them are resolved on this node.
     package var codec: Codec { calls.codec }
     package var clusterName: ClusterName { plan.identity.cluster }
-    /// With which files the node proves who it is.
+    /// The node's TLS files.
     package var tls: TLS? { plan.tls }
 }
 

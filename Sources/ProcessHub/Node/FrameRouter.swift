@@ -5,7 +5,7 @@ internal import HubTransport
 internal import HubWire
 internal import Logging
 
-/// Takes what a node's connections receive: calls go to those who carry calls, messages to the machines they are for.
+/// Routes incoming frames: calls to the call driver, and messages to their state machines.
 final class FrameRouter: TransportReceiver {
     private let calls: CallDriver
     private let carrier: StateCarrier
@@ -46,22 +46,22 @@ final class FrameRouter: TransportReceiver {
         }
     }
 
-    /// Hands a message to the machine that it is for. One for a machine that this version does not have is counted.
+    /// Delivers a message to its machine. Messages for machines unknown to this version are counted and dropped.
     private func hand(_ payload: UnsafeRawBufferPointer, from connection: PeerConnection) throws(WireFault) {
         var reader = ByteReader(payload)
         switch try MachineEnvelope(from: &reader).machine {
         case .node: try handToNode(&reader, payload.count, from: connection)
         case .hub(let hub):
-            // A peer may send before it has heard that the hub is no longer here.
+            // The peer may not know yet that the hub has stopped here.
             guard let component = components[hub] else { return calls.meters.count(.droppedMessage) }
             try component.received(reader.rest(), over: connection)
         case .other: calls.meters.count(.refusedFrame)
         }
     }
 
-    /// Hands a state that came in pieces to the machine that it is for.
+    /// Delivers a reassembled state to its machine.
     ///
-    /// - Returns: whether that is here and has room.
+    /// - Returns: whether the machine exists and had room for it.
     private func hand(_ parcel: StateParcel, from connection: PeerConnection) throws(WireFault) -> Bool {
         let result = parcel.message.withUnsafeBytes { payload -> Result<Bool, WireFault> in
             Result { () throws(WireFault) -> Bool in

@@ -6,7 +6,7 @@ internal import Logging
 internal import Synchronization
 
 extension NameContest.Meeting {
-    /// What an event of the transport says about this node's own name.
+    /// Fails unless the transport event shows a clash with this node's name.
     init?(_ event: TransportEvent, own incarnation: Incarnation) {
         guard case .failed(let remote, let loss) = event else { return nil }
         self.init(loss, of: remote.incarnation, own: incarnation)
@@ -14,7 +14,7 @@ extension NameContest.Meeting {
 }
 
 extension Node {
-    /// Leaves once it turns out that this node is the newcomer of two with one name.
+    /// Makes the node leave if it turns out to be the later of two nodes with the same name.
     func watchName() {
         var generator = SystemRandomNumberGenerator()
         let contest = NameReferee(NameContest(begun: Clock.elapsed(), using: &generator))
@@ -33,7 +33,7 @@ extension Node {
     }
 }
 
-/// The contest behind a lock: events come from every connection.
+/// Guards the contest with a lock, because events come from every connection.
 private final class NameReferee: Sendable {
     private let contest: Mutex<NameContest>
 

@@ -4,21 +4,22 @@ public import HubCore
 internal import Synchronization
 
 extension Node {
-    /// Keeps what runs on this node, and lets it take nothing new until ``uncordon()``: while you look into something, or before
-    /// you ``drain(deadline:)`` it. Processes that fail begin again here.
+    /// Stops placing new processes on this node until ``uncordon()``. Existing processes stay, and restart here if they
+    /// fail. Use it while you investigate a problem, or before ``drain(deadline:)``.
     ///
     /// Before the node runs this does nothing.
     public func cordon() {
         membership.withLock { $0 }?.post(.cordonAsked(.closed))
     }
 
-    /// Moves every process off this node, which stays a member: for maintenance, or before it is stopped by other means.
+    /// Moves every process off this node, which stays a member: for maintenance, or before it is stopped by other
+    /// means.
     ///
-    /// From now on the node takes nothing new, until ``uncordon()``. Its own callers and its connections go on. Processes move
-    /// as when a node leaves: calls are not lost, and those that conform to ``Handover`` take their state along.
+    /// The node accepts no new processes until ``uncordon()``. It stays connected and can still make calls. Processes
+    /// move as when a node leaves: no calls are lost, and ``Handover`` processes keep their state.
     ///
-    /// - Parameter deadline: what has not moved by then goes on running here, and is named.
-    /// - Returns: what moved, and what did not and why.
+    /// - Parameter deadline: processes that have not moved within this time keep running here.
+    /// - Returns: the children that moved, and those that did not with the reasons.
     /// - Throws: ``HubError`` with ``HubError/Code/nodeNotRunning`` if the node does not run.
     public func drain(deadline: Duration = .seconds(25)) async throws(HubError) -> DrainReceipt {
         guard let machine = membership.withLock({ $0 }) else {
@@ -34,7 +35,7 @@ extension Node {
     }
 }
 
-/// What became of the children of a node that was drained.
+/// The result of draining a node.
 public struct DrainReceipt: Hashable, Sendable {
     public struct Moved: Hashable, Sendable {
         public let hub: HubID
@@ -42,14 +43,14 @@ public struct DrainReceipt: Hashable, Sendable {
         public let to: NodeName
     }
 
-    /// A child that goes on where it was.
+    /// A child that could not be moved and stays on the node.
     public struct Failed: Hashable, Sendable {
         public let hub: HubID
         public let child: ChildID
         public let why: String
     }
 
-    /// In the order in which they arrived.
+    /// The moved children, in the order they arrived at their targets.
     public internal(set) var moved: [Moved] = []
     public internal(set) var failed: [Failed] = []
 

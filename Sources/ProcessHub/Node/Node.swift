@@ -17,10 +17,10 @@ internal import Synchronization
 /// }
 /// ```
 ///
-/// A node is the `Service` of its hubs: add it, and not them, to a `ServiceGroup`. Making one starts nothing; it runs
-/// once. Calls that are made before it runs wait for it, until their deadline.
+/// Add the node, not its hubs, to a `ServiceGroup`. Creating a node starts nothing, and a node can run only once. Calls
+/// made before it runs wait for it, up to their deadline.
 public final class Node: Service, Home {
-    /// How long a call waits, is routed and is sent again if neither its caller nor its node says otherwise: 5 s.
+    /// The default timeout for a call, including queueing, routing and retries: 5 seconds.
     public static let defaultCallDeadline = Limits.callDeadline
 
     public let name: NodeName
@@ -39,7 +39,7 @@ public final class Node: Service, Home {
     let components = NodeComponents()
     let companions = Companions()
     let logger: Logger
-    /// It is to find others by DNS names, and none of them had an address yet.
+    /// DNS discovery is configured, but no name has resolved to an address yet.
     let lacksAddresses = Atomic(false)
 
     /// Prepares a node. Settings are checked when it runs.
@@ -47,17 +47,17 @@ public final class Node: Service, Home {
     /// - Parameters:
     ///   - name: unique in the cluster; with TLS the DNS name in the node's certificate.
     ///   - listen: where other nodes connect to; a free loopback port by default.
-    ///   - advertise: the address `host:port` that others are told to connect to, where that is another one than the node
-    ///     listens on: behind a mapped port, or on a machine in several networks. Without it others find out by themselves.
-    ///   - discovery: whom to connect to.
+    ///   - advertise: the `host:port` that other nodes should connect to, if it differs from the listen address, such
+    ///     as behind a port mapping or on a multi-homed machine. By default, peers determine the address.
+    ///   - discovery: how to find other nodes.
     ///   - cluster: nodes of different clusters refuse each other.
     ///   - tls: required for every address but a loopback one.
-    ///   - network: how far apart the nodes are; for regions that are far from each other.
-    ///   - traits: what strategies may want to know about the node.
+    ///   - network: the expected latency between nodes; set it for clusters that span regions.
+    ///   - traits: properties of the node that strategies can use.
     ///   - status: where the node keeps a file for `phub nodes`; by default it keeps none.
-    ///   - callDeadline: how long the calls made on this node may take where ``withDeadline(_:isolation:_:)`` sets no limit; more
-    ///     than zero. A turn of a caller on this node that takes longer is told in the log.
-    ///   - turnsOnEventLoops: without effect: no code of a process ever runs on an event loop.
+    ///   - callDeadline: the timeout for calls made on this node outside ``withDeadline(_:isolation:_:)``; must be
+    ///     positive. A local turn that runs longer is logged.
+    ///   - turnsOnEventLoops: ignored. Process code never runs on an event loop.
     ///   - logger: where the node and its hubs log.
     public init(
         name: NodeName, listen: Listen = .loopback(0), advertise: String? = nil, discovery: Discovery = .none,
@@ -88,24 +88,24 @@ public final class Node: Service, Home {
     }
 
     deinit {
-        // A node that never ran leaves components that still hold what they would have used.
+        // If the node never ran, its components still hold resources.
         components.end()
         calls.dissolve()
     }
 
-    /// Takes in a hub, before the node runs or while it does.
+    /// Adds a hub, before or while the node runs.
     ///
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node has a hub of this id, or too many.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node has a hub of this id, or too
+    ///   many.
     func admit(_ component: any NodeComponent) throws(HubError) {
         if let view = board.view { component.viewChanged(view) }
-        // A node that runs tells the members, and the hub's first view follows; one that is yet to run does so when it begins.
+        // A running node announces the hub, which then gets its first view. Otherwise this happens at startup.
         try components.admit(component) { [weak self] in
             self?.membership.withLock { $0 }?.post(.hubStarted(component.id))
         }
     }
 
-    /// The living node goes on under a new incarnation: calls under way keep their ids, what is minted later is of the
-    /// new life.
+    /// Switches the running node to a new incarnation. Calls in flight keep their ids; new ids use the new incarnation.
     func become(_ incarnation: Incarnation) {
         calls.become(incarnation)
     }
@@ -117,8 +117,8 @@ public final class Node: Service, Home {
 
     func mintEpoch() -> Epoch { calls.mintEpoch() }
 
-    /// Takes note of an epoch of another node, so that every epoch minted here from now on is above it.
+    /// Observes another node's epoch, so that all later local epochs are higher.
     ///
-    /// - Returns: `false` for one that lies more than a year ahead, which is no epoch to follow: it was counted.
+    /// - Returns: `false` if the epoch is more than a year ahead. It is then counted and must be ignored.
     func observe(_ epoch: Epoch) -> Bool { calls.observe(epoch) }
 }

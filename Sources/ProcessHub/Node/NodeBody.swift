@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// What a user does while the node runs: it begins when the node is ready, and is cancelled when the node is to leave.
+/// The closure passed to `Node.run`. It starts when the node is ready and is cancelled when the node starts to leave.
 final class NodeBody: Sendable {
     private let body: @Sendable () async throws -> Void
     private let isToEnd = Latch()
@@ -36,19 +36,19 @@ final class NodeBody: Sendable {
         }
     }
 
-    /// Whether an error says no more than that its task was cancelled, or that the node leaves.
+    /// Whether the error only reports cancellation or node shutdown.
     private static func isOfEnding(_ error: any Error) -> Bool {
         guard let error = error as? HubError else { return error is CancellationError }
         return error.code == .cancelled || error.code == .nodeStopped
     }
 
-    /// Cancels the body, and waits for it for a while.
+    /// Cancels the body and waits up to `time` for it.
     func end(within time: Duration) async {
         isToEnd.open()
         _ = await hasEnded.wait(atMost: time)
     }
 
-    /// - Throws: what the body threw by itself.
+    /// - Throws: the body's error, unless shutdown caused it.
     func result() throws {
         if let error = thrown.withLock({ $0 }) { throw error }
     }

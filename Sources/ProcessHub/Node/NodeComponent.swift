@@ -4,65 +4,65 @@ internal import HubCore
 internal import HubTransport
 internal import HubWire
 
-/// What lives on a node, as the node sees it: a hub. The node never names hubs.
+/// The node's interface to a hub, which keeps the node independent of the hub types.
 ///
-/// The node's machine tells it everything; each call returns at once, and what follows from it comes back through the
-/// component's own ways.
+/// The node's machine sends it notifications. Each returns immediately, and the component handles the consequences
+/// asynchronously.
 protocol NodeComponent: AnyObject, Sendable {
     var id: HubID { get }
 
-    /// Its node may join: it is prepared, or needs members for that.
+    /// Whether the node may join: the component is prepared, or needs other members to prepare.
     var mayJoin: Bool { get }
-    /// Prepares until then. Returns early if the task is cancelled.
+    /// Waits until `mayJoin` is true. Returns early if the task is cancelled.
     func prepareToJoin() async
-    /// It may begin: it knows what outlived its earlier lives, or a member does.
+    /// Whether the component may start: it has loaded its stored records, or a member can supply them.
     var isPrepared: Bool { get }
-    /// Reads that, however long it takes. Returns early if the task is cancelled.
+    /// Loads the stored records, without a timeout. Returns early if the task is cancelled.
     func prepare() async
-    /// The node runs, and connections may come from now on. Once; before it a component only looks on.
+    /// Starts the component once the node runs and accepts connections. Called once; until then it only observes.
     func begin()
-    /// Whether it knows what runs on all members: until then it can say of no child that there is none.
+    /// Whether the initial sync with all members is complete. Until then, an unknown child may still exist.
     var isInformed: Bool { get }
-    /// Its side of the cluster may run nothing.
+    /// Whether a partition bars this side of the cluster from running processes.
     var isPartitioned: Bool { get }
-    /// Somebody calls a process that runs nowhere: whether it is about to begin for that.
+    /// Requests an on-demand start of a process that is not running, and returns whether one is in progress.
     func isWaking(_ id: ProcessID) -> Bool
-    /// Why a process could not begin that is called.
+    /// Why an on-demand start failed.
     func wakingFault(of child: ChildID) -> HubError?
-    /// Waits until it does.
+    /// Waits until `isInformed` is true.
     ///
     /// - Throws: ``HubError`` if the node has left, or the task is cancelled.
     func whenReady() async throws(HubError)
-    /// The settled view of the node, of members that may run this hub or not.
+    /// Receives the node's settled view, which includes members that do not run this hub.
     func viewChanged(_ view: MemberView)
-    /// There is a connection to this life of a node, which may run this hub or not.
+    /// Reports a connection to an incarnation of a node, which need not run this hub.
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation)
     /// A message for this hub's machine arrived.
     ///
     /// - Parameters:
     ///   - payload: what follows the ``MachineEnvelope``; valid only during the call.
-    ///   - connection: what brought it, on its loop.
-    /// - Throws: ``WireFault`` if the peer broke the protocol; the connection is beyond repair.
+    ///   - connection: the receiving connection. The call runs on its event loop.
+    /// - Throws: ``WireFault`` if the peer violated the protocol. The connection must then be closed.
     func received(
         _ payload: UnsafeRawBufferPointer, over connection: PeerConnection
     ) throws(WireFault)
-    /// A message arrived whose state travelled beside it.
+    /// Handles a message whose state was transferred separately.
     ///
     /// - Returns: whether there was room for it.
     /// - Throws: as for other messages.
     func received(_ state: [UInt8], of payload: UnsafeRawBufferPointer, over connection: PeerConnection)
         throws(WireFault) -> Bool
-    /// Moves everything off or stops it, and owns nothing new. Returns once that is done, at the latest at the deadline;
-    /// what is still left is stopped by the node.
+    /// Moves or stops all children and accepts no new ones. Returns when done or at the deadline. The node stops any
+    /// that remain.
     func drain(within time: Duration) async
-    /// Its processes have ended: waits until what they left outlives this node, at the latest until then.
+    /// After the processes have ended, waits until their records are stored or `end` has passed.
     func keep(by end: Instant) async
-    /// Moves everything off, at the latest until the deadline; what is left goes on.
+    /// Moves all children off the node. Those that remain at the deadline keep running.
     func empty(within time: Duration) async -> DrainReceipt
-    /// What it minted goes on from there in a later component of its id.
+    /// The stamp clock, which a later component with the same id continues.
     var clock: StampClock { get }
-    /// The node leaves: what is asked of the hub from now on, and what still waits, ends. The last thing it hears.
+    /// Fails all pending and future operations when the node leaves. This is the last notification.
     func end()
-    /// Waits until others know that it has ended who are no members, or a moment.
+    /// Waits briefly until external services, such as the authority, know that the component has ended.
     func ended() async
 }

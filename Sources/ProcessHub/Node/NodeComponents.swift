@@ -4,11 +4,11 @@ internal import HubCore
 internal import HubWire
 internal import Synchronization
 
-/// The components of one node. Whoever comes later goes through what the others have been through.
+/// The components of one node. A component that is added late is brought to the node's current phase.
 final class NodeComponents: Sendable {
     private struct State {
         var components: [HubID: any NodeComponent] = [:]
-        /// Of those that ended while the node runs.
+        /// The clocks of components that ended while the node was running.
         var clocks: [HubID: StampClock] = [:]
         var phase = Phase.ahead
 
@@ -26,11 +26,11 @@ final class NodeComponents: Sendable {
 
     private let state = Mutex(State())
 
-    /// Takes in a component, which begins if the node runs, and ends if it has left.
+    /// Adds a component. Starts it if the node is running, or ends it if the node has left.
     ///
-    /// - Parameter onBegin: called once it has begun on a node that runs.
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if one has its id, or there are as many as members
-    ///   are told of.
+    /// - Parameter onBegin: called after the component has started on a running node.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the id is taken, or the node has as many
+    ///   hubs as it can announce to other members.
     func admit(_ component: any NodeComponent, onBegin: @escaping @Sendable () -> Void = {}) throws(HubError) {
         let phase = try state.withLock { state throws(HubError) in
             guard state.components[component.id] == nil else {
@@ -51,7 +51,7 @@ final class NodeComponents: Sendable {
         }
     }
 
-    /// Another one may have its id from now on.
+    /// Removes a component and frees its id.
     func remove(_ component: any NodeComponent) {
         state.withLock { state in
             guard state.components[component.id] === component else { return }
@@ -76,8 +76,8 @@ final class NodeComponents: Sendable {
         }
     }
 
-    /// - Parameter onBegin: called for each that begins later, because it is not prepared yet.
-    /// - Returns: those that began at once.
+    /// - Parameter onBegin: called for each component that starts later because it is not prepared yet.
+    /// - Returns: the components that started immediately.
     func begin(later onBegin: @escaping @Sendable (HubID) -> Void) -> [HubID] {
         enter(.running).compactMap { component in
             let isPrepared = component.isPrepared
@@ -91,7 +91,7 @@ final class NodeComponents: Sendable {
             component.begin()
             return onBegin()
         }
-        // It ends when the component knows what it kept, or with it.
+        // The task ends when the component is prepared or has ended.
         Task.detached {
             await component.prepare()
             guard self[component.id] === component else { return }
@@ -110,7 +110,7 @@ final class NodeComponents: Sendable {
         }
     }
 
-    /// Moves everything off, for all at the same time, and says what became of it.
+    /// Empties all components concurrently and combines their receipts.
     func empty(within time: Duration) async -> DrainReceipt {
         await withTaskGroup(of: DrainReceipt.self) { group in
             for component in all { group.addTask { await component.empty(within: time) } }
@@ -129,7 +129,7 @@ final class NodeComponents: Sendable {
         }
     }
 
-    /// Moves everything off, for all at the same time.
+    /// Drains all components concurrently.
     func drain(within time: Duration) async {
         await withDiscardingTaskGroup { group in
             for component in all { group.addTask { await component.drain(within: time) } }

@@ -6,9 +6,9 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// Runs a node's machine: tells it what happens on its connections, and does what it decides.
+/// Runs a node's membership state machine: feeds it connection events and performs its effects.
 ///
-/// What happens before ``begin(at:seeds:found:hubs:)`` waits for it.
+/// Events posted before ``begin(at:seeds:found:hubs:)`` are queued.
 final class NodeDriver: Sendable {
     private let driver: Driver<NodeMachine>
     let handler: NodeEffectHandler
@@ -18,34 +18,34 @@ final class NodeDriver: Sendable {
         driver = Driver(machine, onTick: { handler.calls.pulse() }) { handler.perform($0) }
     }
 
-    /// Lets the machine begin.
+    /// Starts the machine.
     ///
     /// - Parameters:
-    ///   - address: where the node can be dialed, `nil` if it cannot, or does not know.
-    ///   - seeds: addresses that may lead to others; none if nobody is to be looked for.
-    ///   - found: those that discovery found.
+    ///   - address: where the node can be dialed; `nil` if unreachable or unknown.
+    ///   - seeds: the configured addresses of other nodes; may be empty.
+    ///   - found: the addresses that discovery found.
     func begin(at address: PeerAddress?, seeds: [PeerAddress], found: [PeerAddress], hubs: [HubID]) {
         driver.start(
             with: [.started(address: address, seeds: seeds, found: found)] + hubs.map { .hubStarted($0) })
     }
 
-    /// Shows what the node sees there too; to be called before it begins.
+    /// Also publishes the node's views to a status board. Call it before `begin`.
     func show(on status: StatusBoard?) { handler.status.withLock { $0 = status } }
 
     func post(_ event: NodeEvent) { driver.post(event) }
 
-    /// - Returns: whether there was room for what the peer caused.
+    /// - Returns: `false` if the peer's share of the inbox is full.
     func post(_ event: NodeEvent, from peer: NodeName, bytes: Int) -> Bool {
         driver.post(event, from: peer, bytes: bytes)
     }
 
-    /// Tells the members that this node leaves, and waits until they know, for a moment at most.
+    /// Announces that this node is leaving, and waits briefly for the members to learn of it.
     func leave() async {
         driver.post(.leaveAsked)
         _ = await handler.hasLeft.wait(atMost: Limits.farewell)
     }
 
-    /// The connections are closed: nothing is decided any more.
+    /// Stops the machine after the connections have closed.
     func end() {
         handler.isOver.store(true, ordering: .relaxed)
         driver.stop()
@@ -54,7 +54,7 @@ final class NodeDriver: Sendable {
     }
 }
 
-/// Does what a node's machine decides.
+/// Performs the effects of a node's state machine.
 final class NodeEffectHandler: Sendable {
     let name: NodeName
     let calls: CallDriver
@@ -63,11 +63,11 @@ final class NodeEffectHandler: Sendable {
     let components: NodeComponents
     let status = Mutex<StatusBoard?>(nil)
     let log: MembershipLog
-    /// Takes a new incarnation: what this node mints from now on is of that life.
+    /// Switches to a new incarnation for all later ids and stamps.
     let become: @Sendable (Incarnation) -> Void
-    /// The machine has told everybody that the node leaves.
+    /// Opens once the departure has been announced to all members.
     let hasLeft = Latch()
-    /// Nothing is decided any more; what was under way on another thread changes nothing.
+    /// Set when the machine stops, so that late effects on other threads do not pause or resume calls.
     let isOver = Atomic(false)
 
     init(

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// Where a node is in its one life, and who waits for it to begin.
+/// A node's lifecycle phase, and the latches for its start and departure.
 final class NodeLife: Sendable {
     private enum Phase {
         /// → running, over
@@ -36,7 +36,7 @@ final class NodeLife: Sendable {
         }
     }
 
-    /// The node is reachable: operations that waited go on.
+    /// Marks the node as reachable and resumes the waiting operations.
     func begin(listeningAt address: PeerAddress?) {
         self.address.withLock { $0 = address }
         begun.open()
@@ -47,7 +47,7 @@ final class NodeLife: Sendable {
 
     /// Asks the node to leave.
     ///
-    /// - Parameter fault: why it cannot go on; the first one counts.
+    /// - Parameter fault: the error that forces the node to leave. Only the first is kept.
     func leave(because fault: HubError? = nil) {
         self.fault.withLock { known in
             if known == nil, !leaving.isOpen { known = fault }
@@ -55,7 +55,7 @@ final class NodeLife: Sendable {
         leaving.open()
     }
 
-    /// Why the node could not go on, if it leaves because of that.
+    /// The error that forced the node to leave, if any.
     var leftBecause: HubError? { fault.withLock { $0 } }
     func untilLeaving() async { await leaving.wait() }
     func untilLeavingOrCancelled() async { _ = await leaving.waitUnlessCancelled() }

@@ -8,18 +8,18 @@ internal import Synchronization
 internal import UnixSignals
 
 extension Node {
-    /// Runs the node until its `ServiceGroup` shuts down gracefully or its task is cancelled, then leaves: processes are
-    /// stopped, what runs is awaited, replies go out, and only then connections close.
+    /// Runs the node until its `ServiceGroup` shuts down gracefully or its task is cancelled. The node then leaves: it
+    /// moves or stops its processes, awaits running calls, sends their replies, and closes its connections.
     ///
-    /// All of that takes 25 seconds at most, as a node is often killed after 30. A process gets its child's `shutdown` time,
-    /// 5 seconds by default, to end its turns and its `run()`, and 5 seconds more for `terminate`. What needs longer, or longer
-    /// than the node has left, is named in the log and left behind: it may still run when this returns.
+    /// Leaving takes at most 25 seconds, because nodes are often killed after 30. A process has its child's `shutdown`
+    /// time (5 seconds by default) to finish its turns and `run()`, and the same again for `terminate`. A process that
+    /// exceeds its own or the node's limit is logged and abandoned; it may still be running when this returns.
     ///
-    /// - Throws: ``HubError`` if a setting is invalid, a certificate cannot be read, the address cannot be listened on, or
-    ///   the node has run before; nothing was started then. ``HubError`` with ``HubError/Code/nameTaken``, outcome
-    ///   `executed`, once the node has left because another node of its name was in the cluster before it: of two nodes
-    ///   with one name the later one ends, and closes its connections first. Where a connection alone refuses a node that
-    ///   has run for 30 seconds it stays, and says so in the log, until members tell which of the two goes.
+    /// - Throws: ``HubError`` if a setting is invalid, a certificate is unreadable, the address cannot be bound, or the
+    ///   node has run before. Nothing has started in these cases. Throws ``HubError/Code/nameTaken`` (outcome
+    ///   `executed`) after leaving if another node with this name joined first; the later node closes its connections
+    ///   before it stops its processes. A node that has run for 30 seconds only logs a refused connection, and stays
+    ///   until the members decide which of the two must leave.
     public func run() async throws { try await run(beside: nil) }
 
     fileprivate func run(beside body: NodeBody?) async throws {
@@ -28,7 +28,7 @@ extension Node {
         do {
             try await serve(beside: body)
         } catch {
-            // Whoever waited for the node to run is told that it never will.
+            // Fail everything that is waiting for the node to run.
             life.end()
             calls.shutDown()
             components.end()
@@ -92,16 +92,16 @@ extension Node {
             await self.life.untilLeaving()
             let end = Clock.elapsed().advanced(by: Limits.leaving)
             await body?.end(within: self.life.leftBecause == nil ? Limits.childShutdown : .zero)
-            // The connections stay open until this is through, even if this very task is cancelled.
+            // Connections stay open until this finishes, even if this task is cancelled.
             await self.leave(switchboard, membership, by: end)
             group.cancelAll()
         }
         await status?.remove()
     }
 
-    /// Reads what outlived an earlier life of the node, before others see it: a directory that fails keeps it from joining.
+    /// Loads the stored records before the node becomes visible. An unreadable directory keeps it from joining.
     ///
-    /// - Returns: whether the node may join; if not, it is to leave.
+    /// - Returns: whether the node may join. If not, it must leave.
     private func prepareComponents() async -> Bool {
         if components.mayJoin { return true }
         await withTaskGroup(of: Void.self) { group in
@@ -114,7 +114,7 @@ extension Node {
         return components.mayJoin
     }
 
-    /// As after an error, and nobody is told of one.
+    /// Cleans up as after an error, without throwing one.
     private func endEarly() {
         life.leave()
         calls.shutDown()
@@ -153,7 +153,7 @@ extension Node {
         return NodeDriver(machine, handler)
     }
 
-    /// Lets the machine begin, and tells it of the addresses behind names, for as long as the node runs.
+    /// Starts the machine, then feeds it resolved DNS addresses for as long as the node runs.
     private func discover(
         _ names: [PeerAddress], besides seeds: [PeerAddress], at address: PeerAddress?, hubs: [HubID],
         for membership: NodeDriver
@@ -168,14 +168,14 @@ extension Node {
         }
     }
 
-    /// Stops the processes, lets their last replies go out, says goodbye, ends what this node's own callers wait for.
+    /// Stops the processes, sends their last replies, announces the departure, and fails pending outgoing calls.
     private func leave(_ switchboard: Switchboard, _ membership: NodeDriver, by end: Instant) async {
         let endOfStops = end.advanced(by: .zero - Limits.farewell)
         membership.post(.drainAsked)
-        // A node that is one too many does not keep its name from the other while its processes end.
+        // A duplicate node disconnects first, so it does not block the name while its processes end.
         if life.leftBecause?.code == .nameTaken { await switchboard.shutdown() }
         if life.leftBecause == nil {
-            // What is left is stopped, which takes time too.
+            // Reserve time to stop the processes that do not move.
             await components.drain(within: Clock.elapsed().duration(to: endOfStops) - Limits.childShutdown)
         }
         await instances.stopAll(.shutdown, by: endOfStops)
@@ -199,11 +199,11 @@ extension Node {
     /// }
     /// ```
     ///
-    /// The body begins when the node is ready (``whenReady()``). SIGTERM and SIGINT, which is control-C, cancel it, as
-    /// ``leave()`` does; the node leaves when it has ended, at the latest after 5 seconds, and this returns when both have.
+    /// The body starts when the node is ready (``whenReady()``). SIGTERM, SIGINT (Control-C) and ``leave()`` cancel it.
+    /// The node then waits up to 5 seconds for the body before leaving. This method returns when both have finished.
     ///
-    /// - Throws: what ``run()`` throws, and what `body` throws by itself: not the `CancellationError`, nor the ``HubError`` of
-    ///   a call or an operation, that it ends with because it was cancelled or its node leaves.
+    /// - Throws: the errors of ``run()`` and of `body`. A `CancellationError` or ``HubError`` that `body` throws only
+    ///   because it was cancelled or the node is leaving is ignored.
     public func run(_ body: @escaping @Sendable () async throws -> Void) async throws {
         let service = NodeWithBody(node: self, body: NodeBody(body))
         let group = ServiceGroup(
@@ -222,22 +222,23 @@ private struct NodeWithBody: Service {
 }
 
 extension Node {
-    /// Asks the node to leave, as SIGTERM does: its processes move to other members or are stopped, and ``run()`` returns.
+    /// Asks the node to leave, as SIGTERM does: its processes move to other members or are stopped, and ``run()``
+    /// returns.
     ///
-    /// Returns at once. A node that is yet to run leaves as soon as it does.
+    /// Returns immediately. A node that is not running yet leaves as soon as it starts.
     public func leave() { life.leave() }
 
-    /// Waits until the node runs, is a member or knows that it is alone, and all its hubs know what runs on the members:
-    /// from then on lookups show it.
+    /// Waits until the node has joined the cluster or knows that it is alone, and the lookups of all its hubs include
+    /// the children on other members.
     ///
-    /// Calls and operations need not wait for that: they do so by themselves, within their deadlines. The closure of
-    /// ``run(_:)`` begins when the node is ready.
+    /// You need not call this before calls and operations: they wait automatically, within their deadlines. The closure
+    /// of ``run(_:)`` starts when the node is ready.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/nodeStopped`` if the node has left, or could not run;
     ///   ``HubError/Code/cancelled`` if the task is cancelled.
     public func whenReady() async throws(HubError) {
         var isThere = false
-        // The views end when the node has left, and for a task that is cancelled.
+        // The stream ends when the node has left or the task is cancelled.
         for await view in views where view.standing != .joining && view.standing != .left {
             isThere = true
             break
@@ -250,7 +251,7 @@ extension Node {
         for component in components.all { try await component.whenReady() }
     }
 
-    /// Whether the node may be alone only because no name server told it of the others.
+    /// Whether the node may be alone only because DNS has not returned any address yet.
     package var awaitsNameServer: Bool { lacksAddresses.load(ordering: .relaxed) && members.count < 2 }
 
     /// Where other nodes reach this one, once it runs.

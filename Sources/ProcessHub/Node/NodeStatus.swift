@@ -2,15 +2,15 @@
 
 package import HubCore
 
-/// What a node says about its cluster in its status file, for `phub nodes` and whoever else may read the file.
+/// The contents of a node's status file, for `phub nodes` and other tools.
 ///
-/// The file is JSON. Fields may be added; those that are there keep their meaning.
+/// The file is JSON. Fields may be added, but existing fields keep their meaning.
 package struct NodeStatus: Codable, Hashable, Sendable {
     package var cluster: String
     package var node: String
-    /// Which life of the node, in hexadecimal digits.
+    /// The node's incarnation, in hexadecimal.
     package var incarnation: String
-    /// The operating-system process.
+    /// The OS process id.
     package var process: Int32
     /// Where other nodes reach it, if it listens.
     package var address: String?
@@ -18,9 +18,9 @@ package struct NodeStatus: Codable, Hashable, Sendable {
     package var standing: String
     /// The settled view; none before the first.
     package var view: View?
-    /// All that the node knows of at this moment, unsettled.
+    /// All nodes currently known, including unsettled changes.
     package var roster: [Entry]
-    /// When the file was written, in milliseconds since 1970. A running node writes it anew every second or two.
+    /// When the file was written, in milliseconds since 1970. A running node rewrites it every second or two.
     package var written: UInt64
 
     package init(
@@ -66,7 +66,7 @@ package struct NodeStatus: Codable, Hashable, Sendable {
         package var address: String?
         /// One of `inService`, `draining`, `damped`.
         package var service: String
-        /// Somebody has it take nothing new. Its service is `damped` then, as of a node that comes and goes.
+        /// Set if the node is cordoned. Its service is then `damped`, as for a flapping node.
         package var isCordoned: Bool?
         package var hubs: [String]
         package var weight: Double
@@ -90,10 +90,10 @@ package struct NodeStatus: Codable, Hashable, Sendable {
 }
 
 extension Member {
-    /// Somebody has it keep what it has, and take nothing new.
+    /// Whether an operator has cordoned the node: it keeps its children but gets no new ones.
     var isCordoned: Bool { service == .damped && isClosed }
 
-    /// Its service as people are told it, who know why a node takes nothing new.
+    /// The service state for display, which distinguishes cordoned from damped nodes.
     package var serviceWord: String { isCordoned ? "cordoned" : "\(service)" }
 }
 

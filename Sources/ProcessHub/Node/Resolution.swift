@@ -5,7 +5,7 @@ internal import HubTransport
 internal import Logging
 internal import Synchronization
 
-/// Resolves the names behind which other nodes are to be found, again and again, for as long as the node runs.
+/// Periodically resolves the discovery DNS names while the node runs.
 struct Resolution: Sendable {
     /// Host names, each with the port on which nodes listen.
     let names: [PeerAddress]
@@ -18,9 +18,9 @@ struct Resolution: Sendable {
     /// Looks for addresses until the task is cancelled.
     ///
     /// - Parameters:
-    ///   - first: is called once, with what was found when every name was resolved, or when it took too long; with
-    ///     nothing then, as if there were no such node.
-    ///   - more: is called with all that a name stands for, whenever it was resolved again, later.
+    ///   - first: called once, when every name has resolved or `patience` has passed. Unresolved names contribute no
+    ///     addresses.
+    ///   - more: called with all addresses of a name after each later resolution.
     func run(
         first: @escaping @Sendable ([PeerAddress]) -> Void, more: @escaping @Sendable ([PeerAddress]) -> Void
     ) async {
@@ -56,7 +56,7 @@ struct Resolution: Sendable {
         }
     }
 
-    /// A lookup that the system does not end is not waited for once the task is cancelled.
+    /// Returns on cancellation, even if the system lookup hangs.
     private func resolve(_ name: PeerAddress) async -> Result<[PeerAddress], LookupFault> {
         let promise = Promise<Result<[PeerAddress], LookupFault>>()
         return await withTaskCancellationHandler {
@@ -68,10 +68,10 @@ struct Resolution: Sendable {
     }
 }
 
-/// What was found so far.
+/// The addresses resolved so far.
 private final class Found: Sendable {
     private struct State {
-        /// What each name stood for last.
+        /// The latest addresses of each name.
         var addresses: [PeerAddress: [PeerAddress]] = [:]
         var hasBegun = false
     }
@@ -86,7 +86,7 @@ private final class Found: Sendable {
         if names == 0 { complete.open() }
     }
 
-    /// - Returns: what is there to begin with; what comes later is told as it comes.
+    /// - Returns: the initial addresses. Later ones are returned by `add`.
     func begin() -> [PeerAddress] {
         state.withLock { state in
             state.hasBegun = true
@@ -94,7 +94,7 @@ private final class Found: Sendable {
         }
     }
 
-    /// - Returns: what the name stands for, unless that is told at the beginning.
+    /// - Returns: the addresses to report now; empty if `begin()` will report them.
     func add(_ addresses: [PeerAddress], of name: PeerAddress) -> [PeerAddress] {
         let addresses = Array(addresses.prefix(Limits.seeds))
         let (hasBegun, isComplete) = state.withLock { state in

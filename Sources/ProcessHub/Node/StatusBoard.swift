@@ -6,13 +6,13 @@ internal import HubTransport
 internal import Logging
 internal import Synchronization
 
-/// Keeps a node's status file up to date: written anew on each view and each change of what the node believes.
+/// Rewrites a node's status file whenever its view or roster changes.
 ///
-/// Files are written one after the other on a thread for such work; what changes meanwhile is written together.
+/// Writes run serially on a thread for blocking work. Changes made during a write are coalesced.
 final class StatusBoard: Sendable {
     private struct State {
         var status: NodeStatus
-        /// Something changed since the last writing began.
+        /// The status has changed since the last write started.
         var isDue = false
         var isWriting = false
         var isOver = false
@@ -62,7 +62,7 @@ final class StatusBoard: Sendable {
         }
     }
 
-    /// Writes the file again and again, until the task is cancelled: who finds it old knows that the node stands still.
+    /// Rewrites the file periodically until cancelled, so a stale file indicates a stalled node.
     func refresh() async {
         while (try? await Task.sleep(for: Limits.statusInterval, clock: .continuous)) != nil { change { _ in } }
     }
@@ -102,7 +102,7 @@ final class StatusBoard: Sendable {
         if state.withLock({ $0.isOver }) { finish() }
     }
 
-    /// What is to be written now; `nil` if nothing changed since the last time.
+    /// The status to write; `nil` if it has not changed.
     private func next() -> NodeStatus? {
         state.withLock { state in
             guard state.isDue, !state.isOver else {

@@ -5,13 +5,13 @@ internal import HubCore
 
 /// A directory in which nodes keep their status files, for `phub nodes`.
 ///
-/// It belongs to one user and nobody else can write to it. Nodes of several clusters may share one.
+/// It must be owned by the current user and not be writable by others. Nodes of several clusters may share it.
 public struct StatusDirectory: Hashable, Sendable {
     package let path: String
 
     public init(_ path: String) { self.path = path }
 
-    /// `phub` in the user's runtime directory (`XDG_RUNTIME_DIR`), or `/tmp/phub-` and the user's number.
+    /// `phub` in the user's runtime directory (`XDG_RUNTIME_DIR`), or else `/tmp/phub-<uid>`.
     public static var standard: StatusDirectory {
         let runtime = ProcessInfo.processInfo.environment["XDG_RUNTIME_DIR"] ?? ""
         return StatusDirectory(runtime.hasPrefix("/") ? "\(runtime)/phub" : "/tmp/phub-\(geteuid())")
@@ -21,7 +21,7 @@ public struct StatusDirectory: Hashable, Sendable {
 extension StatusDirectory {
     private static let ending = ".json"
 
-    /// The file of one process's node. Whatever stands in names becomes a file's name; long ones are cut and hashed.
+    /// The status file path for a node and pid. Names are escaped, and long ones are truncated and hashed.
     func file(of node: NodeName, in cluster: ClusterName, process: Int32) -> String {
         "\(path)/\(Self.stem(of: node, in: cluster)).\(process)\(Self.ending)"
     }
@@ -33,7 +33,7 @@ extension StatusDirectory {
         return "\(stem.prefix(180))-\(String(hash, radix: 16))"
     }
 
-    /// Letters, digits and `-` `_` as they are, everything else as `%` and two digits: no name leaves the directory.
+    /// Percent-encodes everything except letters, digits, `-` and `_`, which prevents path traversal.
     private static func plain(_ text: String) -> String {
         text.utf8.map { byte in
             let isPlain =
@@ -63,11 +63,11 @@ extension StatusDirectory {
         }
     }
 
-    /// Removes what dead processes left behind under this name.
+    /// Removes this node's status files left by dead OS processes.
     func sweep(_ node: NodeName, in cluster: ClusterName) {
         let stem = Self.stem(of: node, in: cluster) + "."
         for file in names() where file.hasPrefix(stem) {
-            // Also what a process was killed over while it wrote.
+            // Includes the temporary files of interrupted writes.
             let process = Int32(file.dropFirst(stem.count).prefix { $0 != "." })
             if let process, !Self.lives(process) { unlink("\(path)/\(file)") }
         }
@@ -77,7 +77,7 @@ extension StatusDirectory {
         ((try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []).sorted()
     }
 
-    /// All that is there to read. What is no status file is left out.
+    /// Reads all status files, skipping any that do not decode.
     package func statuses() -> [NodeStatus] {
         names().filter { $0.hasSuffix(Self.ending) }.compactMap { name in
             guard let data = FileManager.default.contents(atPath: "\(path)/\(name)") else { return nil }
@@ -88,7 +88,7 @@ extension StatusDirectory {
     /// Whether there is such a process.
     package static func lives(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
 
-    /// Writes a file in one step: whoever reads it sees the old one or the new one.
+    /// Replaces a file atomically.
     func write(_ status: NodeStatus, to file: String) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .prettyPrinted, .withoutEscapingSlashes]

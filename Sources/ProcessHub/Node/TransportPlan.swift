@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubTransport
 
-/// What a user asked the transport for, unchecked until the node runs.
+/// The user's transport settings, which are validated when the node runs.
 struct TransportPlan: Sendable {
     let identity: NodeIdentity
     let listen: Listen
@@ -28,7 +28,7 @@ struct TransportPlan: Sendable {
         return settings
     }
 
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` for what nobody can dial.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` for an address that cannot be dialed.
     private func advertised() throws(HubError) -> PeerAddress? {
         guard let advertise else { return nil }
         let address = try PeerAddress(parsing: advertise)
@@ -40,7 +40,7 @@ struct TransportPlan: Sendable {
         return address
     }
 
-    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` for what can be no host or no port.
+    /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` for an invalid host or port.
     func names() throws(HubError) -> [PeerAddress] {
         var names: [PeerAddress] = []
         for name in discovery.names { names.append(try PeerAddress(parsing: "\(name.host):\(name.port)")) }

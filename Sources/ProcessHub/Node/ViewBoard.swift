@@ -3,7 +3,7 @@
 public import HubCore
 internal import Synchronization
 
-/// Where a node's newest view hangs for everybody to read.
+/// Holds a node's latest view and broadcasts updates.
 final class ViewBoard: Sendable {
     private struct State {
         var view: MemberView?
@@ -54,10 +54,10 @@ final class ViewBoard: Sendable {
 }
 
 extension Node {
-    /// Who is in the cluster, as this node sees it, itself among them; sorted by name. Empty until it knows.
+    /// The cluster members that this node sees, including itself, sorted by name. Empty until the first view.
     ///
-    /// A change about a member is seen once that member was unchanged for a moment (500 ms), a graceful departure at
-    /// once. What each node sees is its own and only a hint: two nodes may differ for a while.
+    /// A change appears once the member has been stable for 500 ms; a graceful departure appears immediately. Treat the
+    /// list as a hint: two nodes may disagree for a while.
     public var members: [Member] { board.view?.members ?? [] }
 
     /// The newest view, and each that follows, until the node has left.

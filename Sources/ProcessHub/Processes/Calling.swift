@@ -10,14 +10,14 @@ extension HubProcess {
     /// try await counter.cast { try await $0.increment(by: 1) }
     /// ```
     ///
-    /// The closure's first call to the process it is given is the cast; nothing after it runs. Calls to other processes
-    /// before it are calls. Calls and casts that one task sends to one process run in the order sent while the process
-    /// stays where it is; those of a kind whose turns are concurrent begin in no order. A cast that waits for the
-    /// node's call deadline is dropped, one that runs for so long is cancelled.
+    /// The closure's first call to the given process is the cast, and no code after it runs. Earlier calls to other
+    /// processes are ordinary calls. Calls and casts from one task to one process run in the order sent, unless the
+    /// process moves or its turns are concurrent. At the node's call deadline, a queued cast is dropped and a running
+    /// one is cancelled.
     ///
-    /// - Throws: ``HubError`` if the call could not be sent (not executed). What happens to it afterwards is not told.
+    /// - Throws: ``HubError`` if the cast could not be sent (not executed). Later failures are not reported.
     public nonisolated func cast<T>(_ call: @Sendable (Self) async throws -> T) async throws {
-        // From inside the process too: a cast takes its place in the queue like any other.
+        // Use a reference even inside the process, so the cast is queued like any other.
         let target = try Self.resolve(id: id, using: actorSystem)
         var frame = CallFrame.current
         frame.castTarget = CastTarget(id)
@@ -33,12 +33,13 @@ extension HubProcess {
 
     /// Runs a closure inside the process, as one turn, if it runs on this node.
     ///
-    /// The standard `whenLocal` always gives nil on a reference of ours.
+    /// Use this instead of the standard `whenLocal`, which always returns `nil` for a hub reference.
     ///
-    /// - Returns: what the closure returned, or `nil` if the process does not run here; the closure was not called then.
+    /// - Returns: what the closure returned, or `nil` if the process does not run here; the closure was not called
+    ///   then.
     /// - Throws: ``HubError`` if the process is here and the turn was not admitted (not executed), and what the closure
     ///   throws.
-    // Made for the caller's types, it costs less than half; in the caller's own frame, it enters no executor in vain.
+    // Specializing more than halves the cost, and inlining avoids an unnecessary executor hop.
     @inlinable
     @inline(__always)
     public nonisolated func withLocal<T: Sendable>(
@@ -49,23 +50,23 @@ extension HubProcess {
         if quick == nil { quick = try await calls.enter(id, as: Self.self) }
         guard let turn = quick else { return nil }
         defer { calls.leave(turn) }
-        let process = unsafeDowncast(turn.process, to: Self.self)  // Of this type, as just compared.
+        let process = unsafeDowncast(turn.process, to: Self.self)  // `enterAtOnce` or `enter` checked the type.
         return try await CallFrame.slot.withValue(turn.frame) { try await process.whenLocal(body) }
     }
 }
 
-/// Bounds every call that the closure makes, a turn on this node too.
+/// Sets a deadline for every call that the closure makes, including local ones.
 ///
-/// A call waits, is routed and is sent again for as long as its node's `callDeadline` says, 5 seconds by default, unless
-/// a shorter or longer time is given here. A turn on this node runs in its caller's task and can only be bounded by this
-/// function, which gives it a task of its own. The closure of `withLocal` is bounded only until it begins.
+/// The deadline covers queueing, routing and retries. It may be shorter or longer than the node's `callDeadline` (5
+/// seconds by default), which it replaces. A local turn normally runs in its caller's task without a time limit; here
+/// it gets its own task so that it can time out. For `withLocal`, the deadline applies only until the closure starts.
 ///
 /// - Parameters:
 ///   - time: how long the calls may take together, from now.
 ///   - isolation: the caller's actor, on which the closure runs.
 ///   - body: makes the calls.
-/// - Throws: what the closure throws; a call whose time is over throws ``HubError`` with
-///   ``HubError/Code/deadlineExceeded`` and says whether it may have been executed.
+/// - Throws: the closure's error. A call that times out throws ``HubError`` with ``HubError/Code/deadlineExceeded``,
+///   whose outcome says whether the call may have been executed.
 public func withDeadline<T>(
     _ time: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
 ) async rethrows -> T {

@@ -2,21 +2,21 @@
 
 public import HubCore
 
-/// How hooks read and write the arguments of children: on a node with its own codec, which makes references work.
+/// The codec for child arguments. Hooks run with their node's codec, so they can decode references.
 enum ArgumentCoding {
     @TaskLocal static var codec: Codec = Codec { nil }
 }
 
 extension Child {
-    /// What instances of the child are made from; `nil` if it is of another kind.
+    /// Decodes the child's arguments, or returns `nil` if the child is of another kind.
     ///
-    /// - Throws: if they cannot be decoded.
+    /// - Throws: if the arguments cannot be decoded.
     public func arguments<P: HubProcess>(of type: P.Type) throws -> P.Arguments? {
         guard kind == P.kind else { return nil }
         return try ArgumentCoding.codec.decode(P.Arguments.self, from: arguments)
     }
 
-    /// Changes what instances of the child are made from, if it is of this kind.
+    /// Changes the child's arguments, if the child is of this kind.
     ///
     /// ```swift
     /// $0.hooks = [
@@ -26,8 +26,8 @@ extension Child {
     /// ]
     /// ```
     ///
-    /// - Returns: whether it is of this kind.
-    /// - Throws: what `change` throws, and if the arguments cannot be decoded or encoded. Nothing is changed then.
+    /// - Returns: whether the child is of this kind.
+    /// - Throws: the error from `change`, or a coding error. The child is unchanged in that case.
     @discardableResult
     public mutating func changeArguments<P: HubProcess>(
         of type: P.Type, _ change: (inout P.Arguments) throws -> Void

@@ -4,8 +4,8 @@ public import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// A process that takes its state along when it moves to another node: on a deploy, when nodes join or leave, and when it
-/// is told to.
+/// A process that keeps its state when it moves to another node: during a deploy, when nodes join or leave, or on
+/// request.
 ///
 /// ```swift
 /// distributed actor Cart: Handover {
@@ -18,44 +18,43 @@ internal import Synchronization
 /// }
 /// ```
 ///
-/// No call is lost on the way: those that run end and are answered first, later ones wait and follow the process. The new
-/// instance is made while the old one still serves, so ``HubProcess/init(_:actorSystem:)`` claims nothing outside that the
-/// old one holds; ``HubProcess/run()`` does, for it begins once the new one serves.
+/// No call is lost in a move: running calls finish first, and later calls wait and follow the process. The new instance
+/// is created while the old one still serves calls, so do not acquire exclusive resources in
+/// ``HubProcess/init(_:actorSystem:)``. Acquire them in ``HubProcess/run()``, which starts after the takeover.
 public protocol Handover: HubProcess {
-    /// What goes from the old instance to the new one.
+    /// The state passed from the old instance to the new one.
     associatedtype State: Codable & Sendable
 
-    /// Grows when ``State`` changes so that its old form cannot be decoded any more; 1 by default.
+    /// The version of ``State``; 1 by default. Increase it when the old format can no longer be decoded.
     static var stateVersion: Int { get }
-    /// How soon a store has what a call changed, if the hub has one (``HubConfiguration/store``): within a second by default.
+    /// How soon changes are saved to the ``HubConfiguration/store``, if there is one; within a second by default.
     static var saving: CopyPace { get }
 
-    /// Gives the state away: on the old instance, after its last turn and after ``HubProcess/run()`` has ended.
+    /// Returns the state. In a move, it is called on the old instance after its turns and ``HubProcess/run()`` end.
     ///
-    /// If it throws, the process stays where it is. It may be asked again later. A ``Replicated`` process, and any whose hub has a
-    /// store, is asked between its turns too, while its body runs.
+    /// If it throws, the process stays where it is, and the move may be retried. For a ``Replicated`` process or a hub
+    /// with a store, it is also called between turns while `run()` is executing.
     func prepareHandoverState() async throws -> State
 
-    /// Takes the state in: on the new instance, before its first turn. A copy of a ``Replicated`` process takes one in again and
-    /// again, each in the place of the one before.
+    /// Applies a received state to the new instance, before its first turn. A replica of a ``Replicated`` process
+    /// receives states repeatedly, each replacing the previous one.
     ///
-    /// If it throws, the new instance is ended and the old one goes on.
+    /// If it throws, the new instance ends and the old one keeps running.
     func alterHandoverState(_ received: State) async throws
 
-    /// Reads a state that an instance of another ``stateVersion`` gave.
+    /// Converts a state written with another ``stateVersion``.
     ///
-    /// By default it is decoded as today's ``State``.
+    /// The default implementation decodes it as the current ``State``.
     static func migrate(_ old: EncodedState) throws -> State
 
-    /// Makes one state of two, when two instances of the process meet: after a split of the cluster, in which both sides ran
-    /// it.
+    /// Merges the states of two instances that ran on different sides of a network partition.
     ///
-    /// The instance that had more turns goes on with the result; the other one has ended. By default it keeps its own state,
-    /// and what the other one did is lost. The function depends on nothing but its arguments: it may be called on trial.
+    /// The instance that ran more turns continues with the result, and the other ends. By default the survivor keeps
+    /// its state, and the other's changes are lost. The function must be pure: the hub may call it speculatively.
     ///
     /// - Parameters:
-    ///   - mine: of the instance that goes on.
-    ///   - theirs: of the one that ended.
+    ///   - mine: the state of the surviving instance.
+    ///   - theirs: the state of the instance that ended.
     static func resolveConflict(mine: Held<State>, theirs: Held<State>) -> State
 }
 
@@ -69,12 +68,12 @@ extension Handover {
     }
 }
 
-/// What an instance held when it met another one of the same process.
+/// The state of one of two conflicting instances of a process.
 public struct Held<State: Sendable>: Sendable {
     public let state: State
-    /// How many calls the process had finished, in this line of its state.
+    /// The number of finished calls in this state's history.
     public let turns: Int
-    /// Of the instance; a later one is higher.
+    /// The instance's epoch. A later activation has a higher one.
     public let epoch: Epoch
 
     init(_ state: State, _ gate: GateCopy) {
@@ -84,11 +83,11 @@ public struct Held<State: Sendable>: Sendable {
     }
 }
 
-/// The state of a process as an instance of another version gave it.
+/// A process state that was encoded with another state version.
 public struct EncodedState: Sendable {
-    /// The ``Handover/stateVersion`` of the instance that gave it.
+    /// The ``Handover/stateVersion`` that the state was encoded with.
     public let version: Int
-    /// As it travelled: CBOR.
+    /// The state, encoded as CBOR.
     public let bytes: [UInt8]
     private let codec: Codec
 
@@ -98,7 +97,7 @@ public struct EncodedState: Sendable {
         self.codec = codec
     }
 
-    /// Decodes it as the type that it had in that version.
+    /// Decodes the state as the type that it had in that version.
     public func decode<Value: Decodable>(_ type: Value.Type) throws -> Value { try codec.decode(type, from: bytes) }
 }
 
@@ -157,7 +156,7 @@ extension Handover {
     }
 }
 
-/// Finds out whether a kind has a ``Handover/resolveConflict(mine:theirs:)`` of its own: the usual one says that it was called.
+/// Detects whether a kind implements ``Handover/resolveConflict(mine:theirs:)``: the default sets `keepsMine`.
 final class ConflictTrial: Sendable {
     @TaskLocal static var current: ConflictTrial?
     private let answer = Atomic(false)

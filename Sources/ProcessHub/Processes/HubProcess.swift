@@ -20,38 +20,38 @@ public import Distributed
 /// }
 /// ```
 ///
-/// Every `distributed` method may be called by any member of the cluster, a `private` one too. A trap in a process ends
-/// its node, with every other process on it. A property added to `Arguments` later is optional or decoded by hand:
-/// synthesized decoding ignores default values.
+/// Any cluster member can call any `distributed` method, even a `private` one. A trap in a process crashes its node and
+/// all processes on it. If you add a property to `Arguments` later, make it optional or decode it manually: synthesized
+/// decoding ignores default values.
 public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem {
-    /// What an instance is made from.
+    /// The arguments passed to the initializer.
     associatedtype Arguments: Codable & Sendable = NoArguments
 
     /// The stable name of the kind on the wire; by default the type's name without its module.
     static var kind: ProcessKind { get }
-    /// The errors that arrive at a caller as themselves; every other one arrives as a ``RemoteError``.
+    /// The error types that callers receive unchanged. Any other error arrives as a ``RemoteError``.
     static var errors: [any (Error & Codable & Sendable).Type] { get }
-    /// The methods that a caller may send anew when it cannot learn whether a call was executed.
+    /// The methods that are safe to retry when it is unknown whether a call was executed.
     static var idempotent: Set<MethodName> { get }
     /// Whether calls run one after another (the default) or side by side.
     static var turns: Turns { get }
-    /// How long the initializer may take, 10 s by default, when the process is started again or moves. Whoever starts it
-    /// may give it more: the deadline of that start.
+    /// The initializer's timeout on a restart or move; 10 seconds by default. An explicit start can allow more time
+    /// through its own deadline.
     static var startDeadline: Duration { get }
 
     /// Makes an instance. It may be slow or throw without blocking other processes.
     ///
-    /// Claim outside resources in ``run()``: of a process that moves, the new instance is made before the old one ends.
+    /// Acquire external resources in ``run()``: in a move, the new instance is created before the old one ends.
     init(_ arguments: Arguments, actorSystem: HubActorSystem) async throws
 
-    /// The optional body: starts after activation, shares the actor with the calls, is cancelled and awaited before a
-    /// stop. A process whose body returns goes on serving calls; one whose body throws without being cancelled ends.
+    /// The optional body, which starts after activation and interleaves with calls. It is cancelled and awaited before
+    /// a stop. If it returns, the process keeps serving calls. If it throws without being cancelled, the instance ends.
     func run() async throws
-    /// The last thing that is called: no call and no `run()` is executing any more, unless one of them has ignored its
-    /// cancellation for its child's `shutdown` time, 5 seconds by default. After that it is not awaited any longer.
+    /// Called last, after all calls and `run()` have ended or have ignored cancellation for the child's `shutdown` time
+    /// (5 seconds by default). The hub waits for this method for the same time again.
     func terminate(_ reason: TerminationReason) async
-    /// The instance works from now on, or waits to take over: told before its first call and whenever that changes, where its
-    /// hub has processes on several nodes (``HubConfiguration/redundancy``).
+    /// Notifies the instance that it is active or on standby. Called before its first call and on every role change, if
+    /// the hub runs processes on several nodes (``HubConfiguration/redundancy``).
     func roleChanged(to role: Role) async
 }
 
@@ -71,7 +71,7 @@ public struct NoArguments: Codable, Sendable, Hashable {
     public init() {}
 }
 
-/// How the calls of one process share it.
+/// How a process schedules its calls.
 public enum Turns: Hashable, Sendable {
     /// One call at a time, in the order of arrival; a call that awaits something keeps the next one waiting.
     case one
@@ -89,18 +89,18 @@ public struct TerminationReason: Hashable, Sendable, CustomStringConvertible {
     private let wrapped: Wrapped
     private init(_ wrapped: Wrapped) { self.wrapped = wrapped }
 
-    /// It was stopped by an operator, or asked for it itself.
+    /// The process was stopped explicitly or stopped itself.
     public static let stopped = TerminationReason(.stopped)
-    /// Its node leaves.
+    /// The node is leaving the cluster.
     public static let shutdown = TerminationReason(.shutdown)
-    /// It goes on elsewhere, or another instance of the child took its place.
+    /// The process moved, or another instance replaced this one.
     public static let superseded = TerminationReason(.superseded)
-    /// Nobody called it for as long as its child says; it begins again with the next call.
+    /// The process received no call within its idle time. The next call starts it again.
     public static let idle = TerminationReason(.idle)
     /// ``HubProcess/run()`` threw; the text describes the error.
     public static func failed(_ failure: String) -> TerminationReason { TerminationReason(.failed(failure)) }
 
-    /// What ``HubProcess/run()`` threw, as text, if that is why.
+    /// The text of the error that ``HubProcess/run()`` threw; `nil` for other reasons.
     public var failure: String? {
         if case .failed(let failure) = wrapped { failure } else { nil }
     }

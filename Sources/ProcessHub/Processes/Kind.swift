@@ -17,7 +17,7 @@ extension Kinds {
                 replication: (type as? any Replicated.Type)?.copyPlan, fallback: Self.execute))
     }
 
-    /// Kinds that learn the type of any process they meet.
+    /// A registry that registers process types on first use.
     static var ofProcesses: Kinds {
         Kinds { kinds, type throws(HubError) in
             if let process = type as? any HubProcess.Type { try kinds.register(process) }

@@ -3,7 +3,7 @@
 internal import Distributed
 public import HubCore
 
-/// What a process knows about itself. It exists inside the process only.
+/// Information about a running process, available only inside that process.
 public struct ProcessContext: Sendable {
     public let id: ProcessID
     private let info: InstanceInfo
@@ -15,29 +15,29 @@ public struct ProcessContext: Sendable {
         self.actorSystem = actorSystem
     }
 
-    /// The stamp of this activation: hand it to stores that fence out older writers. ``Epoch/none`` for an actor that
-    /// was made by calling its initializer.
+    /// The epoch of this activation. Pass it to your database as a fencing token against older writers. It is
+    /// ``Epoch/none`` for an actor that you initialized directly.
     public var epoch: Epoch { info.facts.epoch }
-    /// What this activation began with.
+    /// Where this activation's initial state came from.
     public var activation: Activation { info.facts.activation }
     public var role: Role { info.facts.role }
     public var metadata: [String: MetadataValue] { info.facts.metadata }
     public var tags: Set<String> { info.facts.tags }
 
-    /// Asks the hub to stop this process, as ``Hub/stop(_:options:)->()`` does: whatever its restart policy, it runs nowhere until
-    /// somebody starts it.
+    /// Asks the hub to stop this process, like ``Hub/stop(_:options:)->()``. Regardless of its restart policy, it stays
+    /// stopped until it is started explicitly.
     ///
-    /// Returns at once; no call begins any more. Turns that run, the one that asks among them, end first and are only
-    /// cancelled after the child's `shutdown` time; ``HubProcess/run()`` is cancelled at once. While the process moves or its
-    /// node leaves, a turn can still ask for it; a `run()` that was cancelled for that cannot, so one that ends with this call
-    /// stops only what has come to its end. Does nothing for an actor that was made by calling its initializer.
+    /// Returns immediately, and no new call starts. ``HubProcess/run()`` is cancelled at once. Running turns, including
+    /// the caller's, are cancelled only after the child's `shutdown` time. During a move or node shutdown, a turn can
+    /// still request a stop, but a `run()` cancelled for that reason cannot. So `run()` can end with this call to stop
+    /// the process only when its work is done. Does nothing for an actor that you initialized directly.
     public func stop() {
         info.requestStop(isInTurn: CallFrame.current.turn != nil)
     }
 }
 
 extension HubProcess {
-    /// What this process knows about itself.
+    /// Information about this process.
     public var context: ProcessContext {
         ProcessContext(id: id, info: id.info ?? .unplaced(), actorSystem: actorSystem)
     }

@@ -3,13 +3,13 @@
 public import Distributed
 public import HubCore
 
-/// A process whose state is also on other nodes, so that it goes on with it when its own is lost.
+/// A process whose state is replicated to other nodes, so it survives the failure of its own node.
 ///
-/// ``HubConfiguration/redundancy`` says on how many.
+/// ``HubConfiguration/redundancy`` sets the number of nodes.
 public protocol Replicated: Handover {
-    /// How soon other nodes have what a call changed: within 100 ms by default.
+    /// How soon changes reach the replicas; within 100 ms by default.
     static var replication: CopyPace { get }
-    /// The methods that change nothing: a copy may answer them to who asks with ``read(_:)``. None by default.
+    /// The read-only methods, which a replica may answer through ``read(_:)``. None by default.
     static var reads: Set<MethodName> { get }
 }
 

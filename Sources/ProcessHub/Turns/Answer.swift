@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-/// What a sending is answered with.
+/// The response to one attempt of a call.
 enum Answer: Sendable {
     /// Executed; the encoded result.
     case result([UInt8])
@@ -14,7 +14,7 @@ enum Answer: Sendable {
 }
 
 extension Answer {
-    /// The answer as the reply window keeps it: without the epoch, which may be another when it is given again.
+    /// The form cached in the reply window. Omits the epoch, which may have changed when the reply is resent.
     ///
     /// - Returns: `nil` if it cannot be encoded; the window then keeps only that the request was executed.
     var stored: StoredReply? {

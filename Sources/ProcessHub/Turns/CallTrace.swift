@@ -4,12 +4,12 @@ internal import HubCore
 internal import HubWire
 internal import Instrumentation
 
-/// A caller's tracing context as it travels: the headers that the program's instrument makes of it.
+/// A caller's tracing context on the wire: the headers injected by the program's instrument.
 struct CallTrace: Sendable {
-    /// Names and values in turn; empty without a context.
+    /// Alternating names and values; empty without a context.
     var bytes: [UInt8] = []
 
-    /// The context of this task. Tracing fails no call: where headers do not fit, the longest stay behind.
+    /// The current task's context. Tracing never fails a call: if the headers do not fit, the longest are dropped.
     static var current: CallTrace {
         guard let context = ServiceContext.current else { return CallTrace() }
         var headers: [String: String] = [:]
@@ -24,7 +24,7 @@ struct CallTrace: Sendable {
         return CallTrace(bytes: writer.bytes)
     }
 
-    /// What the turn of the call runs in.
+    /// The extracted context for the call's turn.
     var context: ServiceContext? {
         if bytes.isEmpty { return nil }
         var headers: [String: String] = [:]

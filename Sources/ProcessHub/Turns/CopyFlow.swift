@@ -3,33 +3,33 @@
 internal import HubCore
 internal import Synchronization
 
-/// Has instances of a hub's children on several nodes.
+/// Maintains the copies of a hub's children.
 protocol CopyKeeper: AnyObject, Sendable {
-    /// - Returns: `nil` if the child has one instance alone.
+    /// - Returns: `nil` if the child needs no copies.
     func flow(for order: StartOrder, of kind: KindPlan) -> CopyFlow?
-    /// What an instance begins with whose predecessor was lost, or failed.
+    /// Finds the initial state for an instance whose predecessor was lost or failed.
     func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning
     /// An instance of this node has ended.
     ///
-    /// - Parameter isSafe: nobody needs its copies for what it answered: it was stopped, or goes on elsewhere.
+    /// - Parameter isSafe: pending replies need not wait for copies, because the process was stopped or has moved.
     func ended(_ instance: Instance, _ exit: ExitReason, isSafe: Bool)
 }
 
-/// What is left of a process that was lost.
+/// The state recovered for a lost process.
 struct Beginning {
     var copy: FoundCopy?
     /// The copy holds every update that was acknowledged.
     var isUnbroken = false
-    /// Its instance of this node that waited to take over.
+    /// The local standby instance, if any.
     var standby: Instance?
-    /// Why nobody can say what is left of it: it is not to begin without that.
+    /// Why recovery failed. The process must not start in that case.
     var fault: String?
-    /// Holders and stores would refuse this activation: it is to begin anew, above this epoch.
+    /// Replicas and stores would reject this activation. It must restart with an epoch above this one.
     var laterEpoch: Epoch?
 }
 
-/// Copies the state of one instance to other nodes and to a store, and holds answers back until they have it. What is to be done
-/// when is decided in ``CopySource``.
+/// Copies one instance's state to other nodes and to a store, and delays replies until they have it. ``CopySource``
+/// makes the scheduling decisions.
 final class CopyFlow: Sendable {
     private struct Waiter {
         let version: UInt64
@@ -55,9 +55,9 @@ final class CopyFlow: Sendable {
     }
 
     let child: Child
-    /// Each answer waits until the copies hold what it tells.
+    /// Whether each reply waits until the copies have the call's changes.
     let isSynchronous: Bool
-    /// Without a state there are instances elsewhere that know nothing of this one.
+    /// `false` if the other instances are independent and receive no state.
     let hasState: Bool
     private let interval: Duration
     private let kind: KindPlan
@@ -82,7 +82,7 @@ final class CopyFlow: Sendable {
 
     var latest: FoundCopy? { state.withLock { $0.latest } }
 
-    /// Whether all that are to have the latest state do.
+    /// Whether all required copies have the latest state.
     var isHeld: Bool {
         state.withLock { state in
             guard let version = state.latest?.state.gate.version else { return true }
@@ -90,10 +90,10 @@ final class CopyFlow: Sendable {
         }
     }
 
-    /// The turns that callers can have been answered for, where answers wait for copies.
+    /// For synchronous copying, the number of turns that may have been acknowledged to callers.
     var confirmedTurns: UInt64? { isSynchronous ? state.withLock { $0.source?.confirmed } : nil }
 
-    // MARK: What happens
+    // MARK: Events
 
     /// The instance is in service.
     func begin(version: UInt64, on nodes: [NodeName]) {
@@ -104,13 +104,13 @@ final class CopyFlow: Sendable {
         update { _ in }
     }
 
-    /// - Parameter method: what was called; `nil` if that is not known.
+    /// - Parameter method: the called method; `nil` if unknown.
     func turnEnded(_ version: UInt64, of method: MethodPlan?) {
         guard hasState, method.map({ !reads.contains($0.name) }) ?? true else { return }
         update { $0.turnEnded(version) }
     }
 
-    /// - Parameter handed: `nil` if the process did not come to rest.
+    /// - Parameter handed: the snapshot; `nil` if the process could not be paused.
     func took(_ handed: HandedState?) {
         let now = Clock.elapsed()
         state.withLock { state in
@@ -126,13 +126,13 @@ final class CopyFlow: Sendable {
         update { _ in }
     }
 
-    /// A node has a state that this instance gave.
+    /// Records a node's acknowledgement of a state.
     func held(_ number: UInt64, under epoch: Epoch, by node: NodeName) {
         guard latest?.state.gate.epoch == epoch else { return }
         update { $0.held(number, by: node) }
     }
 
-    /// The state is not held for now: whoever waits for that is told, and it is tried again.
+    /// Fails the replies that are waiting for copies. Copying itself is retried.
     func notHeld(_ why: String) {
         let left = state.withLock { state in
             defer { state.waiters = [] }
@@ -159,7 +159,7 @@ final class CopyFlow: Sendable {
         update { _ in }
     }
 
-    /// The instance has ended: nobody waits for its copies any more.
+    /// Releases all waiting replies after the instance has ended.
     ///
     /// - Returns: the last state that was taken.
     func end(isSafe: Bool) -> FoundCopy? {
@@ -190,7 +190,7 @@ final class CopyFlow: Sendable {
 
     // MARK: Answers
 
-    /// Does something as soon as the copies hold all that has changed until now, or will not: then with the reason.
+    /// Calls `go` with `nil` once the copies have all changes so far, or with the reason if that fails.
     func afterHeld(_ go: @escaping @Sendable (_ loss: String?) -> Void) {
         let loss = state.withLock { state -> String?? in
             let version = state.source?.version ?? 0

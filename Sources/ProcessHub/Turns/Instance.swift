@@ -4,7 +4,7 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// Who is told when a call may run, or why it may not.
+/// A queued call, to be notified when it is admitted or refused.
 enum Waiter: Sendable {
     /// A caller on this node, whose own task runs the turn.
     case local(UnsafeContinuation<TurnAnswer, Never>)
@@ -21,16 +21,16 @@ enum TurnAnswer: Sendable {
 
 /// A running copy of a child on this node: the actor behind its gate.
 final class Instance: Sendable {
-    /// What only an instance that ends needs.
+    /// State allocated only when the instance starts ending.
     private final class Ending: Sendable {
         /// No turn runs and none will, and the body has ended.
         let quiet = Latch()
         let ended = Latch()
-        /// How it ended, if that is to be reported once its start is.
+        /// The exit reason, held back until the start has been reported.
         let owed = Mutex<ExitReason?>(nil)
     }
 
-    /// What an instance needs only while no turn may begin.
+    /// State allocated only while the gate is sealed.
     final class Sealing: Sendable {
         fileprivate let turnsEnded = Latch()
         fileprivate let bodyEnded = Latch()
@@ -39,19 +39,19 @@ final class Instance: Sendable {
 
     /// A body that was cancelled for a while: for a move, or because the node's side of the cluster lacks quorum.
     private enum Pause {
-        /// No body ran, and none may begin. → rests, or none
+        /// No body was running, and none may start. → rests, or none
         case barred
-        /// → begins, or none
+        /// The body was cancelled or deferred, and starts on resume. → begins, or none
         case rests
-        /// It begins anew once it has ended. → rests, or none
+        /// The body restarts once its cancelled run has ended. → rests, or none
         case begins
     }
 
     private struct State {
-        /// What runs the body and can cancel it, while it runs.
+        /// The task of the running body.
         var body: (any TurnTask)?
         var turns: [TurnID: any TurnTask] = [:]
-        /// What few instances need, and no idle one.
+        /// Rarely used fields, stored out of line to keep idle instances small.
         private var more: [More] = []
 
         private struct More {
@@ -60,7 +60,7 @@ final class Instance: Sendable {
             var ending: Ending?
             var sealing: Sealing?
             var pause: Pause?
-            /// Of its own code that awaits its stop.
+            /// Callbacks for the instance's own code that awaits its stop.
             var insiders: [@Sendable () -> Void] = []
         }
 
@@ -81,7 +81,7 @@ final class Instance: Sendable {
             }
         }
 
-        /// - Returns: what is to be cancelled.
+        /// - Returns: the body task to cancel.
         mutating func pauseBody() -> (any TurnTask)? {
             pause = body == nil ? pause ?? .barred : .rests
             return body
@@ -118,15 +118,14 @@ final class Instance: Sendable {
     let actor: any DistributedActor
     let info: InstanceInfo
     let gate: Mutex<InstanceGate>
-    /// Copies its state to other nodes; `nil` if its hub has it on one alone.
+    /// Copies the state to other nodes or a store; `nil` if the child needs no copies.
     let copies: CopyFlow?
-    /// How long it may take to end.
     private let shutdownNanoseconds: Int64
-    /// Written under the lock of ``state`` alone, so that no body begins once it is set; read without, after every turn.
+    /// Written only under the ``state`` lock, so no body starts once it is set. Read without the lock after every turn.
     private let endingFlag = Atomic<Bool>(false)
-    /// Whether the hub was told that it started. Touched under the lock of ``state``.
+    /// Whether the start was reported to the hub. Accessed under the ``state`` lock.
     private let startFlag = Atomic<Bool>(false)
-    /// How many turns are in the set of the cancelled, or about to be.
+    /// The size of `State.cancelled`, including insertions in progress.
     private let earlyCancellations = Atomic<Int32>(0)
     private let state = Mutex(State())
 
@@ -144,26 +143,25 @@ final class Instance: Sendable {
     }
 
     var id: ProcessID { ProcessID(hub: owner.hub, child: child) }
-    /// It may go on in place under a higher one.
+    /// The current epoch. It can increase while the instance runs.
     var epoch: Epoch { gate.withLock { $0.epoch } }
-    /// Which activation it is.
     var activation: InstanceID { InstanceID(child: child, epoch: epoch) }
     var shutdown: Duration { .nanoseconds(shutdownNanoseconds) }
 
     /// Whether a turn runs.
     var isBusy: Bool { gate.withLock { $0.runningCount > 0 } }
 
-    /// Nothing is admitted any more.
+    /// Whether the instance has stopped admitting calls for good.
     var isEnding: Bool { endingFlag.load(ordering: .acquiring) }
 
-    /// It asks for its end.
+    /// Called when the process asks to be stopped.
     func requestStop() { owner.onStopRequest(self) }
 
     // MARK: The body
 
-    /// Lets the body begin, unless the instance ends already: then it has none. During a pause it begins after that.
+    /// Returns whether the body may start now. It never starts in an ending instance, and is deferred during a pause.
     ///
-    /// - Parameter task: what cancels it.
+    /// - Parameter task: the handle that cancels the body.
     func beginBody(in task: any TurnTask) -> Bool {
         state.withLock { state in
             guard !endingFlag.load(ordering: .relaxed) else { return false }
@@ -172,9 +170,9 @@ final class Instance: Sendable {
         }
     }
 
-    /// A task that is kept keeps its memory, several times that of an idle instance.
+    /// Releases the body's task, which uses several times the memory of an idle instance.
     ///
-    /// - Returns: whether it is to begin anew.
+    /// - Returns: whether the body must restart.
     func endBody() -> Bool {
         let (sealing, begins) = state.withLock { state in
             state.body = nil
@@ -190,7 +188,7 @@ final class Instance: Sendable {
     /// Ends the body until ``resumeBody()``, if it runs or is about to.
     func pauseBody() { state.withLock { $0.pauseBody() }?.cancel() }
 
-    /// - Returns: whether the body is to begin anew. One that has yet to end says so when it has.
+    /// - Returns: whether to restart the body now. If it is still running, `endBody()` requests the restart.
     func resumeBody() -> Bool {
         state.withLock { state in
             if state.pause == .barred { state.pause = nil }
@@ -202,7 +200,7 @@ final class Instance: Sendable {
 
     // MARK: Turns with a task of their own
 
-    /// Takes note of what cancels a turn, before the turn begins.
+    /// Registers a turn's task for cancellation, before the turn starts.
     func own(_ task: any TurnTask, as turn: TurnID) {
         let isCancelled = state.withLock { state in
             state.turns[turn] = task
@@ -218,7 +216,7 @@ final class Instance: Sendable {
         }
     }
 
-    /// The gate has let go of a turn: from now on it cannot be cancelled.
+    /// Clears any pending cancellation after the gate has finished a turn.
     func turnOver(_ turn: TurnID) {
         if earlyCancellations.load(ordering: .relaxed) > 0 { disown(turn) }
     }
@@ -229,9 +227,9 @@ final class Instance: Sendable {
         return true
     }
 
-    /// Cancels a turn, also one whose task is only just being made. One that runs in its caller's task goes on.
+    /// Cancels a turn, even if its task is still being created. A turn in its caller's task is not cancelled.
     func cancel(_ turn: TurnID) {
-        // Before the gate is asked, so that whoever finishes the turn after that sees it.
+        // Increment before checking the gate, so a thread that finishes the turn afterwards sees the count.
         earlyCancellations.add(1, ordering: .relaxed)
         let (task, isKept) = state.withLock { state -> ((any TurnTask)?, Bool) in
             if let task = state.turns[turn] { return (task, false) }
@@ -251,22 +249,22 @@ final class Instance: Sendable {
 
     // MARK: Moves
 
-    /// Lets no more turns begin from now on. The last one to be begun counts, and ``unseal()`` ends it.
+    /// Stops new turns from starting until ``unseal()``. A later seal replaces an earlier one.
     func beginSealing() -> Sealing {
         state.withLock { seal(&$0) }
     }
 
-    /// The gate is sealed and opened under the lock of the state: else the end of a pause could open what a move has just sealed.
+    /// Seal and unseal under the state lock, or the end of a pause could open a gate that a move just sealed.
     private func seal(_ state: inout State) -> Sealing {
         let sealing = Sealing()
         state.sealing = sealing
-        if gate.withLock({ $0.seal() }) { sealing.turnsEnded.open() }  // nobody waits yet
+        if gate.withLock({ $0.seal() }) { sealing.turnsEnded.open() }  // No waiters yet.
         return sealing
     }
 
-    /// Lets no turn begin for a moment: to copy its state, or to tell its role.
+    /// Briefly holds new turns, to take a snapshot or deliver a role change.
     ///
-    /// - Returns: `nil` if it is sealed already, or ends.
+    /// - Returns: `nil` if the instance is already sealed or is ending.
     func pauseTurns() -> Sealing? {
         state.withLock { state in
             guard state.sealing == nil, !endingFlag.load(ordering: .relaxed) else { return nil }
@@ -310,19 +308,17 @@ final class Instance: Sendable {
         return await sealing.bodyEnded.wait(atMost: time)
     }
 
-    /// It stays after all.
+    /// Removes the seal, as after an aborted move.
     ///
-    /// - Returns: whether its body is to begin again.
+    /// - Returns: whether the body must restart.
     func unseal() -> Bool {
         state.withLock { $0.sealing = nil }
         return resumeBody()
     }
 
-    // MARK: The end
+    // MARK: Ending
 
-    /// A stop has arrived.
-    ///
-    /// - Returns: who is to be told, of the code that awaits it in here.
+    /// Takes the callbacks of the instance's own code that awaits its stop. Called when the stop arrives.
     func takeInsiders() -> [@Sendable () -> Void] {
         state.withLock { state in
             if state.insiders.isEmpty { return [] }
@@ -340,7 +336,6 @@ final class Instance: Sendable {
         }
     }
 
-    /// Cancels the body.
     func cancelBody() {
         state.withLock { $0.body }?.cancel()
         turnEnded()
@@ -362,9 +357,9 @@ final class Instance: Sendable {
         return await ending.quiet.wait(atMost: time)
     }
 
-    /// It has ended.
+    /// Marks the instance as ended.
     ///
-    /// - Returns: whether its start was reported. If not, whoever reports that reports this too.
+    /// - Returns: whether its start was reported. If not, the end is reported right after the start.
     func hasEnded(_ exit: ExitReason) -> Bool {
         let (ending, isStartReported) = state.withLock { state in
             let isStartReported = startFlag.load(ordering: .relaxed)
@@ -375,9 +370,9 @@ final class Instance: Sendable {
         return isStartReported
     }
 
-    /// The hub was told that it started.
+    /// Records that the start was reported to the hub.
     ///
-    /// - Returns: how it ended, if it did before: that is to be reported now.
+    /// - Returns: the exit reason to report now, if the instance has already ended.
     func startIsReported() -> ExitReason? {
         state.withLock { state in
             startFlag.store(true, ordering: .relaxed)
@@ -388,7 +383,7 @@ final class Instance: Sendable {
     /// Waits until an ending instance has ended.
     func untilEnded() async { await state.withLock { $0.ending }?.ended.wait() }
 
-    /// What an ending instance waits for, as an operator reads it.
+    /// Describes the body and turns that are still running, for logs.
     var unfinished: String {
         let turns = gate.withLock { $0.runningTurns }.map { "turn \($0)" }
         return ((state.withLock { $0.body } == nil ? [] : ["run()"]) + turns).joined(separator: ", ")

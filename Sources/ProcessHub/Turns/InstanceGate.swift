@@ -2,20 +2,20 @@
 
 internal import HubCore
 
-/// The gate of an instance and who waits at it.
+/// An instance's gate and its queued callers.
 struct InstanceGate: Sendable {
     private var gate: Gate
     private var waiters: [TurnID: Waiter] = [:]
 
-    /// A turn that begins now, and who is told.
+    /// An admitted turn and its waiter.
     struct Start: Sendable {
         let turn: TurnID
         let waiter: Waiter
     }
 
-    /// What follows from the end of a turn.
+    /// The actions to perform after a turn.
     struct FollowUp: Sendable {
-        /// Later sendings of the same request: each gets the reply too.
+        /// Retries of the same request, which get the same reply.
         var answers: [Waiter] = []
         /// The turns that begin now.
         var starts: [Start] = []
@@ -23,7 +23,7 @@ struct InstanceGate: Sendable {
         var isSealed = false
     }
 
-    /// The open gate of an activation that begins with its arguments alone.
+    /// Creates an open gate for a fresh activation.
     init(epoch: Epoch, concurrent: Bool) {
         gate = Gate(epoch: epoch, concurrent: concurrent)
     }
@@ -43,7 +43,7 @@ struct InstanceGate: Sendable {
     func runs(_ turn: TurnID) -> Bool { gate.runs(turn) }
     var replyBytes: Int { gate.replyBytes }
 
-    /// The quick way for a call from this node: it runs at once, or is brought with `arrive`.
+    /// The fast path for a local call. If the call cannot run immediately, queue it with `arrive`.
     mutating func admitLocal(turn: TurnID, chain: [TurnID]) -> LocalAdmission {
         gate.admitLocal(turn: turn, chain: chain, hint: .none)
     }
@@ -60,22 +60,22 @@ struct InstanceGate: Sendable {
         return admission
     }
 
-    /// A turn ended. `nil` if nobody waits for that.
+    /// Finishes a turn; returns `nil` if nothing was waiting for it.
     mutating func finish(_ turn: TurnID, reply: StoredReply? = nil) -> FollowUp? {
         guard let ended = gate.finish(turn, reply: reply) else { return nil }
         return FollowUp(answers: take(ended.answered), starts: take(ended.starts), isSealed: ended.isSealed)
     }
 
-    /// Whose caller no longer waits leaves; a turn that runs for nobody else is to be cancelled.
+    /// Removes a call whose caller gave up. Returns a running turn for cancellation if no other attempt waits for it.
     mutating func withdraw(_ turn: TurnID, of request: RequestID? = nil) -> (refused: [Waiter], cancelled: TurnID?) {
         let withdrawn = gate.withdraw(turn, of: request)
         return (take(withdrawn.refused), withdrawn.cancelled)
     }
 
-    /// Goes on under a higher epoch and begins a new line.
+    /// Switches to a higher epoch and starts a new state history.
     mutating func take(_ newer: Epoch) { gate.take(newer, as: .newLine) }
 
-    /// Nothing begins any more.
+    /// Closes the gate permanently.
     mutating func stop() -> (refused: [Waiter], cancelled: [TurnID]) {
         let stopped = gate.stop()
         return (take(stopped.refused), stopped.cancelled)
@@ -104,9 +104,9 @@ struct InstanceGate: Sendable {
 // MARK: - Moves
 
 extension InstanceGate {
-    /// Lets no more turns begin; what arrives waits.
+    /// Stops starting turns and queues new calls.
     ///
-    /// - Returns: whether no turn runs any more; if not, a ``finish(_:reply:)`` will say so.
+    /// - Returns: whether no turn is running. Otherwise a later ``finish(_:reply:)`` reports it.
     mutating func seal() -> Bool { gate.seal() }
 
     /// Lets turns begin: after an aborted move, or once an activation that began with a copy goes into service.
@@ -114,19 +114,19 @@ extension InstanceGate {
     /// - Returns: the turns that begin now.
     mutating func open() -> [Start] { take(gate.open()) }
 
-    /// The same after a seal alone: what was suspended meanwhile stays so.
+    /// Like `open()`, but only lifts a seal. A suspended gate stays suspended.
     mutating func unseal() -> [Start] { take(gate.unseal()) }
 
-    /// Lets no more turns begin, and refuses whoever comes, until ``open()``.
+    /// Stops starting turns and refuses new calls until ``open()``.
     ///
-    /// - Returns: who waits and is to be refused.
+    /// - Returns: the queued callers, which must be refused.
     mutating func suspend() -> [Waiter] { take(gate.suspend()) }
 
-    /// The process goes on elsewhere: nothing begins here any more, and whoever comes is sent there.
+    /// Stops starting turns and redirects all calls to the process's new location.
     ///
-    /// - Returns: who waits and is to be redirected; `nil` while a turn runs or the gate is open, and then nothing changed.
+    /// - Returns: the queued callers to redirect; `nil`, with no change, if a turn is running or the gate is open.
     mutating func redirect(to route: Route) -> [Waiter]? { gate.redirect(to: route).map { take($0) } }
 
-    /// What a copy of the process's state must carry; `nil` while a turn runs.
+    /// The gate state to include in a snapshot; `nil` while a turn runs.
     func copy() -> GateCopy? { gate.copy() }
 }

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// What one instance knows about itself; its ``ProcessContext`` reads from here.
+/// The per-instance data behind ``ProcessContext``.
 final class InstanceInfo: Sendable {
     struct Facts: Sendable {
         var epoch: Epoch
@@ -11,7 +11,7 @@ final class InstanceInfo: Sendable {
         var role: Role
         var metadata: [String: MetadataValue]
         var tags: Set<String>
-        /// What lookups show of it, if hooks changed that for this instance.
+        /// The registry's metadata and tags, if hooks gave this instance different ones.
         var listed: Listed?
     }
 
@@ -30,16 +30,16 @@ final class InstanceInfo: Sendable {
     }
 
     private struct State {
-        /// Empty if there are none, else with one element: an idle instance pays a word for it.
+        /// Zero or one element, so an instance without these facts pays only one word.
         var more: [More] = []
         var stage: Stage
 
-        /// In one word, as every instance has it.
+        /// Fits in one word, because every instance has one.
         enum Stage {
             /// → running, asked, over
             indirect case made(Epoch)
-            /// The gate knows the epoch. A circle until the end: a weak reference would make every retain of an instance take
-            /// the slow path. → asked, over
+            /// The gate holds the epoch. This is a retain cycle until the instance ends: a weak reference would make
+            /// every retain of the instance take the slow path. → asked, over
             case running(Instance)
             /// It asked to be stopped.
             indirect case asked(Epoch)
@@ -96,7 +96,7 @@ final class InstanceInfo: Sendable {
         state = Mutex(State(facts))
     }
 
-    /// What an actor knows that nobody placed: its user made it by calling its initializer.
+    /// The info for an actor that was initialized directly instead of by a hub.
     static func unplaced() -> InstanceInfo {
         InstanceInfo(Facts(epoch: .none, activation: .fresh, role: .active, metadata: [:], tags: []))
     }
@@ -107,7 +107,7 @@ final class InstanceInfo: Sendable {
         state.withLock { change(&$0.facts) }
     }
 
-    /// Another instance goes on with the same actor.
+    /// Resets the info when a new instance reuses the actor.
     func become(_ facts: Facts) {
         state.withLock { state in
             state.stage = .made(facts.epoch)
@@ -115,7 +115,7 @@ final class InstanceInfo: Sendable {
         }
     }
 
-    /// Lookups show this of the child from now on, and so does the process: unless hooks changed for it what they show still.
+    /// Applies the registry's metadata and tags. Values altered by hooks are kept until the registry's values change.
     func list(metadata: [String: MetadataValue], tags: Set<String>) {
         update { facts in
             if facts.listed == Listed(metadata: metadata, tags: tags) { return }
@@ -123,9 +123,9 @@ final class InstanceInfo: Sendable {
         }
     }
 
-    /// The instance runs, and a request to stop ends it.
+    /// Marks the instance as running, so that a stop request ends it.
     ///
-    /// - Returns: whether the initializer asked for that already.
+    /// - Returns: whether the initializer already requested a stop.
     func begin(_ instance: Instance) -> Bool {
         state.withLock { state in
             if case .made = state.stage { state.stage = .running(instance) }
@@ -134,7 +134,7 @@ final class InstanceInfo: Sendable {
         }
     }
 
-    /// The instance ends.
+    /// Marks the instance as ending, which breaks the retain cycle.
     func end() {
         state.withLock { state in
             if !state.isStopAsked { state.stage = .over(state.epoch) }
@@ -144,11 +144,11 @@ final class InstanceInfo: Sendable {
     /// Whether the instance asked for its child to be stopped.
     var isStopAsked: Bool { state.withLock { $0.isStopAsked } }
 
-    /// Asks for the child to be stopped, and for the end of this instance once its running turns have ended. Only the first
-    /// request does something.
+    /// Requests that the child be stopped and that this instance end after its running turns. Only the first request
+    /// has an effect.
     ///
-    /// - Parameter isInTurn: whether a turn asks. Of an instance that ends already, because it moves or its node leaves,
-    ///   nobody else may: a body that was cancelled for it would stop the child with each move.
+    /// - Parameter isInTurn: whether a turn makes the request. Only turns may stop an instance that is already ending
+    ///   for a move or shutdown; otherwise a cancelled body would stop the child on every move.
     func requestStop(isInTurn: Bool) {
         let instance = state.withLock { state -> Instance? in
             if case .over = state.stage, !isInTurn { return nil }

@@ -2,60 +2,59 @@
 
 internal import HubCore
 
-/// What is done before instances are made, where anybody wants that.
+/// Hooks that run before instances are created.
 protocol StartHooks: Sendable {
-    /// Whether somebody is to be told before a batch of starts.
+    /// Whether any listener must be notified before a batch of starts.
     var preparesStarts: Bool { get }
-    /// Returns when they have heard of it, or had their time.
+    /// Returns when the hooks have finished or timed out.
     func prepare(_ orders: [StartOrder]) async
     /// Whether children may be changed before they are activated.
     var altersChildren: Bool { get }
-    /// What to make an instance from.
+    /// Returns the child as altered by the hooks.
     ///
-    /// - Parameter start: what is being made.
+    /// - Parameter start: the start in progress.
     func alter(_ child: Child, _ cause: ActivationCause, in start: any Occupied) async -> Child
 }
 
-/// On whose orders instances are made: one hub of this node. It hears what became of them.
+/// The local hub that orders instances and receives reports about them.
 final class InstanceOwner: Sendable {
-    /// What became of an order, or of an instance by itself.
+    /// The result of an order, or an event raised by an instance.
     enum Report: Sendable {
         case started([InstanceID])
         /// Its initializer waits for the hub.
         case waits(InstanceID)
-        /// It is being stopped, and ends when a turn has that waits for the stop.
+        /// The instance is stopping, and ends after the turn that awaits the stop.
         case letGo(InstanceID)
-        /// A hidden one waits to be opened.
+        /// A hidden instance is ready to be opened.
         case made(InstanceID)
-        /// A hidden one has taken its state in.
+        /// A hidden instance has applied its state.
         case took(InstanceID)
         case sealed(InstanceID, HandedState)
         case notSealed(InstanceID, SealFault)
         case failed(InstanceID, StartFault)
         case ended(InstanceID, ExitReason)
-        /// Nobody called it, and its state is kept.
+        /// The instance was idle, and its state is saved.
         case slept(InstanceID)
-        /// What it was to begin with has a later epoch than its own. It fails after this.
+        /// The recovered state has a later epoch than the instance. A failure report follows.
         case outdated(InstanceID, by: Epoch)
     }
 
     let hub: HubID
-    /// The hub that its processes know.
+    /// The hub id visible to the processes.
     let shownHub: HubID
     let hooks: (any StartHooks)?
-    /// Has its children on several nodes.
     let copies: (any CopyKeeper)?
-    /// Of which roles its processes are told.
+    /// The roles that processes are notified of.
     let signal: RoleSignal
-    /// Of its copies of children that run elsewhere: how many turns their states had, and when they came.
+    /// The state version and arrival time of the local copy of a remote child.
     let held: (@Sendable (ChildID) -> (version: UInt64, since: Instant)?)?
-    /// Until when this node owns what it runs; `nil` if nobody grants that.
+    /// The ownership lease; `nil` without an authority.
     let tenure: Tenure?
     /// The kinds that the hub may run on this node.
     private let plans: [ProcessKind: KindPlan]
     /// Ends an instance that asked for it.
     let onStopRequest: @Sendable (Instance) -> Void
-    /// Called by whoever carried out the order, on any thread, under no lock.
+    /// May be called on any thread, never under a lock.
     let report: @Sendable (Report) -> Void
 
     init(

@@ -5,17 +5,17 @@ internal import HubTransport
 internal import HubWire
 internal import Synchronization
 
-/// What one connection means to the calls: the methods its peer numbered, and its sendings that wait for an answer.
+/// Per-connection call state: the peer's method numbers and its calls that await a reply.
 final class PeerSession: Sendable {
     struct Method: Sendable {
         let kind: ProcessKind
         let name: MethodName
-        /// What it was when it was numbered; `nil` if its kind was not known here then.
+        /// Resolved when the number was defined; `nil` if the kind was unknown at that time.
         let plan: MethodPlan?
     }
 
     private struct State {
-        /// By their numbers, which our peers give in order.
+        /// Indexed by method number. Peers normally assign them sequentially.
         var methods: [Method] = []
         var otherMethods: [UInt32: Method] = [:]
         var calls: [UInt64: WireCall] = [:]
@@ -28,7 +28,7 @@ final class PeerSession: Sendable {
         self.connection = connection
     }
 
-    /// - Throws: ``WireFault`` if the number was given before.
+    /// - Throws: ``WireFault`` if the number is already defined.
     func define(_ payload: UnsafeRawBufferPointer, among kinds: Kinds) throws(WireFault) {
         var reader = ByteReader(payload)
         let definition = try MethodDefinition(from: &reader)
@@ -67,9 +67,9 @@ final class PeerSession: Sendable {
         state.withLock { $0.calls[stream] }
     }
 
-    /// Answers a sending. An answer that finds no room is dropped: the caller learns by its deadline that it cannot know.
+    /// Sends a reply. If it cannot be queued, it is dropped, and the caller times out with an unknown outcome.
     ///
-    /// - Returns: whether the answer found room.
+    /// - Returns: whether the reply was queued.
     @discardableResult
     func send(_ answer: Answer, epoch: Epoch, stream: UInt64) -> Bool {
         let result = connection.send(.calls) { writer, _ in

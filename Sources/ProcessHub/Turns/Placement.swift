@@ -4,20 +4,20 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// An instance, or one that is being made, as code inside of it is seen from outside.
+/// A running or starting instance whose own code may wait for the hub.
 protocol Occupied: AnyObject, Sendable {
     var id: ProcessID { get }
 
-    /// Its initializer waits for the hub, if that is what runs.
+    /// Reports that the initializer, if it is still running, is waiting for the hub.
     func waitsForHub()
 
-    /// Code that it cannot end without awaits its stop.
+    /// Registers code that awaits the instance's stop but must return before the instance can end.
     ///
-    /// - Parameter tell: called once the stop has arrived, so that the code goes on and lets it end.
+    /// - Parameter tell: called when the stop arrives, to unblock that code.
     func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void)
 }
 
-/// The code of a process that runs in this task and is no turn: its initializer, its body or its `terminate`.
+/// The task-local context of process code outside a turn: the initializer, the body or `terminate`.
 final class Placement: Sendable {
     @TaskLocal static var current: Placement?
 
@@ -41,14 +41,14 @@ final class Placement: Sendable {
         type = nil
     }
 
-    /// The id, once, and only for the type it is meant for: an initializer may make other actors on its way.
+    /// Returns the id once, and only for the expected type, because an initializer may create other actors.
     func claim(for type: any DistributedActor.Type) -> ProcessID? {
         guard ObjectIdentifier(type) == self.type else { return nil }
         let wasClaimed = isClaimed.exchange(true, ordering: .relaxed)
         return wasClaimed ? nil : id
     }
 
-    /// What runs here is about to wait for an operation of a hub or for another process. Told once.
+    /// Reports, at most once, that the current code is about to wait for a hub operation or another process.
     static func waitsForHub() {
         guard let current, !current.isWaiting.exchange(true, ordering: .relaxed) else { return }
         current.process.waitsForHub()

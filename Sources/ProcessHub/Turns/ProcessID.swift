@@ -8,8 +8,8 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
     public let hub: HubID
     public let child: ChildID
 
-    /// What only this node knows. It takes no part in equality, hashing and coding, so that a late `deinit` cannot be taken for
-    /// its successor.
+    /// Node-local data that keeps a late `deinit` from being mistaken for the instance's successor. It is excluded from
+    /// equality, hashing and coding.
     private let note: (any AnyObject & Sendable)?
 
     package init(hub: HubID, child: ChildID) {
@@ -30,9 +30,9 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
         note = origin
     }
 
-    /// Set in the identity of an instance, never in a reference: which instance of this node it is.
+    /// The local instance's info. Set only in an instance's own id, never in a reference.
     var info: InstanceInfo? { note as? InstanceInfo }
-    /// Set in a reference whose call begins the process, if it does not run.
+    /// Set in a reference that starts the process on demand.
     var origin: Child? { (note as? ChildOrigin)?.child }
 
     private enum CodingKeys: CodingKey {
@@ -57,7 +57,7 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
     public var description: String { "\(hub)/\(child)" }
 }
 
-/// What a child is made from that its caller starts.
+/// The specification of a child that is started on demand.
 final class ChildOrigin: Sendable {
     let child: Child
 

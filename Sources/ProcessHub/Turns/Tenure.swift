@@ -3,8 +3,8 @@
 internal import HubCore
 internal import Synchronization
 
-/// Until when this node owns what it runs of a hub, by its own clock, which also counts the time for which the machine or the
-/// process stood still. Asked before every turn: whoever wakes up late serves nobody.
+/// The expiry of this node's ownership lease for a hub, on a local clock that also counts sleep and suspension. It is
+/// checked before every turn, so a node that resumes after expiry serves no calls.
 final class Tenure: Sendable {
     private let end = Atomic<Int64>(.min)
 
@@ -14,7 +14,7 @@ final class Tenure: Sendable {
     func close() { end.store(.min, ordering: .relaxed) }
 }
 
-/// A turn did not begin, for its node may not own the child any more.
+/// A turn was not started because the node may no longer own the child.
 struct OwnershipLost: Error {}
 
 extension Instance {

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-/// A turn that has a task of its own and can be told to end.
+/// A cancellable turn with its own task.
 protocol TurnTask: AnyObject, Sendable {
     func cancel()
 }
@@ -36,16 +36,16 @@ final class TurnHandle: TurnTask {
 
 /// One task that runs waiting turns of a process one after another, which spares each of them a task.
 ///
-/// A cancellation stays with a task for ever, so the train ends with a turn that was cancelled.
+/// Task cancellation is permanent, so the train ends after a cancelled turn.
 final class TurnTrain: Sendable {
     private struct State {
         var task: Task<Void, Never>?
-        /// `nil` once it has ended: the call knows its train too, and neither would ever go.
+        /// Cleared when the train ends, to break the retain cycle with the call.
         var current: WireCall?
         var isTainted = false
     }
 
-    /// After so many turns another task goes on, so that one process does not keep a thread for itself.
+    /// The maximum number of turns per task, so that one process cannot monopolize a thread.
     static let length = 64
 
     private let state: Mutex<State>
@@ -71,10 +71,10 @@ final class TurnTrain: Sendable {
         }
     }
 
-    /// It runs no more turns.
+    /// Releases the call and the task after the last turn.
     func ends() { state.withLock { ($0.current, $0.task) = (nil, nil) } }
 
-    /// Cancels the turn of `call`, if that is what runs.
+    /// Cancels the turn of `call`, if it is the current one.
     func cancel(_ call: WireCall) {
         let task = state.withLock { state -> Task<Void, Never>? in
             guard state.current === call else { return nil }

@@ -3,12 +3,12 @@
 internal import HubCore
 internal import Synchronization
 
-/// One sending of a call that came over the wire, from its arrival until its answer.
+/// One attempt of an incoming call, from its arrival until its reply.
 final class WireCall: TurnTask {
     /// Where the answer goes.
     enum Origin: Sendable {
         case session(PeerSession)
-        /// The call was sent by this very node: the process came to its caller.
+        /// This node sent the call, and the process moved here.
         case loopback
     }
 
@@ -55,10 +55,10 @@ final class WireCall: TurnTask {
         if case .session(let own) = origin { own === session } else { false }
     }
 
-    /// The call as a message names it.
+    /// The call's name in error messages.
     var place: String { "\(instance.id).\(method.name)" }
 
-    /// Takes note of the train that is to run its turn.
+    /// Records the train that will run this call's turn.
     func rides(_ train: TurnTrain) {
         let isCancelled = state.withLock { state in
             state.train = train
@@ -67,7 +67,7 @@ final class WireCall: TurnTask {
         if isCancelled { train.cancel(self) }
     }
 
-    /// Cancels the turn, also one that is only just beginning.
+    /// Cancels the turn, even if it has not started running yet.
     func cancel() {
         let train = state.withLock { state in
             state.isCancelled = true
@@ -78,9 +78,9 @@ final class WireCall: TurnTask {
 
     var isCancelled: Bool { state.withLock { $0.isCancelled } }
 
-    /// Keeps the timer for its deadline. A call that has one is in its session's table.
+    /// Stores the deadline timer. A call with a timer is also in its session's table.
     ///
-    /// - Returns: whether the call still waits for an answer; if not, the timer and the place are of no use.
+    /// - Returns: whether the call is still unanswered. If not, the caller must remove the timer and the table entry.
     func arm(_ timer: TimerID) -> Bool {
         state.withLock { state in
             if !state.isAnswered { state.timer = timer }
@@ -88,9 +88,9 @@ final class WireCall: TurnTask {
         }
     }
 
-    /// Claims the right to answer, which exists once.
+    /// Claims the right to reply. Only the first claim succeeds.
     ///
-    /// - Returns: whether the caller has it, the timer to be cancelled, and the bytes it is no longer charged with.
+    /// - Returns: whether the claim succeeded, the timer to cancel, and the bytes to release from the budget.
     func claimAnswer() -> (isFirst: Bool, timer: TimerID?, charge: Int) {
         state.withLock { state in
             let claim = (!state.isAnswered, state.timer, state.isCharged ? arguments.count : 0)
@@ -101,13 +101,13 @@ final class WireCall: TurnTask {
         }
     }
 
-    /// It never was charged: there was no room.
+    /// Marks the call as not charged, because the budget was full.
     func waiveCharge() {
         state.withLock { $0.isCharged = false }
     }
 }
 
-/// What a call from the wire asks for.
+/// The parameters of an incoming call.
 struct CallOrder: Sendable {
     var request: RequestID
     var mode: CallMode

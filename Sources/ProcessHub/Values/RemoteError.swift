@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// An error that a process threw and that could not arrive as itself: its type is not among the kind's
-/// ``HubProcess/errors``.
+/// An error thrown by a process whose kind does not list the error's type in ``HubProcess/errors``.
 ///
-/// The call was executed. Errors thrown by a process on the caller's own node are told in the same way, so that code
-/// tried on one node meets nothing new on two.
+/// The call was executed. Errors from local processes are wrapped in the same way, so code behaves the same on one node
+/// as in a cluster.
 public struct RemoteError: Error, Hashable, Codable, Sendable, CustomStringConvertible {
     /// The name of the error's type, with its module.
     public let typeName: String
@@ -22,7 +21,7 @@ public struct RemoteError: Error, Hashable, Codable, Sendable, CustomStringConve
 
     private static let messageBytes = 1_024
 
-    /// Printable, whatever the other node sent.
+    /// The type name and message, escaped so that they are safe to print.
     public var description: String { "\(typeName): \(message)".escaped }
 }
 

@@ -2,8 +2,7 @@
 
 /// The full name of a type, as in `Shop.Cart`.
 ///
-/// The runtime gives addresses for the file or function that a type is private to; they differ from node to node and tell
-/// nobody anything.
+/// Strips the addresses that the runtime prints for private contexts. They differ between nodes and are not useful.
 struct TypeText: CustomStringConvertible {
     let description: String
 
