@@ -33,7 +33,7 @@ public struct LeftItem: Sendable {
             await shelf.bell.wait(after: shelf.bell.rings, atMost: .milliseconds(50))
             try await shelf.whenReady()  // A node that has left gets no more updates.
         }
-        if record.isOverdue { throw expired }
+        if record.isOverdue, shelf.record(of: id) == nil { throw expired }
     }
 
     private var expired: HandoffError {

@@ -82,7 +82,8 @@ extension HubError.Code {
         case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack: .conflict
         case .tooLarge: .contentTooLarge
         case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone: .unprocessableContent
-        case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost:
+        case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
+            .notStored:
             .serviceUnavailable
         case .deadlineExceeded: .gatewayTimeout
         case .internalFault: .internalServerError

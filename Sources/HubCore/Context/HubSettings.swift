@@ -56,7 +56,7 @@ extension HubSettings: Hashable {
             && left.parallelStarts == right.parallelStarts && left.parallelMoves == right.parallelMoves
             && left.startDeadline == right.startDeadline && left.startDeadlines == right.startDeadlines
             && left.declared == right.declared && left.undeclared == right.undeclared
-            && left.handovers == right.handovers
+            && left.handovers == right.handovers && left.distance == right.distance && left.reunion == right.reunion
             && left.confirmation == right.confirmation && left.minimumMembers == right.minimumMembers
             && left.registry == right.registry
     }

@@ -14,6 +14,8 @@ struct ReplyWindow: Hashable, Sendable {
     private var whole: Deque<RequestID> = []
     private var watermarks: [Incarnation: UInt64] = [:]
     private var forgotOthers = false
+    /// The highest sequence evicted while there was no room for a watermark. Its caller may get one later.
+    private var highestUnmarked: UInt64 = 0
     private(set) var replyBytes = 0
 
     var count: Int { replies.count }
@@ -87,7 +89,9 @@ struct ReplyWindow: Hashable, Sendable {
         if let index = watermarks.index(forKey: caller) {
             watermarks.values[index] = max(watermarks.values[index], sequence)
         } else if makeRoom(within: limits) {
-            watermarks[caller] = sequence
+            watermarks[caller] = max(sequence, highestUnmarked)
+        } else if sequence != .max {
+            highestUnmarked = max(sequence, highestUnmarked)
         }
     }
 

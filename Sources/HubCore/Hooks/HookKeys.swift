@@ -48,7 +48,7 @@ public struct ChildrenMigrated: Hashable, Sendable {
 }
 
 extension HookKey where Payload == ActivatedChild {
-    /// An instance on this node started serving calls (S13: once per activation).
+    /// An instance on this node started serving calls (once per activation).
     public static var activated: Self { Self("activated") }
 }
 
@@ -67,7 +67,7 @@ public struct ActivatedChild: Hashable, Sendable {
 }
 
 extension HookKey where Payload == DeactivatedChild {
-    /// An instance of this node ended (S13: once per activation, unless the node crashed).
+    /// An instance of this node ended (once per activation, unless the node crashed).
     public static var deactivated: Self { Self("deactivated") }
 }
 

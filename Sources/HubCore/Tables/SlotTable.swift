@@ -77,7 +77,6 @@ extension SlotTable {
     package func key(of slot: Slot) -> String { rows[slot.index].key }
     package func hash(of slot: Slot) -> UInt64 { rows[slot.index].hash }
     package func bucket(of slot: Slot) -> Int { shard(rows[slot.index].hash) }
-    package func bucket(ofHash hash: UInt64) -> Int { shard(hash) }
     package func isUsed(_ slot: Slot) -> Bool { Int(slot.index) < rows.count && rows[slot.index].isUsed }
 
     package func reference(to slot: Slot) -> SlotReference {

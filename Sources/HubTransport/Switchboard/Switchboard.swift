@@ -12,10 +12,10 @@ package final class Switchboard: Sendable {
         var hasStarted = false
         var isLeaving = false
         /// Requests deferred until the node is listening, because its hello includes the port.
-        var early: [DesiredChild] = []
+        var early: [Request] = []
     }
 
-    private typealias DesiredChild = @Sendable (inout LinkMachine, Instant) -> [LinkAction]
+    private typealias Request = @Sendable (inout LinkMachine, Instant) -> [LinkAction]
 
     private let settings: TransportSettings
     private let driver: LinkDriver
@@ -50,7 +50,7 @@ package final class Switchboard: Sendable {
         for seed in settings.seeds {
             driver.step { machine, now in machine.add(seed: seed, isExpected: true, at: now) }
         }
-        for wish in early { driver.step(wish) }
+        for request in early { driver.step(request) }
         return bound
     }
 
@@ -65,12 +65,12 @@ package final class Switchboard: Sendable {
 
     /// Adds a seed address, which is retried indefinitely.
     package func add(seed: PeerAddress) {
-        wish { machine, now in machine.add(seed: seed, at: now) }
+        request { machine, now in machine.add(seed: seed, at: now) }
     }
 
     /// Stops dialing a seed, and keeps existing connections.
     package func remove(seed: PeerAddress) {
-        wish { machine, _ in
+        request { machine, _ in
             machine.remove(seed: seed)
             return []
         }
@@ -78,12 +78,12 @@ package final class Switchboard: Sendable {
 
     /// Dials a node with a known name and address, retrying indefinitely.
     package func want(_ node: NodeName, at address: PeerAddress) {
-        wish { machine, now in machine.want(node, at: address, now: now) }
+        request { machine, now in machine.want(node, at: address, now: now) }
     }
 
     /// Stops dialing a former member and closes the connections to this incarnation. Seeds are still dialed.
     package func forget(_ node: NodeName, _ incarnation: Incarnation) {
-        wish { machine, _ in machine.forget(node, incarnation) }
+        request { machine, _ in machine.forget(node, incarnation) }
     }
 
     /// The open connection to a node, if there is one.
@@ -142,12 +142,12 @@ package final class Switchboard: Sendable {
 }
 
 extension Switchboard {
-    private func wish(_ wish: @escaping DesiredChild) {
+    private func request(_ request: @escaping Request) {
         let isEarly = state.withLock { state in
-            if !state.hasStarted, state.early.count < settings.limits.peers { state.early.append(wish) }
+            if !state.hasStarted, state.early.count < settings.limits.peers { state.early.append(request) }
             return !state.hasStarted
         }
-        if !isEarly { driver.step(wish) }
+        if !isEarly { driver.step(request) }
     }
 
     private func validate() throws(HubError) {

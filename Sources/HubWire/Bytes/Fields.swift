@@ -29,11 +29,16 @@ extension ByteReader {
     ///
     /// - Returns: whether the field was present.
     package mutating func takesExtensionField(_ tag: UInt64) throws(WireFault) -> Bool {
+        try extensionField(tag) != nil
+    }
+
+    /// A reader of the extension field with this tag, if it comes next.
+    package mutating func extensionField(_ tag: UInt64) throws(WireFault) -> ByteReader? {
         var ahead = self
-        guard !ahead.isAtEnd, try ahead.varint() == tag else { return false }
-        _ = try ahead.prefixed()
+        guard !ahead.isAtEnd, try ahead.varint() == tag else { return nil }
+        let field = try ahead.prefixedReader()
         self = ahead
-        return true
+        return field
     }
 
     /// Reads the string in the extension field with this tag, if it comes next.

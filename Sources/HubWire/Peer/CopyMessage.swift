@@ -94,10 +94,7 @@ extension ByteReader {
     fileprivate static let originField: UInt64 = 16
 
     mutating func origin() throws(WireFault) -> Child? {
-        var ahead = self
-        guard !ahead.isAtEnd, try ahead.varint() == Self.originField else { return nil }
-        var field = try ahead.prefixedReader()
-        self = ahead
+        guard var field = try extensionField(Self.originField) else { return nil }
         guard case .running(var child, let nodes)? = try field.wishes().first?.content else { return nil }
         child.nodes = nodes
         return child

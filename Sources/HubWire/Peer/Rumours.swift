@@ -64,8 +64,7 @@ extension ByteWriter {
             writer.stamp(statement.born)
             writer.u8(
                 (statement.isDraining ? 1 : 0) | (statement.succeeds == nil ? 0 : 2)
-                    | (statement.isAddressShown ? 4 : 0) | (statement.isClosed ? 8 : 0)
-                    | (statement.endingHubs.isEmpty ? 0 : 16))
+                    | (statement.isAddressShown ? 4 : 0) | (statement.isClosed ? 8 : 0))
             if let former = statement.succeeds { writer.incarnation(former) }
             writer.varint(statement.refutation)
             writer.varint(statement.version)
@@ -76,8 +75,10 @@ extension ByteWriter {
             writer.varint(UInt64(statement.hubs.count))
             for hub in statement.hubs { try writer.name(hub) }
             guard !statement.endingHubs.isEmpty else { return }
-            writer.varint(UInt64(statement.endingHubs.count))
-            for hub in statement.endingHubs { try writer.name(hub) }
+            var field = ByteWriter()
+            field.varint(UInt64(statement.endingHubs.count))
+            for hub in statement.endingHubs { try field.name(hub) }
+            writer.extensionField(ByteReader.endingHubsField, field.bytes)
         }
     }
 
@@ -108,7 +109,7 @@ extension ByteReader {
         var fields = try fields()
         var statement = Statement(life: try fields.life(), born: try fields.stamp())
         let flags = try fields.u8()
-        // Newer versions may set other flags, whose data follows all known fields.
+        // Newer versions may set other flags, with their data in extension fields.
         statement.isDraining = flags & 1 != 0
         statement.isClosed = flags & 8 != 0
         if flags & 2 != 0 { statement.succeeds = try fields.incarnation() }
@@ -121,16 +122,18 @@ extension ByteReader {
             statement.isAddressShown = flags & 4 != 0
         }
         statement.traits = try fields.traits()
-        for _ in 0..<(try fields.count(limit: Limits.hubsPerNode, bytesEach: 2)) {
-            statement.hubs.append(try fields.name())
-        }
-        if flags & 16 != 0 {
-            for _ in 0..<(try fields.count(limit: Limits.hubsPerNode, bytesEach: 2)) {
-                statement.endingHubs.append(try fields.name())
-            }
-        }
+        statement.hubs = try fields.hubs()
+        // Some unreleased versions send this list outside an extension field.
+        if flags & 16 != 0 { statement.endingHubs = try fields.hubs() }
+        if var field = try fields.extensionField(Self.endingHubsField) { statement.endingHubs = try field.hubs() }
         try fields.skipExtensionFields()
         return statement
+    }
+
+    fileprivate static let endingHubsField: UInt64 = 16
+
+    private mutating func hubs() throws(WireFault) -> [HubID] {
+        try (0..<count(limit: Limits.hubsPerNode, bytesEach: 2)).map { _ throws(WireFault) in try name() }
     }
 
     private mutating func traits() throws(WireFault) -> NodeTraits {

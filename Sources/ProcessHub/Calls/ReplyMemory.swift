@@ -48,7 +48,7 @@ final class ReplyMemory: Sendable {
             let evicted = gate.replies.compactMap { reply in
                 state.ring.append(ExpiryRing.Key(owner: instance, request: reply.request), at: now)
             }
-            return (evicted, !state.isSwept, state.bytes > Limits.nodeReplyBytes)
+            return (evicted, !state.isSwept, state.bytes > limit)
         }
         for key in evicted { forget(key) }
         if mustSweep { armSweep(deadlines, at: now.advanced(by: Limits.windowTime)) }

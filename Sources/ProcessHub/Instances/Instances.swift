@@ -270,7 +270,7 @@ extension Instances {
         owner.report(.started(started.map(\.activation)))
         for started in started {
             if let exit = started.instance.startIsReported() {
-                owner.report(.ended(started.instance.activation, exit))
+                reportEnd(of: started.instance, exit)
             }
         }
     }
@@ -478,10 +478,13 @@ extension Instances {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
         instance.owner.copies?.ended(instance, exit, isSafe: end.closing != .ended && !end.leavesState)
-        let isNext = instance.hasEnded(exit)
-        guard isReported, isNext else { return }
-        let activation = instance.activation
-        instance.owner.report(end.sleeps && !instance.info.isStopAsked ? .slept(activation) : .ended(activation, exit))
+        if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
+        if instance.hasEnded(exit), isReported { reportEnd(of: instance, exit) }
+    }
+
+    private func reportEnd(of instance: Instance, _ exit: ExitReason) {
+        let isAsleep = instance.copies?.isAsleep.load(ordering: .relaxed) ?? false
+        instance.owner.report(isAsleep ? .slept(instance.activation) : .ended(instance.activation, exit))
     }
 
     private func ending(_ id: ProcessID, _ epoch: Epoch) -> Instance? {

@@ -27,13 +27,14 @@ final class ViewBoard: Sendable {
     /// The newest view, if there is one, and those that follow; a slow reader misses those in between.
     func views() -> AsyncStream<MemberView> {
         let (stream, continuation) = AsyncStream.makeStream(of: MemberView.self, bufferingPolicy: .bufferingNewest(1))
-        let (number, view, isOver) = state.withLock { state in
+        let (number, isOver) = state.withLock { state in
             state.lastReader += 1
             if !state.isOver { state.readers[state.lastReader] = continuation }
-            return (state.lastReader, state.view, state.isOver)
+            // Under the lock, so that it cannot replace a newer view. The stream has no reader to resume yet.
+            if let view = state.view { continuation.yield(view) }
+            return (state.lastReader, state.isOver)
         }
         continuation.onTermination = { _ in self.leave(number) }
-        if let view { continuation.yield(view) }
         if isOver { continuation.finish() }
         return stream
     }

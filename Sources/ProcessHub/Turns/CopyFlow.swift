@@ -59,6 +59,8 @@ final class CopyFlow: Sendable {
     let isSynchronous: Bool
     /// `false` if the other instances are independent and receive no state.
     let hasState: Bool
+    /// Whether the instance ended because it was idle, with its state saved.
+    let isAsleep = Atomic(false)
     private let interval: Duration
     private let kind: KindPlan
     /// Methods that change nothing.

@@ -188,6 +188,9 @@ final class Instance: Sendable {
     /// Ends the body until ``resumeBody()``, if it runs or is about to.
     func pauseBody() { state.withLock { $0.pauseBody() }?.cancel() }
 
+    /// Whether the body is still running after a handover or a suspension cancelled it.
+    var isBodyInterrupted: Bool { state.withLock { $0.pause != nil && $0.body != nil } }
+
     /// - Returns: whether to restart the body now. If it is still running, `endBody()` requests the restart.
     func resumeBody() -> Bool {
         state.withLock { state in

@@ -150,6 +150,7 @@ final class InstanceInfo: Sendable {
     /// - Parameter isInTurn: whether a turn makes the request. Only turns may stop an instance that is already ending
     ///   for a move or shutdown; otherwise a cancelled body would stop the child on every move.
     func requestStop(isInTurn: Bool) {
+        if !isInTurn, case .running(let instance) = state.withLock({ $0.stage }), instance.isBodyInterrupted { return }
         let instance = state.withLock { state -> Instance? in
             if case .over = state.stage, !isInTurn { return nil }
             defer { state.stage = .asked(state.epoch) }

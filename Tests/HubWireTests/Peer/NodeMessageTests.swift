@@ -78,6 +78,24 @@ import Testing
         #expect(read == statement)
     }
 
+    @Test("the hubs that a node is stopping travel in a field that released versions skip")
+    func endingHubs() throws {
+        var statement = Statement(life: Life("b", Incarnation(rawValue: 1)), born: .zero)
+        statement.hubs = ["carts", "rooms"]
+        var (plain, ending) = (ByteWriter(), ByteWriter())
+        try plain.statement(statement)
+        statement.endingHubs = statement.hubs
+        try ending.statement(statement)
+        #expect(ending.bytes.dropFirst().starts(with: plain.bytes.dropFirst()))
+        let decoded = try ending.bytes.withUnsafeBytes { memory in
+            var rest = ByteReader(UnsafeRawBufferPointer(rebasing: memory[plain.count...]))
+            try rest.skipExtensionFields()
+            var reader = ByteReader(memory)
+            return try reader.statement()
+        }
+        #expect(decoded == statement)
+    }
+
     @Test("no rumour takes more room than its sender reckons with", arguments: NodeMessageSample.longestRumours)
     func roughBytes(rumour: Rumour) throws {
         var writer = ByteWriter()
