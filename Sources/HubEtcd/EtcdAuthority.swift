@@ -2,26 +2,26 @@
 
 public import HubCore
 
-/// Keeps the book of who owns which child in etcd.
+/// An authority that records the owner of each child in etcd.
 ///
 /// ```swift
 /// $0.authority = .etcd(["http://10.0.0.1:2379", "http://10.0.0.2:2379", "http://10.0.0.3:2379"])
 /// ```
 ///
-/// Each hub of a node has one lease there. A child is one short key, which is deleted when the child is stopped.
+/// Each node holds one lease per hub. Each child has one small key, which is deleted when the child is stopped.
 public struct EtcdAuthority: Authority {
     private let leaseTime: Duration
     private let prefix: String
-    /// One for all leases: it knows which member answers.
+    /// Shared by all leases, because it remembers which member responds.
     private let etcd: Result<EtcdClient, HubError>
 
     /// - Parameters:
-    ///   - endpoints: the client addresses of all members of etcd, as `http://10.0.0.1:2379`.
-    ///   - tls: for `https` addresses whose certificates the system does not trust, or where etcd asks for one of the node.
-    ///   - user: if etcd asks who is there. It needs to read and write what begins with the prefix.
-    ///   - leaseTime: for how long etcd takes a node for alive that says nothing: whole seconds, at least 2. A lost node's
-    ///     children run elsewhere after that time, and a node that does not reach etcd for so long serves no calls.
-    ///   - prefix: what all keys begin with.
+    ///   - endpoints: the client URLs of all etcd members, such as `http://10.0.0.1:2379`.
+    ///   - tls: a private certificate authority or a client certificate for `https` endpoints.
+    ///   - user: the credentials, if etcd requires them. The user needs read and write access to the prefix.
+    ///   - leaseTime: the lease's time to live, in whole seconds and at least 2. A lost node's children restart
+    ///     elsewhere after this time. A node that cannot reach etcd for this long serves no calls.
+    ///   - prefix: the prefix of all keys.
     public init(
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, leaseTime: Duration = .seconds(10),
         prefix: String = "/process-hub/"
@@ -55,7 +55,7 @@ public struct EtcdAuthority: Authority {
 }
 
 extension Authority where Self == EtcdAuthority {
-    /// etcd says who owns a child. See ``EtcdAuthority/init(_:tls:user:leaseTime:prefix:)``.
+    /// Lets etcd decide which node owns a child. See ``EtcdAuthority/init(_:tls:user:leaseTime:prefix:)``.
     public static func etcd(
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, leaseTime: Duration = .seconds(10),
         prefix: String = "/process-hub/"

@@ -5,22 +5,22 @@ public import HubCore
 public import HubStores
 internal import Synchronization
 
-/// Keeps in etcd what is to run, and small states.
+/// A store that keeps desired children and small states in etcd.
 ///
 /// ```swift
 /// $0.store = .etcd(["http://10.0.0.1:2379", "http://10.0.0.2:2379", "http://10.0.0.3:2379"])
 /// ```
 ///
-/// Each record is one key. The transaction that writes it fails if a later version is stored, or if an ``EtcdAuthority``
-/// with the same prefix has granted the child to a later instance.
+/// Each record is one key. A write is rejected if a later version is stored. A state is also rejected if an
+/// ``EtcdAuthority`` with the same prefix has granted the child to a later instance.
 ///
-/// All functions throw when no member of etcd answers, or etcd refuses: for a full disk, say. The hub asks again.
+/// All functions throw if no member responds or etcd returns an error, such as for a full disk. The hub retries.
 public struct EtcdStore: HubStore {
-    /// How many bytes a value may have: etcd takes requests of 1.5 MiB. ``write(_:)`` throws ``HubStores/OversizedRecords`` for
-    /// more, and for what an etcd refuses that has a lower `--max-request-bytes`.
+    /// The maximum size of a value, given etcd's request limit of 1.5 MiB. ``write(_:)`` throws
+    /// ``HubStores/OversizedRecords`` for values above this size, or above a lower `--max-request-bytes`.
     public static let largestValueBytes = 1_500_000
 
-    /// How long a member may take: for the largest request on a busy disk.
+    /// The timeout per member, sized for the largest request on a busy disk.
     private static let patience = Duration.seconds(5)
 
     private final class Hints: Sendable {
@@ -36,10 +36,10 @@ public struct EtcdStore: HubStore {
     private let removal: RemovalLease
 
     /// - Parameters:
-    ///   - endpoints: the client addresses of all members of etcd, as `http://10.0.0.1:2379`.
-    ///   - tls: for `https` addresses whose certificates the system does not trust, or where etcd asks for one of the node.
-    ///   - user: if etcd asks who is there. It needs to read and write what begins with the prefix.
-    ///   - prefix: what all keys begin with. An ``EtcdAuthority`` may have the same.
+    ///   - endpoints: the client URLs of all etcd members, such as `http://10.0.0.1:2379`.
+    ///   - tls: a private certificate authority or a client certificate for `https` endpoints.
+    ///   - user: the credentials, if etcd requires them. The user needs read and write access to the prefix.
+    ///   - prefix: the prefix of all keys. An ``EtcdAuthority`` may use the same one.
     public init(
         _ endpoints: [String], tls: EtcdTLS? = nil, user: EtcdUser? = nil, prefix: String = "/process-hub/"
     ) {
@@ -58,7 +58,7 @@ public struct EtcdStore: HubStore {
         keys = RecordKeys(prefix: prefix, cluster: cluster)
     }
 
-    /// Hubs of several clusters share no records.
+    /// Returns a store whose keys include the cluster name, so clusters share no records.
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore {
         _ = try client.get()
         return EtcdStore(self, for: cluster)
@@ -98,7 +98,7 @@ extension EtcdStore {
             limitBytes: large.reduce(Self.largestValueBytes) { min($0, $1.value.count - 1) }, refused: refused)
     }
 
-    /// What etcd takes in one request. It refuses one that writes a key twice.
+    /// Splits records into batches that fit one request. etcd rejects a transaction that writes a key twice.
     private func batches(of records: [StoredRecord]) -> [ArraySlice<StoredRecord>] {
         var batches: [ArraySlice<StoredRecord>] = []
         var (start, bytes, known) = (0, 0, Set<StoredRecord.Key>())
@@ -119,7 +119,7 @@ extension EtcdStore {
 
     private static let requestBytes = 1_560_000
 
-    /// - Returns: the keys under which a later version stands.
+    /// - Returns: the keys of the records that were rejected as stale.
     private func write(_ batch: ArraySlice<StoredRecord>, to client: EtcdClient) async throws -> [StoredRecord.Key] {
         let lease = batch.contains { $0.value.isEmpty } ? try await removal.id(from: client) : nil
         do {
@@ -138,7 +138,7 @@ extension EtcdStore {
     ) async throws -> [StoredRecord.Key] {
         let versions = batch.map { (key: keys.key($0.key), end: VersionedValue.end(of: $0.version)) }
         let owners = batch.compactMap(fence)
-        // A comparison with a missing key always fails. Guess which keys exist; a failed transaction tells the truth.
+        // Comparing a missing key's value always fails. Guess which keys exist; a failure returns the actual ones.
         var existing = Set(batch.filter { $0.key.part != .child }.map { keys.key($0.key) })
         if hints.hasOwners.load(ordering: .relaxed) { existing.formUnion(owners.map(\.key)) }
         while true {
@@ -157,8 +157,8 @@ extension EtcdStore {
         return try await write(batch[..<middle], lease, to: client) + write(batch[middle...], lease, to: client)
     }
 
-    /// The ownership key of a state's child, and the bound that its value must stay below. The version of a state starts
-    /// with its epoch.
+    /// The ownership key of a state's child, and the bound that its value must stay below. The version of a state
+    /// starts with its epoch.
     private func fence(of record: StoredRecord) -> (key: Data, end: Data)? {
         guard record.key.part == .state, !record.value.isEmpty, let epoch = Epoch(bytes: record.version.prefix(16))
         else { return nil }

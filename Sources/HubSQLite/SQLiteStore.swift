@@ -14,19 +14,19 @@
     /// ```
     ///
     /// It needs the trait `SQLite` of this package, and the system's SQLite (`libsqlite3-dev` on Debian).
-    /// ``HubStores/DirectoryStore`` needs neither and is the faster one; this one is for state that other programs read too.
+    /// ``HubStores/DirectoryStore`` needs neither and is faster. Use SQLite if other programs read the records too.
     public struct SQLiteStore: HubStore {
         private let database: any DatabaseWriter
 
-        /// Opens the file, or makes it.
+        /// Opens or creates the database file.
         public init(_ path: String) throws {
             let pool = try DatabasePool(path: path)
-            // With less, a power cut may take what was written last.
+            // With a lower setting, a power failure may lose the last writes.
             try pool.writeWithoutTransaction { try $0.execute(sql: "pragma synchronous = full") }
             try self.init(pool)
         }
 
-        /// Uses the database that the program has. Whether records outlive a power cut depends on its `pragma synchronous`.
+        /// Uses an existing database. Its `pragma synchronous` decides whether records survive a power failure.
         public init(_ database: any DatabaseWriter) throws {
             self.database = database
             try database.write { database in

@@ -8,12 +8,12 @@
     internal import Darwin
 #endif
 
-// Byte for byte, these take long in a debug build.
+// These use `memcmp`, because bytewise loops are slow in debug builds.
 
 extension [UInt8] {
     func isSame(as other: [UInt8]) -> Bool { count == other.count && order(beside: other[...]) == 0 }
 
-    /// Below zero if it stands before the other one, above if behind.
+    /// Negative if this array sorts before `other`, positive if after.
     func order(beside other: ArraySlice<UInt8>) -> Int {
         withUnsafeBytes { left in
             other.withUnsafeBytes { right in

@@ -2,51 +2,51 @@
 
 public import HubCore
 
-/// Where a hub keeps what is to outlive its nodes: which children run, and the states of those that conform to `Handover`.
+/// Durable storage for a hub's desired children, and for the states of those that conform to `Handover`.
 ///
-/// ``DirectoryStore`` needs nothing but a disk. A store of your own has three functions, each one statement of a database:
+/// ``DirectoryStore`` needs only a disk. A custom store implements three functions, each with one SQL statement:
 ///
 /// ```sql
 /// create table hub_records (
-///     hub text collate "C", part text collate "C", child text collate "C", version bytea not null, value bytea not null,
-///     primary key (hub, part, child));
+///     hub text collate "C", part text collate "C", child text collate "C",
+///     version bytea not null, value bytea not null, primary key (hub, part, child));
 /// ```
 ///
-/// A function that throws is called again after a while; meanwhile the hub goes on. So is one that takes more than 15 seconds,
-/// whose task is cancelled. ``check()`` tries a store.
+/// If a function throws, the hub keeps running and retries later. A call that takes more than 15 seconds is cancelled
+/// and retried. Test your store with ``check()``.
 public protocol HubStore: Sendable {
-    /// Whether all nodes read what each of them wrote, as in a database. The directory of a node is its own: then nodes
-    /// ask each other.
+    /// Whether every node sees the other nodes' writes, as with a database server. If not, as with a local directory,
+    /// nodes query each other.
     var isShared: Bool { get }
 
-    /// The store as the hubs of one cluster use it; asked when a hub is made. By default clusters that use the same store share the
-    /// records of hubs that have the same name.
+    /// Returns the store to use for a cluster; called when a hub is created. By default, clusters that use the same
+    /// store share the records of hubs with the same name.
     ///
-    /// - Throws: ``HubError`` for settings that cannot work, with which the hub is not made.
+    /// - Throws: ``HubError`` for invalid settings, which fails the hub's initializer.
     func store(for cluster: ClusterName) throws(HubError) -> any HubStore
 
-    /// Keeps records, and returns once they outlive a crash.
+    /// Writes records, and returns once they are durable.
     ///
-    /// A record takes the place of the one of its key, unless that has a higher ``StoredRecord/version``: the later one is from a
-    /// later activation of the child, and whoever still writes under an earlier one is cut off from the rest of the cluster.
+    /// A record replaces the stored one with its key, unless that has a higher ``StoredRecord/version``. This keeps a
+    /// partitioned node from overwriting the state of a later activation.
     ///
-    /// - Returns: the keys of the records that were refused for that.
-    /// - Throws: ``OversizedRecords`` once all others are kept, if some are too large for this store: they are not written again.
-    ///   After any other error all are.
+    /// - Returns: the keys of the records that were rejected as stale.
+    /// - Throws: ``OversizedRecords`` if some records are too large, after writing the rest. The hub does not retry
+    ///   that write. After any other error it retries all records.
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key>
 
-    /// The records of these keys, in any order, without those that are not there.
+    /// Returns the records for these keys, in any order, omitting missing ones.
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord]
 
-    /// The records of one hub whose part is ``StoredRecord/Part/child``, in the order of their children's UTF-8 bytes.
+    /// Lists a hub's ``StoredRecord/Part/child`` records, sorted by the UTF-8 bytes of their child ids.
     ///
     /// - Parameters:
     ///   - hub: the hub whose records are listed.
-    ///   - last: where the page before this one ended; `nil` for the first.
-    ///   - limit: how many may come at most. An empty page is the end.
+    ///   - last: the last id of the previous page; `nil` for the first page.
+    ///   - limit: the maximum number of records. An empty page ends the list.
     func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
 
-    /// Like ``children(of:after:limit:)``, for the part ``StoredRecord/Part/state``. End a page early at a few megabytes.
+    /// Like ``children(of:after:limit:)``, for ``StoredRecord/Part/state``. End a page early at a few megabytes.
     ///
     /// Only a store that is not shared needs this: its node copies the states to other members. By default it throws.
     func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
@@ -61,7 +61,7 @@ extension HubStore {
     }
 }
 
-/// What a store keeps under one key.
+/// A versioned value in a store.
 public struct StoredRecord: Hashable, Sendable {
     public struct Key: Hashable, Sendable {
         public let hub: HubID
@@ -76,19 +76,19 @@ public struct StoredRecord: Hashable, Sendable {
     }
 
     public enum Part: String, Hashable, Sendable, CaseIterable {
-        /// Whether the child is to run, and what it is made from. Read when a node starts.
+        /// The child's specification and whether it should run. Read when a node starts.
         case child
-        /// The state of the child, read when it begins.
+        /// The child's state. Read when the child starts.
         case state
-        /// What nodes know of their hub.
+        /// Hub metadata, such as the members that a node last knew.
         case hub
     }
 
     public let key: Key
-    /// At most 32 bytes. The higher of two is the one that comes later in lexicographic order.
+    /// At most 32 bytes, compared lexicographically.
     public let version: [UInt8]
-    /// At most 64 MiB and a little. Empty: there is nothing any more. Such a record keeps earlier ones out; a store may delete it
-    /// after 30 days.
+    /// At most 64 MiB plus a small overhead. An empty value is a tombstone, which still rejects earlier versions. A
+    /// store may delete a tombstone after 30 days.
     public let value: [UInt8]
 
     public init(key: Key, version: [UInt8], value: [UInt8]) {

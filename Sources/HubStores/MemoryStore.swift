@@ -3,7 +3,7 @@
 public import HubCore
 internal import Synchronization
 
-/// A store for tests: what it keeps ends with the program. Hubs that have the same one share it.
+/// An in-memory store for tests. Hubs that use the same instance share it.
 public final class MemoryStore: HubStore {
     private let records = Mutex<[StoredRecord.Key: StoredRecord]>([:])
 

@@ -2,13 +2,13 @@
 
 internal import HubCore
 
-/// What a store throws that has no room for some records, however often they come. It has kept the others of the write.
+/// The error for records that exceed a store's size limit. The rest of the write has been applied.
 public struct OversizedRecords: Error, Hashable, Sendable, CustomStringConvertible {
-    /// How many bytes the value of each has.
+    /// The value size of each oversized record, in bytes.
     public let sizes: [StoredRecord.Key: Int]
-    /// How many a value may have.
+    /// The maximum value size.
     public let limitBytes: Int
-    /// Of the others, those that were refused for their version.
+    /// The other records of the write that were rejected as stale.
     public let refused: Set<StoredRecord.Key>
 
     public init(sizes: [StoredRecord.Key: Int], limitBytes: Int, refused: Set<StoredRecord.Key> = []) {
@@ -23,7 +23,7 @@ public struct OversizedRecords: Error, Hashable, Sendable, CustomStringConvertib
         return "\(largest.map { text(of: $0.key.child, $0.value) } ?? "")\(others)"
     }
 
-    /// Why a record was not kept; `nil` if it was not for its size.
+    /// The error message for a record; `nil` unless it was oversized.
     package func reason(for key: StoredRecord.Key) -> String? { sizes[key].map { text(of: key.child, $0) } }
 
     private func text(of child: ChildID, _ bytes: Int) -> String {

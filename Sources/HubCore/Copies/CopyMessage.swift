@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What nodes tell each other about the copies of a hub's children.
+/// A replication message between members of a hub.
 package enum CopyMessage: Hashable, Sendable {
-    /// The sender keeps copies of these kinds. `asks`: and wants to know whether the receiver does.
+    /// The sender keeps copies of these kinds. If `asks`, the receiver replies with its own.
     case keeps([ProcessKind], asks: Bool)
-    /// Hold this state of the child, which runs on the sender: the one of this number under its epoch.
+    /// Asks the receiver to hold a snapshot of a child that runs on the sender.
     case state(ChildID, FoundCopy)
-    /// The sender holds it.
+    /// Acknowledges a snapshot.
     case held(ChildID, Epoch, number: UInt64)
-    /// These run on the sender, which needs no copies of them there.
+    /// These children run on the sender, which no longer needs the receiver's copies.
     case dropped([ChildID])
-    /// The sender holds copies of these that an earlier host gave it, or of which it has not heard for long.
+    /// The sender holds copies of these children that came from an earlier host or have had no recent update.
     case holds([ChildID])
-    /// These are about to begin on the sender: who has a copy?
+    /// Requests copies of children that are about to start on the sender.
     case wanted([ChildID])
     case found(ChildID, FoundCopy)
-    /// The sender has no copies of these: it was asked, or dropped them because it takes the children for stopped.
+    /// The sender has no copies of these children. Sent in reply to `wanted`, or after dropping them as stopped.
     case lacks([ChildID])
     case store(StoreMessage)
 }
@@ -23,11 +23,11 @@ package enum CopyMessage: Hashable, Sendable {
 /// The state of a child that a node kept for another one.
 package struct FoundCopy: Hashable, Sendable {
     package var state: HandedState
-    /// Counts the states that its activation gave.
+    /// The snapshot's sequence number within its activation.
     package var number: UInt64
-    /// Since it was given.
+    /// The time since the snapshot was taken.
     package var age: Duration
-    /// What the child is made from, if it may sleep: whoever wakes it knows nothing else of it.
+    /// The specification of a child that may sleep, which is needed to wake it.
     package var child: Child?
 
     package init(state: HandedState, number: UInt64, age: Duration = .zero, child: Child? = nil) {
@@ -37,7 +37,7 @@ package struct FoundCopy: Hashable, Sendable {
         self.child = child
     }
 
-    /// What a stop under this stamp leaves: whatever was kept of the child before counts for nothing.
+    /// A tombstone that supersedes all states from before the stop.
     package static func erased(at stop: Stamp) -> FoundCopy {
         let epoch = Epoch(stop)
         let gate = GateCopy(epoch: epoch, version: 0, since: epoch)
@@ -46,10 +46,10 @@ package struct FoundCopy: Hashable, Sendable {
 
     package var isErased: Bool { number == .max && !hasState }
 
-    /// A kind without state has instances elsewhere, and nothing to tell them.
+    /// `false` for a tombstone, and for a kind whose replicas receive no state.
     package var hasState: Bool { state.stateVersion > 0 }
 
-    /// Whether it is the later one of two: of the later activation, then the one given last.
+    /// Compares by epoch, then by snapshot number.
     package func isNewer(than other: FoundCopy) -> Bool {
         state.gate.epoch == other.state.gate.epoch ? number > other.number : state.gate.epoch > other.state.gate.epoch
     }

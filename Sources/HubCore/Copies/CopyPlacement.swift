@@ -11,13 +11,13 @@ package struct CopyPlacement: Sendable {
     private var members: [Member] = []
     /// The names of all members.
     package private(set) var present: Set<NodeName> = []
-    /// The members that take something new.
+    /// The members that accept new copies.
     private var candidates: PlacementView
     /// Members that said that they keep copies, and of which kinds.
     package private(set) var keepers: [NodeName: Set<ProcessKind>] = [:]
-    /// Until when each member counts as one without having said so.
+    /// Until when each new member is assumed to keep copies without having announced it.
     private var presumed: [NodeName: Instant] = [:]
-    /// Members that fell silent, and until when answers wait for them at least.
+    /// Unreachable members, and the earliest time at which replies stop waiting for them.
     private var silent: [NodeName: Instant] = [:]
     /// Whether this side of the cluster may run children.
     package var hasQuorum = true
@@ -30,7 +30,7 @@ package struct CopyPlacement: Sendable {
         self.node = node
         self.kinds = kinds
         self.strategy = strategy
-        // Of a strategy whose answers are recorded another one may come each time.
+        // A strategy whose decisions are recorded need not be deterministic.
         self.distribution = distribution.decidedBy == .leader ? RendezvousHashing() : distribution
         self.margin = margin
         candidates = PlacementView(version: 0, node: node, members: [])
@@ -38,7 +38,7 @@ package struct CopyPlacement: Sendable {
 
     /// The members changed.
     ///
-    /// - Returns: those that are new and hold nothing, and when holders are to be chosen once more.
+    /// - Returns: the new members, which hold no copies, and the times at which to recompute holders.
     package mutating func see(_ view: MemberView, at now: Instant) -> (new: [NodeName], changes: [Instant]) {
         let lives = Set(members.map(\.incarnation))
         let new = view.members.filter { $0.name != node && !lives.contains($0.incarnation) }.map(\.name)
@@ -61,19 +61,19 @@ package struct CopyPlacement: Sendable {
         return (new, changes.sorted())
     }
 
-    /// A member says of which kinds it keeps copies.
+    /// Records the kinds that a member keeps copies of.
     ///
-    /// - Returns: whether that is news.
+    /// - Returns: whether they changed.
     package mutating func note(_ peer: NodeName, keeps kinds: Set<ProcessKind>) -> Bool {
         keepers.updateValue(kinds, forKey: peer) != kinds
     }
 
-    /// On how many nodes the child should be, its host among them.
+    /// The desired number of instances, including the host's.
     package func copies(of child: Child) -> Int { strategy.copies(of: child, in: candidates) }
 
-    /// The nodes that are to have a child which runs on `host`, but for that one.
+    /// The nodes other than `host` that should hold a copy of a child.
     ///
-    /// - Parameter least: how many nodes are to have it, whatever the strategy says.
+    /// - Parameter least: the minimum number of nodes including `host`, regardless of the strategy.
     package func nodes(of child: Child, besides host: NodeName, atLeast least: Int = 1, at now: Instant) -> [NodeName] {
         var able = candidates
         able.members = candidates.members.filter { $0.name == host || keeps($0.name, child.kind, at: now) }
@@ -90,12 +90,12 @@ package struct CopyPlacement: Sendable {
 
     private func keeps(_ member: NodeName, _ kind: ProcessKind, at now: Instant) -> Bool {
         if let known = member == node ? kinds : keepers[member] { return known.contains(kind) }
-        // What is answered before it has said so is to be on two nodes too.
+        // Calls acknowledged before the member's announcement must be replicated too.
         return presumed[member].map { now < $0 } ?? false
     }
 
-    /// Former members that answers still wait for. One that fell silent may be on the side that goes on, with the copy that it
-    /// has: this side does without it only once it is sure of its own quorum.
+    /// Former members that replies still wait for. An unreachable member may be on the surviving side of a partition
+    /// and promote its copy, so this side drops it only once its own quorum is certain.
     package func awaited(at now: Instant) -> Set<NodeName> {
         Set(silent.filter { now < $0.value || !hasQuorum }.keys)
     }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Looks for the best copy of a child that begins after its host was lost, or after it failed: every member is asked, for any
-/// of them may have the newest.
+/// Finds the best copy of a child that restarts after a failure or the loss of its host. Every member is asked, because
+/// any of them may have the newest.
 package struct CopySearch: Hashable, Sendable {
     private var unheard: Set<NodeName>
-    /// Also what is left of a stop.
+    /// May be a tombstone.
     private var latest: FoundCopy?
-    /// Nobody who was asked left without a word.
+    /// `false` if a member left or timed out without replying.
     package private(set) var isComplete = true
-    /// Copies of before count for nothing: the child was stopped since, and started anew.
+    /// Older copies are ignored: the child has been stopped and started again since.
     private let since: Stamp
     private var givenUp = 0
 
@@ -17,7 +17,7 @@ package struct CopySearch: Hashable, Sendable {
         self.since = since
     }
 
-    /// The newest that holds a state; `nil` also if the child was stopped after it.
+    /// The newest state; `nil` if there is none or the child was stopped after it.
     package var best: FoundCopy? { latest.flatMap { $0.hasState ? $0 : nil } }
     /// How many members have not answered, including those that were given up on.
     package var silent: Int { unheard.count + givenUp }
@@ -33,7 +33,7 @@ package struct CopySearch: Hashable, Sendable {
         latest = copy
     }
 
-    /// Who is no member any more will not answer.
+    /// Stops waiting for nodes that are no longer members.
     package mutating func see(_ members: Set<NodeName>) {
         if !unheard.isSubset(of: members) { isComplete = false }
         unheard.formIntersection(members)
@@ -44,7 +44,7 @@ package struct CopySearch: Hashable, Sendable {
     /// - Parameter isReplicated: every stored state is believed to be on two current members.
     package func isInconclusive(isReplicated: Bool) -> Bool { silent > (isReplicated || latest != nil ? 1 : 0) }
 
-    /// Nobody waits any longer.
+    /// Stops waiting for all remaining members.
     package mutating func giveUp() {
         if !unheard.isEmpty { isComplete = false }
         givenUp += unheard.count

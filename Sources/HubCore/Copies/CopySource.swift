@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The half of replication that lies where a child runs: when its state is taken, which nodes get it, and which answers may
-/// leave because all of them have it.
+/// The sending side of replication. It decides when to take a snapshot, which nodes get it, and which replies may be
+/// sent because all replicas have acknowledged it.
 ///
-/// Each node has one state on its way at a time: who is slow gets the newest next, and not all in between.
+/// Each node has one snapshot in flight at a time. A slow node skips to the newest.
 package struct CopySource: Hashable, Sendable {
-    /// What is to be done now.
+    /// The actions to perform now.
     package struct Step: Hashable, Sendable {
         /// Take the state; ``CopySource/took(_:at:)`` or ``CopySource/notTaken(at:)`` answers.
         package var takes = false
-        /// Send the newest state there.
+        /// The nodes to send the newest state to.
         package var receivers: [NodeName] = []
-        /// Their copies are not needed any more.
+        /// The nodes whose copies are no longer needed.
         package var dismissed: [NodeName] = []
         /// When to ask again.
         package var wake: Instant?
@@ -30,7 +30,7 @@ package struct CopySource: Hashable, Sendable {
 
     private struct Holder: Hashable, Sendable {
         let node: NodeName
-        /// It stays until those that are to have a copy have one.
+        /// An unwanted holder is kept until all wanted holders have a copy.
         var isWanted = true
         var held: Taken?
         var sent: Taken?
@@ -40,7 +40,7 @@ package struct CopySource: Hashable, Sendable {
     private let interval: Duration
     /// The turns that had finished when the state changed last.
     package private(set) var version: UInt64
-    /// The turns whose effects all copies had at some time: no synchronous answer tells of a later one.
+    /// The highest version that all copies have held. No synchronous reply reflects a later one.
     package private(set) var confirmed: UInt64
     private var unanswered: UInt64 = 0
     private var taken: Taken?
@@ -50,7 +50,7 @@ package struct CopySource: Hashable, Sendable {
     private var holders: [Holder] = []
 
     /// - Parameters:
-    ///   - interval: between two states; none if each answer waits for its own.
+    ///   - interval: the time between snapshots; zero for synchronous replication.
     ///   - version: the turns that had finished when the activation began.
     package init(every interval: Duration, version: UInt64) {
         self.interval = interval
@@ -63,21 +63,21 @@ package struct CopySource: Hashable, Sendable {
 
     package func isHolder(_ node: NodeName) -> Bool { holders.contains { $0.node == node } }
 
-    /// Whether each node that is to have a copy has one in which so many turns had finished.
+    /// Whether every wanted holder has acknowledged at least this version.
     package func isHeld(_ version: UInt64) -> Bool {
         holders.allSatisfy { !$0.isWanted || ($0.held.map { $0.version >= version } ?? false) }
     }
 }
 
-// MARK: - What happens
+// MARK: - Events
 
 extension CopySource {
     /// A turn ended that may have changed the state.
     package mutating func turnEnded(_ version: UInt64) { self.version = max(self.version, version) }
 
-    /// The nodes that are to have copies changed.
+    /// Sets the nodes that should hold copies.
     ///
-    /// - Parameter awaited: former members that answers go on waiting for, if they did.
+    /// - Parameter awaited: former members that replies keep waiting for.
     package mutating func choose(_ nodes: [NodeName], present: Set<NodeName>, awaited: Set<NodeName> = []) {
         holders.removeAll { !present.contains($0.node) && !awaited.contains($0.node) }
         for place in holders.indices where !awaited.contains(holders[place].node) {
@@ -86,15 +86,15 @@ extension CopySource {
         for node in nodes where !isHolder(node) { holders.append(Holder(node: node)) }
     }
 
-    /// A node has a copy from an earlier host. If it is not to have one, it is dismissed once the others do.
+    /// Records a copy from an earlier host. If unwanted, it is dismissed once the wanted holders have theirs.
     package mutating func inherit(_ node: NodeName) {
         if !isHolder(node) { holders.append(Holder(node: node, isWanted: false)) }
     }
 
-    /// The state was taken after so many turns.
+    /// Records a snapshot taken after `version` turns.
     ///
-    /// - Parameter isNews: whether it is another one than before.
-    /// - Returns: its number.
+    /// - Parameter isNews: whether it differs from the previous snapshot.
+    /// - Returns: the snapshot's number.
     package mutating func took(_ version: UInt64, isNews: Bool = true, at now: Instant) -> UInt64 {
         isTaking = false
         takeFrom = now.advanced(by: interval)
@@ -103,13 +103,13 @@ extension CopySource {
         return lastNumber
     }
 
-    /// The process moves, or did not come to rest.
+    /// The snapshot failed, for example because the process is moving or busy.
     package mutating func notTaken(at now: Instant) {
         isTaking = false
         takeFrom = now.advanced(by: max(interval, Limits.copyRetry))
     }
 
-    /// A node has the state of this number. That may be a later one than was to be sent: the newest always goes.
+    /// Records an acknowledgement. Its number may be higher than scheduled, because the newest state is always sent.
     package mutating func held(_ number: UInt64, by node: NodeName) {
         guard let place = holders.firstIndex(where: { $0.node == node }), let sent = holders[place].sent,
             sent.number <= number
@@ -118,27 +118,27 @@ extension CopySource {
         holders[place].sent = nil
     }
 
-    /// The answers that waited were failed: their turns count as confirmed only once a later one is.
+    /// The waiting replies have failed. Their turns count as confirmed only once a later turn is.
     package mutating func answersFailed() { unanswered = version }
 
-    /// What is on its way to a node may not arrive.
+    /// Schedules a resend, because a snapshot in flight to the node may be lost.
     ///
-    /// - Parameter isNew: it is another process, and has nothing of what the former held.
+    /// - Parameter isNew: whether the node has also lost its copy, as a new incarnation has.
     package mutating func linked(_ node: NodeName, isNew: Bool) {
         guard let place = holders.firstIndex(where: { $0.node == node }) else { return }
         holders[place].sent = nil
         if isNew { holders[place].held = nil }
     }
 
-    /// The process goes on under another epoch, or merged another state into its own: whoever has a state of before has none.
+    /// Invalidates all copies, for example after a new epoch or a merge.
     package mutating func renewed() {
         taken = nil
         for place in holders.indices { (holders[place].held, holders[place].sent) = (nil, nil) }
     }
 
-    // MARK: What follows
+    // MARK: Actions
 
-    /// - Parameter isRestless: the process also changes while nobody calls it.
+    /// - Parameter isRestless: whether the state can change without calls.
     package mutating func next(isRestless: Bool = false, at now: Instant) -> Step {
         var step = Step()
         let held = holders.lazy.filter(\.isWanted).map { $0.held?.version ?? 0 }.min() ?? version

@@ -5,9 +5,9 @@ package struct CopyVault: Hashable, Sendable {
     package struct Kept: Hashable, Sendable {
         package var copy: FoundCopy
         package var host: NodeName
-        /// When it came.
+        /// When the copy arrived.
         package var since: Instant
-        /// When its host was last heard of it.
+        /// When the host last sent the copy or was asked about it.
         package var heard: Instant
 
         package var epoch: Epoch { copy.state.gate.epoch }
@@ -34,7 +34,7 @@ package struct CopyVault: Hashable, Sendable {
         return true
     }
 
-    /// The same for a state that its host sends, and may answer callers for if it is kept.
+    /// Keeps a state from its host, unless that host was superseded. The host may then acknowledge calls.
     ///
     /// - Parameter route: where the child runs, as far as this node knows.
     package mutating func receive(
@@ -51,7 +51,7 @@ package struct CopyVault: Hashable, Sendable {
         return keep(copy, of: child, from: host, at: now)
     }
 
-    /// A node says that the copy is not needed. That counts if it came from there, or the child has gone on there since.
+    /// Drops a copy at a peer's request, if the peer sent it or has taken the child over since.
     ///
     /// - Returns: whether it is dropped.
     package mutating func dismiss(_ child: ChildID, by peer: NodeName, route: Route?, at now: Instant) -> Bool {
@@ -64,14 +64,14 @@ package struct CopyVault: Hashable, Sendable {
         return true
     }
 
-    /// Of a copy that is later than any activation this node knows: whether it would have heard of that one by now, had it lived.
+    /// For a copy newer than any known activation: whether that activation would be known by now if it were alive.
     private func isAbandoned(_ kept: Kept, at now: Instant) -> Bool {
         kept.since.duration(to: now) >= Limits.copyResend
     }
 
-    /// The copy as somebody else gets it, with its age.
+    /// The copy to return to a search, with its current age.
     ///
-    /// - Parameter own: the last state of an instance on this node; the newer of the two counts.
+    /// - Parameter own: the last state of a local instance. The newer of the two is returned.
     package func found(_ child: ChildID, own: FoundCopy? = nil, at now: Instant) -> FoundCopy? {
         guard let kept = all[child], own.map(kept.copy.isNewer) ?? true else { return own }
         var copy = kept.copy
@@ -81,7 +81,7 @@ package struct CopyVault: Hashable, Sendable {
 
     package mutating func drop(_ child: ChildID) { all[child] = nil }
 
-    /// Children of which nothing was heard for so long, in order; each is named again only after as long.
+    /// The children without an update for `time`, sorted. Resets their timers.
     package mutating func takeUnheard(since time: Duration, at now: Instant) -> [ChildID] {
         let due = all.filter { $0.value.heard.duration(to: now) >= time }.map(\.key).sorted()
         for child in due { all[child]?.heard = now }

@@ -1,27 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Decides on how many nodes a child has an instance, and which of these work.
+/// Decides how many nodes have an instance of a child, and which instances are active.
 ///
-/// One of them is called, and runs wherever the hub's distribution says; the others are its copies, on the nodes that would own it
-/// next. The built-in ones are ``single``, ``replicated(_:model:signal:)`` and ``everywhere(model:signal:)``.
+/// The primary instance receives calls and is placed by the hub's distribution. The replicas run on the nodes that
+/// would own the child next. The built-in strategies are ``single``, ``replicated(_:model:signal:)`` and
+/// ``everywhere(model:signal:)``.
 ///
-/// A value that only answers questions: the same on all members, and each time.
+/// A strategy must be pure: it gives the same answers on all members, every time.
 public protocol RedundancyStrategy: Sendable {
     /// Registered with the hub for as long as it uses the strategy; none by default.
     var hooks: [Hook] { get }
-    /// Of which roles processes are told by ``RoleSignal``; of all by default.
+    /// The roles that processes are notified of, as a ``RoleSignal``; all by default.
     var signal: RoleSignal { get }
 
-    /// On how many nodes the child has an instance, the one that is called among them. Where there are fewer nodes, it is on
-    /// all of them, and more are made when nodes come.
+    /// The number of instances, including the primary. With too few nodes, each gets one, and more instances are
+    /// created as nodes join.
     func copies(of child: Child, in view: PlacementView) -> Int
 
-    /// Which of a child's instances work: these run their bodies and take calls of ``Role/active`` processes. By default only
-    /// the one that is called.
+    /// The nodes whose instances run their bodies and receive calls for ``Role/active`` processes. By default only the
+    /// primary is active.
     ///
     /// - Parameters:
     ///   - child: the child whose instances these are.
-    ///   - hosts: the nodes that have one, that of the called one first; it works whatever the answer.
+    ///   - hosts: the nodes with an instance, starting with the primary, which is always active.
     func active(of child: ChildID, among hosts: [NodeName]) -> Set<NodeName>
 }
 
@@ -31,7 +32,7 @@ extension RedundancyStrategy {
     public func active(of child: ChildID, among hosts: [NodeName]) -> Set<NodeName> { Set(hosts.prefix(1)) }
 }
 
-/// Of which roles a process is told when it begins and when its role changes.
+/// The roles that a process is notified of when it starts and when its role changes.
 public enum RoleSignal: Hashable, Sendable, CaseIterable {
     case none, active, passive, all
 
@@ -45,11 +46,11 @@ public enum RoleSignal: Hashable, Sendable, CaseIterable {
     }
 }
 
-/// What the copies of a child do while all is well.
+/// How a child's replicas behave in normal operation.
 public enum RedundancyModel: Hashable, Sendable, CaseIterable {
-    /// One instance works, the others wait to take its place.
+    /// One instance is active, and the others wait to take over.
     case activePassive
-    /// All of them work, each for itself: they share no state.
+    /// All instances are active and share no state.
     case activeActive
 }
 
@@ -85,16 +86,16 @@ extension RedundancyStrategy where Self == SingleInstance {
 
 extension RedundancyStrategy where Self == ReplicatedInstances {
     /// - Parameters:
-    ///   - copies: on how many nodes each child has an instance, the one that is called among them.
+    ///   - copies: the number of instances of each child, including the primary.
     ///   - model: whether one instance is active, or all are.
-    ///   - signal: of which roles processes are told.
+    ///   - signal: the roles that processes are notified of.
     public static func replicated(
         _ copies: Int = 2, model: RedundancyModel = .activePassive, signal: RoleSignal = .all
     ) -> ReplicatedInstances {
         ReplicatedInstances(copies, model: model, signal: signal)
     }
 
-    /// On every member.
+    /// Runs an instance of each child on every member.
     public static func everywhere(
         model: RedundancyModel = .activePassive, signal: RoleSignal = .all
     ) -> ReplicatedInstances {

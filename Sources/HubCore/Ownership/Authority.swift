@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Who grants ownership of a hub's children, so that at any moment one node at most owns each of them.
+/// Grants ownership of a hub's children, so that each has at most one owner at any time.
 ///
-/// By default nobody does: a node owns what it begins, and while nodes do not see each other two may begin the same child. The
-/// product `HubEtcd` has an authority that keeps its book in etcd. One of your own needs a place that all nodes reach, where what
-/// is written depends on what stands there.
+/// By default a hub has no authority, and two nodes may start the same child during a partition. The product `HubEtcd`
+/// provides one on etcd. A custom authority needs storage that all nodes can reach and that supports conditional
+/// writes.
 ///
-/// Nothing here needs to be quick or sure. An answer that comes late counts as none, and what ends with an error or never
-/// is asked again.
+/// Requests may be slow or fail. The hub ignores late answers, and retries after an error or a timeout.
 public protocol Authority: Sendable {
-    /// Looks whether its settings can work, before anything is asked. Does nothing by default.
+    /// Checks the settings before the first request. Does nothing by default.
     ///
-    /// - Throws: ``HubError``, with which the hub is not made.
+    /// - Throws: ``HubError``, which fails the hub's initializer.
     func validate() throws(HubError)
 
-    /// Begins a lease: what a node owns in a hub ends with it.
+    /// Acquires a lease. When the lease ends, the node loses ownership of its children in the hub.
     ///
-    /// Asked when the hub begins on the node, and again whenever a lease has ended.
+    /// Called when the hub starts on the node, and again whenever a lease has ended.
     func lease(for hub: HubID, in cluster: ClusterName, to node: NodeName) async throws -> any OwnershipLease
 }
 
@@ -24,37 +23,37 @@ extension Authority {
     public func validate() throws(HubError) {}
 }
 
-/// What a node owns in one hub, for as long as it renews that.
+/// A node's renewable right to own children in one hub.
 ///
-/// All requests may come at the same time, and may overtake each other.
+/// Requests may be concurrent and may be reordered.
 public protocol OwnershipLease: Sendable {
-    /// Keeps the lease from ending.
+    /// Extends the lease.
     ///
-    /// - Returns: how long it holds for certain, counted from the call; `nil` if it has ended for good.
+    /// - Returns: how long the lease is guaranteed to last from the start of this call; `nil` if it has ended.
     func renew() async throws -> Duration?
 
-    /// Says for each claim whether it is granted.
+    /// Grants or refuses each claim.
     ///
-    /// A claim is granted under three conditions:
-    /// - Its epoch is above all that were ever granted for the child, or released by anybody. What was granted last may be
-    ///   claimed once more, also under a later lease of the node.
-    /// - The child is nobody's: it was released or its owner's lease has ended; or it is this lease's own; or it was granted
-    ///   last to the claim's ``OwnershipClaim/predecessor``.
+    /// A claim is granted if all three conditions hold:
+    /// - Its epoch is above every epoch granted for the child or released by any node. The latest grant may be claimed
+    ///   again, even under a later lease of the node.
+    /// - The child is available: it has no owner, its owner's lease has ended, this lease owns it, or it was last
+    ///   granted to the claim's ``OwnershipClaim/predecessor``.
     /// - This lease has not ended.
     ///
     /// - Returns: an answer for each claim, in their order.
     func claim(_ claims: [OwnershipClaim]) async throws -> [OwnershipAnswer]
 
-    /// These activations are over. Their children are free, unless they were granted to somebody else since.
+    /// Frees the children of ended activations, unless they have been granted again since.
     func release(_ claims: [OwnershipClaim]) async throws
 
-    /// The node leaves and runs nothing more: whoever takes over need not wait.
+    /// Revokes the lease after the node has stopped its children, so other nodes can take over immediately.
     func end() async
 
     /// Reports changes of ownership until the task is cancelled. Does nothing by default.
     ///
-    /// Reports are hints and may be lost. They let a refused claim be retried before its ``OwnershipAnswer/taken(for:)``
-    /// has passed, and let a node notice a revoked lease before its next renewal.
+    /// Reports are hints and may be lost. They let a refused claim be retried before its
+    /// ``OwnershipAnswer/taken(for:)`` has passed, and let a node notice a revoked lease before its next renewal.
     func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async
 }
 
@@ -70,12 +69,12 @@ public enum OwnershipChange: Hashable, Sendable {
     case leaseEnded
 }
 
-/// The wish of one activation to own its child.
+/// An activation's request to own its child.
 public struct OwnershipClaim: Hashable, Sendable {
     public var child: ChildID
-    /// Of the activation: no other one of the child has the same.
+    /// The activation's epoch, which is unique for the child.
     public var epoch: Epoch
-    /// The activation that gave the child to this one, and does nothing more for it; `nil` if none did.
+    /// The activation that handed the child over and no longer serves it, if any.
     public var predecessor: Epoch?
 
     public init(child: ChildID, epoch: Epoch, predecessor: Epoch? = nil) {
@@ -87,11 +86,11 @@ public struct OwnershipClaim: Hashable, Sendable {
     package var instance: InstanceID { InstanceID(child: child, epoch: epoch) }
 }
 
-/// What is said to a claim.
+/// An authority's answer to a claim.
 public enum OwnershipAnswer: Hashable, Sendable {
     case granted
-    /// Somebody else owns the child. There is no use in asking again before so much time has passed.
+    /// Another node owns the child. Retry after this duration.
     case taken(for: Duration)
-    /// This epoch, which is higher, was granted or released before: the child may be claimed again under one above it.
+    /// This epoch was already granted or released. Retry with a higher one.
     case outdated(by: Epoch)
 }

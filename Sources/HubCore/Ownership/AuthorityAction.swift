@@ -2,30 +2,29 @@
 
 /// Who grants the ownership of a hub's children.
 package enum AuthorityKind: UInt8, Hashable, Sendable, CaseIterable {
-    /// Nobody but the node itself: it owns whatever it begins.
+    /// No authority: a node owns every child that it starts.
     case local = 0
-    /// An ``Authority``. It is asked by an effect, and its answer is an event that may come late, for several questions at once,
-    /// or be a refusal.
+    /// An ``Authority``. Requests are effects. Answers are events, which may be late, batched or refusals.
     case asked = 1
 }
 
-/// What ownership asks of an ``Authority``.
+/// A request to an ``Authority``.
 package enum AuthorityAction: Hashable, Sendable {
-    /// May these activations begin here?
+    /// Asks for permission to start these activations on this node.
     case claim([OwnershipClaim])
-    /// These activations are over, or gave their children away.
+    /// These activations have ended or handed their children over.
     case release([OwnershipClaim])
 }
 
 package enum AuthorityAnswer: Hashable, Sendable {
     case granted([InstanceID])
-    /// They are somebody else's, for so long at least: what has begun ends, what has not may be tried again then.
+    /// Another node owns the children. Running instances must end; pending ones may retry after `wait`.
     case refused([InstanceID], wait: Duration)
-    /// An activation of this later epoch was granted before: they may be claimed again under a higher one.
+    /// This later epoch was already granted. The claims may be retried with a higher one.
     case outdated([InstanceID], by: Epoch)
-    /// Nothing may be activated until the authority is back, and what is active must stop admitting calls.
+    /// Until `regained`, no instance may start or admit calls.
     case lost
     case regained
-    /// These were refused, and their children may be free now: they need not wait any longer.
+    /// The children of these refused claims may be free now, so retry immediately.
     case freed([InstanceID])
 }

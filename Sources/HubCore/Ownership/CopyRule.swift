@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A copy of a child's state on one node, as far as the rules of ownership look at it.
+/// The properties by which copies of a child's state are ranked.
 package struct RankedCopy: Hashable, Sendable {
     package var node: NodeName
     /// The epoch under which its state was taken.
@@ -18,11 +18,11 @@ package struct RankedCopy: Hashable, Sendable {
     }
 }
 
-/// The one rule for every loss of an active copy, and the one for two that meet.
+/// Picks a copy when the active one is lost, or when two active ones conflict.
 package enum CopyRule {
-    /// The copy that is activated when the active one is lost: the highest epoch, then the highest version, and complete.
+    /// The complete copy to activate after a loss: the one with the highest epoch, then the highest version.
     ///
-    /// - Parameter order: what the placement prefers; decides between copies that are otherwise equal.
+    /// - Parameter order: the placement order, which breaks ties.
     /// - Returns: `nil` if there is no complete copy: the owner starts fresh.
     package static func successor(among copies: [RankedCopy], order: [NodeName]) -> RankedCopy? {
         copies.filter(\.isComplete).max { isWorse($0, than: $1, order) }
@@ -39,8 +39,8 @@ package enum CopyRule {
         order.firstIndex(of: node) ?? order.count
     }
 
-    /// Of two active copies that meet, the one that goes on: the higher version, so that a fresh start never beats lived
-    /// state, then the higher epoch. Both sides decide it alike.
+    /// The winner of a conflict: the higher version, so that a fresh start never beats accumulated state, then the
+    /// higher epoch. Both sides get the same result.
     package static func survivor(of left: RankedCopy, _ right: RankedCopy) -> RankedCopy {
         if left.version != right.version { return left.version > right.version ? left : right }
         return left.epoch > right.epoch ? left : right

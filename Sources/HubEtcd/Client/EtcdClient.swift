@@ -9,10 +9,9 @@ internal import NIOHTTP1
 internal import NIOSSL
 internal import Synchronization
 
-/// Asks the members of an etcd cluster: the one that answered last, and after a while the next.
+/// Sends requests to the etcd member that last responded, and fails over to the next on an error or timeout.
 ///
-/// A request may have been carried out by a member that did not say so, and is made again all the same: whoever asks sees to it
-/// that this does no harm.
+/// A request may be retried after a member has executed it, so all requests must be safe to repeat.
 final class EtcdClient: Sendable {
     private struct State {
         /// The member to ask first.
@@ -21,18 +20,18 @@ final class EtcdClient: Sendable {
         var trust: TLSConfiguration?
     }
 
-    /// Renewals of leases have connections of their own: they never wait behind a thousand reads.
+    /// Lease renewals have their own pool, so they never queue behind other requests.
     private static let renewals = makeConnections()
     private static let requests = makeConnections()
     /// Each watch occupies a connection.
     private static let watches = makeConnections(atMost: 1_024)
 
-    /// They last as long as the program.
+    /// The pools are never shut down.
     private static func makeConnections(atMost count: Int = 8) -> HTTPClient {
         var configuration = HTTPClient.Configuration(redirectConfiguration: .disallow)
-        // A request that is given up closes its connection; with HTTP/2 the next one would take the same dead one.
+        // A cancelled HTTP/1 request closes its connection. HTTP/2 would reuse the dead one.
         configuration.httpVersion = .http1Only
-        // A member that is down, or not trusted, fails at once and with its reason.
+        // Fail fast, with the real error, if a member is down or untrusted.
         configuration.connectionPool.retryConnectionEstablishment = false
         configuration.networkFrameworkWaitForConnectivity = false
         configuration.connectionPool.concurrentHTTP1ConnectionsPerHostSoftLimit = count
@@ -45,7 +44,7 @@ final class EtcdClient: Sendable {
     private let members: [String]
     private let tls: EtcdTLS?
     private let user: EtcdUser?
-    /// How long a member may take.
+    /// The request timeout per member.
     private let patience: Duration
     private let state = Mutex(State())
 
@@ -67,7 +66,7 @@ final class EtcdClient: Sendable {
         HubError(.invalidConfiguration, why, outcome: .notExecuted)
     }
 
-    /// - Throws: ``EtcdFault`` if etcd refused; else what one of its members failed with.
+    /// - Throws: ``EtcdFault`` if etcd rejected the request, otherwise the error from one member.
     func send<Answer: Decodable>(
         _ path: String, _ request: some Encodable, for _: Answer.Type = Answer.self
     ) async throws -> Answer {
@@ -84,13 +83,13 @@ final class EtcdClient: Sendable {
             } catch let fault as EtcdFault where !fault.isOfMember {
                 throw fault
             } catch {
-                // What etcd said tells more than that another member is down.
+                // An error from etcd is more informative than a connection failure.
                 if error is EtcdFault || number == first { failure = error }
-                // At once: this caller may have no time left for the next member.
+                // Rotate now: this caller may time out before it tries the next member.
                 state.withLock { if $0.member == member { $0.member = (member + 1) % members.count } }
             }
         }
-        // Whoever asks next reads the certificates anew.
+        // The next request reloads the certificates.
         state.withLock { $0.trust = nil }
         throw failure
     }
@@ -122,7 +121,7 @@ final class EtcdClient: Sendable {
         var request = HTTPClientRequest(url: "\(member)/v3/\(path)")
         request.method = .POST
         request.headers.add(name: "Content-Type", value: "application/json")
-        // A member that lost the others says so at once.
+        // Makes a member without a leader fail immediately.
         request.headers.add(name: "Grpc-Metadata-hasleader", value: "true")
         if let token { request.headers.add(name: "Authorization", value: token) }
         request.tlsConfiguration = try trust()
@@ -133,7 +132,7 @@ final class EtcdClient: Sendable {
     private func post(_ member: String, _ path: String, _ body: ByteBuffer, _ token: String?) async throws -> Data {
         let request = try request(member, path, body, token)
         let connections = path == Self.renewal ? Self.renewals : Self.requests
-        // The deadline of a request ends with the head of its answer, and a member may stand still after that.
+        // The HTTP client's deadline covers only the response head, and a member may stall after that.
         return try await withThrowingTaskGroup(of: Data?.self) { [patience] group in
             group.addTask { try await Self.answer(to: request, over: connections) }
             group.addTask {

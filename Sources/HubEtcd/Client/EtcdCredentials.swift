@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Who a node is to etcd.
+/// The credentials for etcd's password authentication.
 public struct EtcdUser: Hashable, Sendable {
     public var name: String
     public var password: String
@@ -13,9 +13,9 @@ public struct EtcdUser: Hashable, Sendable {
 
 /// The PEM files for connections to etcd.
 public struct EtcdTLS: Hashable, Sendable {
-    /// The certificates that those of etcd's members descend from; `nil` for those that the system trusts.
+    /// The CA certificates that verify etcd's members; `nil` for the system's trust roots.
     public var authority: String?
-    /// The certificate of the node with those that link it to its authority, and its key, if etcd asks for one.
+    /// The client certificate and its intermediates, if etcd requires one. Set `privateKey` too.
     public var certificateChain: String?
     public var privateKey: String?
 

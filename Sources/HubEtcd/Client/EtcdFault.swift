@@ -5,7 +5,7 @@ internal import HubCore
 internal import NIOHTTP1
 
 extension ArraySlice {
-    /// Does something with all, and with each half if that is too much for etcd: its limits are its operator's to set.
+    /// Runs `body`, halving the slice whenever it exceeds etcd's limits, which operators can configure.
     func inParts<Result>(_ body: (Self) async throws -> [Result]) async throws -> [Result] {
         do {
             return try await body(self)
@@ -15,16 +15,16 @@ extension ArraySlice {
     }
 }
 
-/// What etcd refused a request with.
+/// An error response from etcd.
 struct EtcdFault: Error, CustomStringConvertible {
     let message: String
-    /// Another member may do it.
+    /// The request may succeed on another member.
     private(set) var isOfMember = false
-    /// It needs to know once more who asks.
+    /// The client must authenticate again.
     private(set) var isOfToken = false
-    /// The request or its answer is more than is taken at a time: ask for less.
+    /// The request or its response is too large.
     private(set) var isOfLength = false
-    /// A lease is not there any more.
+    /// The lease no longer exists.
     var isOfLease: Bool { message.contains("lease not found") }
 
     static var longAnswer: EtcdFault {

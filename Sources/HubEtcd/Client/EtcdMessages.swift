@@ -2,10 +2,10 @@
 
 internal import Foundation
 
-// etcd's API as JSON: keys and values are base64, which is how `Data` is encoded; large numbers are text; what is absent is
-// zero, empty or false.
+// etcd's JSON API. Keys and values are base64, the default encoding of `Data`. 64-bit numbers are strings. Absent
+// fields are zero, empty or false.
 
-/// What has to be so for a transaction to succeed.
+/// A precondition of a transaction.
 struct EtcdCondition: Encodable, Sendable {
     private var key: Data
     private var target: String
@@ -19,7 +19,6 @@ struct EtcdCondition: Encodable, Sendable {
         case revision = "mod_revision"
     }
 
-    /// The key is there.
     static func exists(_ key: Data) -> Self { Self(key: key, target: "VERSION", result: "GREATER", version: "0") }
 
     static func isAbsent(_ key: Data) -> Self { isUnchanged(key, since: "0") }
@@ -28,14 +27,14 @@ struct EtcdCondition: Encodable, Sendable {
         Self(key: key, target: "MOD", result: "EQUAL", revision: revision)
     }
 
-    /// It is there, and its value comes before this one.
+    /// The key exists and its value sorts before `value`.
     static func isLess(_ key: Data, _ value: String) -> Self { isLess(key, Data(value.utf8)) }
 
     static func isLess(_ key: Data, _ value: Data) -> Self {
         Self(key: key, target: "VALUE", result: "LESS", value: value)
     }
 
-    /// It is there, and its value comes behind this one.
+    /// The key exists and its value sorts after `value`.
     static func isGreater(_ key: Data, _ value: Data) -> Self {
         Self(key: key, target: "VALUE", result: "GREATER", value: value)
     }
@@ -81,9 +80,9 @@ struct EtcdStep: Encodable, Sendable {
     }
 
     static func get(_ key: Data) -> Self { Self(range: Keys(key: key)) }
-    /// Whether it is there.
+    /// Reads a key without its value.
     static func find(_ key: Data) -> Self { Self(range: Keys(key: key, isWithoutValues: true)) }
-    /// - Parameter limit: how many keys may come, in the order of their bytes; `nil` for all.
+    /// - Parameter limit: the maximum number of keys, in byte order; `nil` for all.
     static func get(from first: Data, to end: Data, limit: Int? = nil) -> Self {
         Self(range: Keys(key: first, end: end, limit: limit.map(String.init)))
     }
@@ -91,7 +90,7 @@ struct EtcdStep: Encodable, Sendable {
 }
 
 struct EtcdTransaction: Encodable, Sendable {
-    /// Conditions, and steps of each half, that etcd takes by default.
+    /// etcd's default limit for conditions, and for the steps of each branch.
     static let steps = 128
 
     var compare: [EtcdCondition] = []
@@ -103,7 +102,7 @@ struct EtcdTransaction: Encodable, Sendable {
         private var responses: [Step]?
 
         var hasSucceeded: Bool { succeeded ?? false }
-        /// What was read.
+        /// The results of all reads.
         var entries: [Entry] { (responses ?? []).flatMap { $0.found?.entries ?? [] } }
     }
 
@@ -126,7 +125,7 @@ struct EtcdTransaction: Encodable, Sendable {
     struct Entry: Decodable, Sendable {
         var key: Data
         private var value: Data?
-        /// Of the last change.
+        /// The revision of the last change.
         var revision: String
 
         var bytes: Data { value ?? Data() }
@@ -139,12 +138,12 @@ struct EtcdTransaction: Encodable, Sendable {
     }
 }
 
-/// A lease, as asked for and as answered.
+/// A lease request or response.
 struct EtcdLeaseMessage: Codable, Sendable {
     var id: String?
     private var time: String?
 
-    /// For how long it holds.
+    /// The time to live.
     var seconds: Int { time.flatMap(Int.init) ?? 0 }
 
     private enum CodingKeys: String, CodingKey {
@@ -155,7 +154,7 @@ struct EtcdLeaseMessage: Codable, Sendable {
     init(id: String) { self.id = id }
     init(seconds: Int64) { time = String(seconds) }
 
-    /// Answers to renewals come as a stream.
+    /// Renewal responses are wrapped as stream elements.
     struct Renewed: Decodable, Sendable {
         var result: EtcdLeaseMessage?
     }

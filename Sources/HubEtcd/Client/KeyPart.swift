@@ -3,9 +3,9 @@
 internal import HubCore
 
 extension TextName {
-    /// The name as one part of a key: names may contain slashes.
+    /// The name escaped as a key component, because names may contain slashes.
     ///
-    /// Byte for byte, for a slash that has an accent is no slash to `String`.
+    /// Works on bytes: `String` does not match a slash that is followed by a combining mark.
     var keyPart: String {
         let bytes = rawValue.utf8.flatMap { byte -> [UInt8] in
             switch byte {

@@ -4,8 +4,8 @@ internal import Foundation
 internal import HubCore
 
 extension EtcdLease {
-    /// Watches for deleted keys. A broken or compacted watch starts again at the current revision, and the hub then checks
-    /// everything that it waits for.
+    /// Watches for deleted keys. A broken or compacted watch restarts at the current revision, and the hub then retries
+    /// all refused claims.
     func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {
         let request = EtcdWatch(deletionsFrom: keys.child(""), to: keys.leases.end)
         while !Task.isCancelled {

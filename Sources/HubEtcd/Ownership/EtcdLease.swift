@@ -3,8 +3,8 @@
 internal import Foundation
 internal import HubCore
 
-/// A lease of etcd. Everything is written under the condition that nothing changed since it was read, so that a request may be
-/// repeated, or carried out late: what was released meanwhile is below the floor.
+/// An etcd lease. Every write is a compare-and-swap, so requests are safe to retry. A delayed claim is safe too: the
+/// floor rejects an epoch that was released in the meantime.
 struct EtcdLease: OwnershipLease {
     let keys: OwnershipKeys
     private let id: String
@@ -27,7 +27,7 @@ struct EtcdLease: OwnershipLease {
         let answer: EtcdLeaseMessage.Renewed = try await client.send(EtcdClient.renewal, EtcdLeaseMessage(id: id))
         guard let seconds = answer.result?.seconds else { throw EtcdFault(message: "a renewal had no result") }
         guard seconds > 0 else { return nil }
-        // Clocks run differently, by far less than that.
+        // A 10% margin, far more than any clock drift.
         return .milliseconds(seconds * 900)
     }
 
@@ -39,9 +39,9 @@ struct EtcdLease: OwnershipLease {
 // MARK: - Claims
 
 extension EtcdLease {
-    /// A transaction asks for the lease and for the floor beside its children.
+    /// Each transaction needs two more operations, for the lease and the floor.
     private static let batch = EtcdTransaction.steps - 2
-    /// Others may change the same keys meanwhile; rarely more than once.
+    /// The attempt limit for conflicting updates. More than one conflict is rare.
     private static let rounds = 6
 
     func claim(_ claims: [OwnershipClaim]) async throws -> [OwnershipAnswer] {
@@ -73,9 +73,9 @@ extension EtcdLease {
         return claims.map { _ in .taken(for: .zero) }
     }
 
-    /// Writes down what is to be granted, if nothing has changed.
+    /// Writes the grants if their keys are unchanged.
     ///
-    /// - Returns: what stands there instead; `nil` once it is written.
+    /// - Returns: `nil` on success, otherwise the current values.
     private func write(
         _ claims: ArraySlice<OwnershipClaim>, _ verdicts: [OwnershipBook.Verdict], in book: OwnershipBook
     ) async throws -> OwnershipBook? {
@@ -117,10 +117,10 @@ extension EtcdLease {
         return answers
     }
 
-    /// How long another lease may hold.
+    /// The remaining time of another lease.
     private func left(of lease: String) async throws -> Duration {
         let answer: EtcdLeaseMessage = try await client.send("lease/timetolive", EtcdLeaseMessage(id: lease))
-        // Begun seconds are not counted, and etcd looks twice a second which leases have ended.
+        // etcd rounds down to whole seconds, and expires leases twice a second.
         return answer.seconds > 0 ? .seconds(answer.seconds + 1) : .milliseconds(500)
     }
 

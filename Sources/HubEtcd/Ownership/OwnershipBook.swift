@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// What etcd says of some children, and what follows from that for claims: a value, so that every case can be tested.
+/// A snapshot of ownership keys, with the rules that decide claims. It does no I/O, so every case can be tested.
 struct OwnershipBook: Hashable, Sendable {
     /// The last grant of a child.
     struct Record: Hashable, Sendable {
@@ -19,7 +19,7 @@ struct OwnershipBook: Hashable, Sendable {
             self.revision = revision
         }
 
-        /// - Returns: `nil` for what nobody of us wrote.
+        /// - Returns: `nil` if the text is malformed.
         init?(text: String, revision: String) {
             let parts = text.split(separator: " ")
             guard parts.count == 2, let epoch = Epoch(digits: parts[0]) else { return nil }
@@ -28,7 +28,7 @@ struct OwnershipBook: Hashable, Sendable {
     }
 
     enum Verdict: Hashable, Sendable {
-        /// It is granted once this is written; `isNew`: it was not granted before, and has to be above the floor.
+        /// Granted once written. If `isNew`, the epoch was not granted before and must be above the floor.
         case write(isNew: Bool)
         case granted
         case outdated(by: Epoch)
@@ -42,7 +42,7 @@ struct OwnershipBook: Hashable, Sendable {
 
     func verdict(on claim: OwnershipClaim, of lease: String) -> Verdict {
         guard let last = records[claim.child] else { return new(claim) }
-        // No two activations have one epoch: nobody was granted the child since.
+        // Epochs are unique, so no other instance has been granted the child since.
         if last.epoch == claim.epoch { return last.lease == lease ? .granted : .write(isNew: false) }
         if last.epoch > claim.epoch { return .outdated(by: last.epoch) }
         let isFree = last.lease == lease || last.epoch == claim.predecessor || !leases.contains(last.lease)
@@ -53,7 +53,7 @@ struct OwnershipBook: Hashable, Sendable {
         claim.epoch > floor ? .write(isNew: true) : .outdated(by: floor)
     }
 
-    /// Whether the child is free once its key is deleted, and not before.
+    /// Whether releasing this claim must delete the child's key.
     func isToDelete(_ claim: OwnershipClaim, of lease: String) -> Bool {
         records[claim.child].map { $0.lease == lease && $0.epoch <= claim.epoch } ?? false
     }

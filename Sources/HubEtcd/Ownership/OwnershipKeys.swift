@@ -7,9 +7,9 @@ internal import HubCore
 ///
 /// | key | value | |
 /// |---|---|---|
-/// | `…/child/ID` | epoch and lease | who was granted the child last |
-/// | `…/lease/LEASE` | name of the node | goes with its lease: while it is there, the lease's children are taken |
-/// | `…/floor` | epoch | above all that were released; what has no key is granted above it only |
+/// | `…/child/ID` | epoch and lease | the child's latest grant |
+/// | `…/lease/LEASE` | name of the node | expires with the lease, which frees its children |
+/// | `…/floor` | epoch | the highest released epoch; new grants must be above it |
 struct OwnershipKeys: Hashable, Sendable {
     private let base: String
 
@@ -21,7 +21,7 @@ struct OwnershipKeys: Hashable, Sendable {
     func child(_ id: ChildID) -> Data { Data("\(base)child/\(id.rawValue)".utf8) }
     func lease(_ id: String) -> Data { Data("\(base)lease/\(id)".utf8) }
 
-    /// From the first key of a lease to the first one behind them all.
+    /// The half-open range of all lease keys.
     var leases: (first: Data, end: Data) { (Data("\(base)lease/".utf8), Data("\(base)lease0".utf8)) }
 
     func child(in key: Data) -> ChildID? {
@@ -33,7 +33,7 @@ struct OwnershipKeys: Hashable, Sendable {
 }
 
 extension Epoch {
-    /// 32 digits whose order is that of epochs.
+    /// 32 hex digits that sort in epoch order.
     var digits: String {
         func word(_ number: UInt64) -> String {
             let digits = String(number, radix: 16)

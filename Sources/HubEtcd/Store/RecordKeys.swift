@@ -4,8 +4,8 @@ internal import Foundation
 internal import HubCore
 internal import HubStores
 
-/// The keys of the records that hubs of one cluster keep: `…/CLUSTER/HUB/kept/PART/CHILD`, whose last part is the child's name as
-/// it is. So etcd has children in the order of their bytes.
+/// The record keys of one cluster: `…/CLUSTER/HUB/kept/PART/CHILD`. The child id is not escaped, so etcd sorts children
+/// by their bytes.
 struct RecordKeys: Hashable, Sendable {
     private let base: String
 
@@ -13,7 +13,7 @@ struct RecordKeys: Hashable, Sendable {
 
     func key(_ key: StoredRecord.Key) -> Data { start(key.hub, key.part) + Data(key.child.rawValue.utf8) }
 
-    /// From the first child behind `last` to the first key behind all children.
+    /// The half-open key range of the children after `last`.
     func children(of hub: HubID, after last: ChildID?) -> (first: Data, end: Data) {
         let start = start(hub, .child)
         let first = last.map { start + Data($0.rawValue.utf8) + [0] } ?? start

@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// Removes records without a value, 30 days after they were written or up to a day later: all of a day have one lease.
+/// Expires tombstones 30 to 31 days after they were written. All tombstones of one day share a lease.
 final class RemovalLease: Sendable {
     private static let day: Int64 = 86_400
     private let last = Mutex<(id: String, end: ContinuousClock.Instant)?>(nil)
@@ -16,6 +16,6 @@ final class RemovalLease: Sendable {
         return id
     }
 
-    /// It is not there any more.
+    /// Drops the cached lease, after etcd reported it missing.
     func forget() { last.withLock { $0 = nil } }
 }

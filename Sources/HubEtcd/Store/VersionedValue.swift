@@ -2,17 +2,17 @@
 
 internal import Foundation
 
-/// What stands under the key of a record: its version, and behind that its value.
+/// The etcd value of a record: its version followed by its payload.
 ///
-/// etcd compares values byte by byte. So that this is an order of versions, whatever comes behind them, a version ends with the
-/// bytes 0 and 1, and a 0 within it is followed by 255.
+/// etcd compares values bytewise. To make values sort by version regardless of payload, a version ends with the bytes 0
+/// and 1, and a 0 within it is followed by 255.
 enum VersionedValue {
     static func bytes(of version: [UInt8], _ value: [UInt8]) -> Data { Data(inOrder(version) + [0, 1] + value) }
 
-    /// All values of a higher version come behind this, and no others do.
+    /// A bound that only values with a higher version sort after.
     static func end(of version: [UInt8]) -> Data { Data(inOrder(version) + [0, 2]) }
 
-    /// Nothing for what no store wrote.
+    /// Returns empty arrays for malformed input.
     static func read(_ bytes: Data) -> (version: [UInt8], value: [UInt8]) {
         var version: [UInt8] = []
         var rest = bytes

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 extension HubStore {
-    /// Tries each rule of ``HubStore``, for the tests of a store of your own:
+    /// Tests a custom store against each rule of ``HubStore``:
     ///
     /// ```swift
     /// @Test func store() async throws { try await MyStore(pool).check() }
     /// ```
     ///
-    /// It writes to a hub with a random name, so it may run where others keep records. Some hundred small ones and
-    /// their versions stay there; the largest value takes 60 MiB for a moment.
+    /// The check uses a random hub name, so it is safe on a store that holds other records. It leaves a few hundred
+    /// small records behind, and briefly stores a 60 MiB value.
     ///
     /// - Throws: ``BrokenStoreRule`` for the first rule that the store breaks.
     public func check() async throws { try await check(largestValueBytes: 60 << 20) }
@@ -27,11 +27,11 @@ extension HubStore {
     }
 }
 
-/// What ``HubStore/check()`` found.
+/// A violation found by ``HubStore/check()``.
 public struct BrokenStoreRule: Error, Hashable, Sendable, CustomStringConvertible {
-    /// What a store has to do.
+    /// The required behavior.
     public let rule: String
-    /// What this one did.
+    /// The observed behavior.
     public let fault: String
 
     public var description: String { "a store has to keep this rule: \(rule); but \(fault)" }

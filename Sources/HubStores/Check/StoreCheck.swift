@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// The rules of ``HubStore``, each with a test that tells what the store did instead.
+/// The rules of ``HubStore``, each with a test that describes any violation.
 struct StoreCheck: Sendable {
     struct Rule: Sendable {
         let text: String
@@ -44,7 +44,7 @@ struct StoreCheck: Sendable {
         Rule(text: "a value may have 64 MiB") { try await $0.keepsLargeValues() },
     ]
 
-    // What the rules are tried with.
+    // Fixtures.
 
     private func key(_ child: ChildID, _ part: StoredRecord.Part = .state, in hub: HubID? = nil) -> StoredRecord.Key {
         StoredRecord.Key(hub: hub ?? self.hub, part: part, child: child)
@@ -54,7 +54,7 @@ struct StoreCheck: Sendable {
         StoredRecord(key: key, version: version, value: value)
     }
 
-    /// What is wrong, if these are not read as they are.
+    /// Reads the records back and describes the first mismatch.
     private func fault(reading expected: [StoredRecord]) async throws -> String? {
         let read = try await store.read(expected.map(\.key))
         let found = Dictionary(read.map { ($0.key, $0) }) { first, _ in first }
@@ -115,8 +115,7 @@ struct StoreCheck: Sendable {
         return nil
     }
 
-    /// In their order: of two, the later one has a higher byte where they first differ, or goes on where the other
-    /// ends.
+    /// In lexicographic order.
     private static let versions: [[UInt8]] = [
         [0], [0, 0], [0, 1], [1], [1, 0xFF], [9], [0x10], [0x7F, 0xFF], [0x80], [0xFF],
         Array(repeating: 0xFF, count: 32),
@@ -157,7 +156,7 @@ struct StoreCheck: Sendable {
         return try await fault(reading: records)
     }
 
-    /// In the order of their bytes. The longest has 255; the é is one scalar in one name and two in another.
+    /// In byte order. The longest has 255 bytes; é appears both precomposed and decomposed.
     private static let names: [ChildID] = [
         " ", " a", "%", "' or ''='", "*", "../a", "A", "\\", "_", "a", "a ", "a\"b", "a/b", "a:b", "e\u{301}", "null",
         ChildID(String(repeating: "z", count: 255)), "{}", "~", "\u{E9}", "\u{FF5E}", "\u{1F600}",
@@ -210,6 +209,6 @@ struct StoreCheck: Sendable {
         let record = record(key("large"), [1], value)
         if let fault = try await write(record) { return fault }
         if let fault = try await fault(reading: [record]) { return fault }
-        return try await write(self.record(record.key, [2], []))  // so that it takes no room any more
+        return try await write(self.record(record.key, [2], []))  // Frees the space.
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Where the blocks of a table begin, and with which keys: some 60 bytes for each 8 KiB of records. It stands behind
-/// them in the file and is held in memory.
+/// The offset and first key of each block in a table: about 60 bytes per 8 KiB of records. The index follows the
+/// records in the file and is kept in memory.
 struct BlockIndex: Sendable {
     /// Of each block: its offset (8 bytes), the length of its first key (2) and that key.
     private(set) var bytes: [UInt8] = []
@@ -13,7 +13,7 @@ struct BlockIndex: Sendable {
 
     init() {}
 
-    /// `nil` if the bytes are no index of a table that has so many bytes of records.
+    /// `nil` unless the bytes are a valid index for a table whose records end at `end`.
     init?(bytes: [UInt8], end: Int) {
         self.bytes = bytes
         var (place, last) = (0, 0)
@@ -36,7 +36,7 @@ struct BlockIndex: Sendable {
         bytes += key.bytes
     }
 
-    /// Where the block begins that holds the key, if any does, and where the next one begins.
+    /// The byte range of the only block that can contain the key.
     func block(for key: RecordKey) -> (start: Int, end: Int?)? {
         var (low, high) = (0, entries.count)
         while low < high {

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// XXH64 with the seed 0, as the specification of xxHash describes it: finds damage, not forgery.
+/// XXH64 with seed 0, per the xxHash specification. Detects corruption, not tampering.
 package enum Checksum {
     package static func of(_ bytes: [UInt8]) -> UInt64 { bytes.withUnsafeBytes { of($0) } }
 
-    // Pointers and wrapping operators alone: a state of 60 MiB takes well under a tenth of a second in a debug build
-    // too.
+    // Uses only pointers and wrapping operators, so 60 MiB takes well under 100 ms even in a debug build.
     package static func of(_ bytes: UnsafeRawBufferPointer) -> UInt64 {
         guard Int(bitPattern: bytes.baseAddress).isMultiple(of: 8) else { return of(Array(bytes)) }
         let (wholeWords, rest) = (bytes.count / 8, UnsafeRawBufferPointer(rebasing: bytes[(bytes.count / 8 * 8)...]))
@@ -28,7 +27,7 @@ package enum Checksum {
         return hash ^ (hash &>> 32)
     }
 
-    /// All but the last bytes, which fill no word.
+    /// Hashes the whole words, without the trailing bytes.
     private static func of(_ words: UnsafePointer<UInt64>?, count: Int, bytes: Int) -> UInt64 {
         guard let words, count > 0 else { return 0x27D4_EB2F_1656_67C5 &+ UInt64(bytes) }
         var place = 0

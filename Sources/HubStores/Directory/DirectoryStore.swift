@@ -10,26 +10,25 @@ public import HubCore
     internal import Darwin
 #endif
 
-/// A store in a directory of this node: nothing to install, nothing beside it.
+/// An embedded store in a local directory, which needs no other software.
 ///
 /// ```swift
 /// $0.store = .directory("/var/lib/shop")
 /// ```
 ///
-/// What ``write(_:)`` returned for outlives the process and a power cut. Memory holds what is being written, not what
-/// is kept. The directory is opened by the first call. If it is missing it is made, for this user alone; one that
-/// vanishes later is not, and writes fail until it is back.
+/// Once ``write(_:)`` returns, the records survive a crash or power failure. Stored values are not kept in memory. The
+/// first call opens the directory, and creates it with owner-only permissions if needed. A directory that vanishes
+/// later is not recreated, and writes fail until it is back.
 ///
-/// Stores with the same path in one program are one. Another process that opens the directory meanwhile gets an error
-/// that names this one.
+/// Within one program, stores with the same path share their records. Another process that opens the directory gets an
+/// error with this process's id.
 ///
-/// All functions throw ``DirectoryStoreError``. None that failed has harmed what was there, and the next one tries
-/// again.
+/// All functions throw ``DirectoryStoreError``. A failed call leaves existing records intact and can be retried.
 public final class DirectoryStore: HubStore {
     private let worker: DirectoryWorker
     private let path: String
 
-    /// - Parameter path: a relative one begins in the directory where the program is now.
+    /// - Parameter path: the directory. A relative path is resolved against the current working directory.
     public convenience init(_ path: String) { self.init(path, limits: .init()) }
 
     package init(_ path: String, limits: RecordFiles.Limits) {
@@ -70,8 +69,8 @@ public final class DirectoryStore: HubStore {
         try await worker.read { try $0.list(.state, of: hub, after: last, limit: limit) }
     }
 
-    /// What was wrong in the directory since the program began, in words: each damaged file, and the name under which
-    /// it was set aside. What could be read in it is kept.
+    /// Describes the problems found in the directory so far, such as each damaged file and its new name. The readable
+    /// records of a damaged file are kept.
     public func problems() -> [String] { worker.problems.all }
 }
 

@@ -8,14 +8,13 @@
     internal import Darwin
 #endif
 
-/// Why a ``DirectoryStore`` did not do what it was asked for. What it kept before is still there, and it works again
-/// once the cause is gone.
+/// An error from a ``DirectoryStore``. Existing records are intact, and the store recovers once the cause is fixed.
 public struct DirectoryStoreError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The file or the directory that it is about.
+    /// The affected file or directory.
     public let path: String
-    /// What is wrong, for people.
+    /// A human-readable description of the problem.
     public let cause: String
-    /// The `errno`, where the system gave the cause: `ENOSPC` for a full disk.
+    /// The `errno` if a system call failed, such as `ENOSPC` for a full disk.
     public let systemCode: Int32?
 
     init(path: String, cause: String) {

@@ -3,13 +3,13 @@
 internal import HubCore
 internal import Synchronization
 
-/// Opens a directory when it is first needed, and works in it for all stores of this program that have its path.
+/// Opens a directory on first use, and performs the I/O for all of this program's stores with that path.
 final class DirectoryWorker: Sendable {
     private let path: String
     private let limits: RecordFiles.Limits
     let problems = ProblemList()
 
-    /// Held while the directory is opened, by the threads below alone.
+    /// Held while opening the directory. Only the threads below take this lock.
     private let opened = Mutex<(files: RecordFiles?, wasOpen: Bool)>((nil, false))
     private let writer = FileThreads("store-writer")
     private let readers = FileThreads("store-reader", count: 2)
@@ -49,8 +49,7 @@ final class DirectoryWorker: Sendable {
         }
     }
 
-    /// The directory as it is open, or opened now. One that was there and is gone is not made again: what it kept may
-    /// come back, with the disk that it is on.
+    /// Opens the directory if needed. A directory that vanished is not recreated, because its disk may come back.
     private func files() throws -> RecordFiles {
         try opened.withLock { opened in
             if let files = opened.files { return files }
@@ -71,7 +70,7 @@ final class DirectoryWorker: Sendable {
         }
     }
 
-    // Writing. What arrives during a flush shares the next one.
+    // Writing. Requests that arrive during a flush share the next one.
 
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         try await withCheckedThrowingContinuation { answer in
@@ -121,7 +120,7 @@ final class DirectoryWorker: Sendable {
         do {
             while files.isMergeDue { try files.merge() }
         } catch {
-            // A vanished directory is told to whoever writes next.
+            // The next write reports a vanished directory.
             if let error = error as? DirectoryStoreError { problems.add("files could not be merged, \(error)") }
             notBefore += Self.mergeRetry
         }

@@ -4,13 +4,13 @@ internal import Dispatch
 internal import Foundation
 internal import Synchronization
 
-/// Threads that may wait for a disk, as those of Swift's pool must not: there, everything else would wait too.
+/// Threads for blocking file I/O, which would stall Swift's cooperative pool.
 final class FileThreads: Sendable {
     typealias Job = @Sendable () -> Void
 
     private struct Queue {
         var added: [Job] = []
-        /// The last is the next.
+        /// In reverse order.
         var next: [Job] = []
         var hasEnded = false
     }
@@ -33,7 +33,7 @@ final class FileThreads: Sendable {
         arrived.signal()
     }
 
-    /// The threads end once all that was added is done.
+    /// Ends the threads after all queued jobs have run.
     func end() {
         queue.withLock { $0.hasEnded = true }
         for _ in 0..<count { arrived.signal() }

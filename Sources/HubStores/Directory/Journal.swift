@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Collects what is appended to a file, so that many small pieces are few calls of the system.
+/// Buffers appends to a file to reduce system calls.
 struct FileAppender: Sendable {
     let file: StoreFile
     private var passedOn = 0
@@ -45,7 +45,7 @@ struct FileAppender: Sendable {
 /// The file to which new records are appended.
 struct Journal: Sendable {
     private var appender: FileAppender
-    /// All before it is on disk.
+    /// The number of bytes that are durable.
     private(set) var flushed = 0
 
     var file: StoreFile { appender.file }
@@ -68,7 +68,7 @@ struct Journal: Sendable {
         flushed = appender.end
     }
 
-    /// After a fault: nobody knows what the system kept of the last records, so nothing is appended to this file again.
+    /// Discards unflushed data. After an I/O error the file's tail is unknown, so it must not be appended to again.
     func giveUp() {
         if flushed == 0 { file.retire() } else { file.cut(to: flushed) }
     }

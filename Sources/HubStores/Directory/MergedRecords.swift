@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Several lists of records, each in the order of its keys, as one. The list with the newest comes first.
+/// Merges record sources that are sorted by key. Pass the newest source first.
 struct MergedRecords {
     typealias Source = () throws -> FoundRecord?
 
@@ -12,7 +12,7 @@ struct MergedRecords {
         heads = try sources.map { try $0() }
     }
 
-    /// All that there is of the next key, the newest first; nothing at the end.
+    /// All versions of the next key, newest first; empty at the end.
     mutating func next() throws -> [FoundRecord] {
         guard let key = heads.lazy.compactMap({ $0?.key }).min() else { return [] }
         var records: [FoundRecord] = []
@@ -26,7 +26,7 @@ struct MergedRecords {
 }
 
 extension Sequence<FoundRecord> {
-    /// The first that is intact: an older one is better than none.
+    /// Loads the first intact record: an older version is better than none.
     func loadNewest() throws -> LoadedRecord? {
         for record in self {
             if let loaded = try record.place.load() { return loaded }

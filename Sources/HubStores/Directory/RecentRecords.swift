@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Where the newest records are that stand in journals alone. Their values stay on disk.
+/// The locations of records that are not yet in a table. Their values stay on disk.
 struct RecentRecords: Sendable {
     private(set) var records: [RecordKey: FoundRecord] = [:]
     private(set) var journals: [StoreFile] = []
-    /// What the journals take on disk.
+    /// The total size of the journals.
     private(set) var bytes = 0
     private var sorted: [RecordKey] = []
     private var unsorted: [RecordKey] = []
@@ -20,7 +20,7 @@ struct RecentRecords: Sendable {
         self.bytes += bytes
     }
 
-    /// Takes what an earlier process wrote. The last records may be cut off: that is how crashes leave a journal.
+    /// Indexes an existing journal. A crash may have truncated its last records.
     mutating func replay(_ journal: StoreFile) throws {
         let count = try journal.count()
         let isIntact = try FileHeader.isIntact(in: journal)
@@ -32,7 +32,7 @@ struct RecentRecords: Sendable {
         add(journal: journal, bytes: count)
     }
 
-    /// The records whose keys stand behind this one, in their order.
+    /// The records after `last`, in key order.
     mutating func records(after last: RecordKey?, limit: Int = .max) -> [FoundRecord] {
         if !unsorted.isEmpty {
             unsorted.sort()

@@ -4,7 +4,7 @@ internal import Synchronization
 
 extension RecordFiles {
     static let unfinishedEnding = ".new"
-    /// How long a record without a value keeps earlier ones out.
+    /// How long tombstones are retained.
     private static let emptySeconds = 30 * 86_400
 
     /// Whether journals are large or many, or a file is damaged.
@@ -17,10 +17,10 @@ extension RecordFiles {
         }
     }
 
-    /// Makes one table of what stands in journals and of the tables that are not much larger; meanwhile all goes on.
-    /// Files that are damaged come to an end here too.
+    /// Merges the journals and the tables of similar size into one table, and retires damaged files. Reads and writes
+    /// continue meanwhile.
     ///
-    /// One thread at a time.
+    /// Must not be called concurrently.
     package func merge() throws {
         try folder.check()
         let work = beginMerge()
@@ -46,7 +46,7 @@ extension RecordFiles {
         let records: RecentRecords
         let tables: [Table]
         let numbers: ClosedRange<Int>
-        /// Whether there is nothing older.
+        /// Whether the merge includes the oldest table.
         let isWhole: Bool
     }
 
@@ -61,7 +61,7 @@ extension RecordFiles {
 
     private func chooseFiles() -> (Merge, isNew: Bool) {
         contents.withLock { contents in
-            let isNew = contents.merging == nil  // or else the last one failed
+            let isNew = contents.merging == nil  // Otherwise the last merge failed.
             let (records, last) = contents.merging ?? (contents.recent, contents.nextNumber)
             if isNew {
                 contents.merging = (records, last)

@@ -11,11 +11,11 @@ internal import Synchronization
     internal import Darwin
 #endif
 
-/// The records of a directory, for threads that may wait for a disk.
+/// The records of a directory, as a log-structured merge tree with blocking I/O.
 ///
-/// New records are appended to a journal, many with one flush. Where they stand there is held in memory, until there
-/// are so many that they are merged into tables: files in the order of their keys, of which only an index is in memory.
-/// Each table is more than twice as large as all newer ones together, so there are few, and a record is seldom copied.
+/// New records are appended to a journal, many per flush, and their offsets are kept in memory. Full journals are
+/// merged into tables: files sorted by key, with only a sparse index in memory. Each table is more than twice as large
+/// as all newer ones together, so there are few tables and records are rarely rewritten.
 package final class RecordFiles: Sendable {
     /// When journals are merged into tables.
     package struct Limits: Sendable {
@@ -42,8 +42,8 @@ package final class RecordFiles: Sendable {
     /// Held during a write, for as long as the disk takes.
     let journal = Mutex<Journal?>(nil)
 
-    /// - Parameter isNew: whether a missing directory is made.
-    /// - Throws: also if a later version of ProcessHub wrote there; then nothing is changed.
+    /// - Parameter isNew: whether to create a missing directory.
+    /// - Throws: also if a later version of ProcessHub wrote the files, which are then left unchanged.
     package init(
         path: String, isNew: Bool = true, limits: Limits = Limits(), problems: ProblemList = ProblemList(),
         seconds: (@Sendable () -> UInt32)? = nil
@@ -55,9 +55,9 @@ package final class RecordFiles: Sendable {
         self.seconds = seconds ?? { UInt32(clamping: time(nil)) }
     }
 
-    /// Keeps what several callers bring, with one flush.
+    /// Writes several requests with one flush.
     ///
-    /// - Returns: for each of them, what was refused.
+    /// - Returns: the rejected keys of each request.
     package func write(_ requests: [[StoredRecord]]) throws -> [Set<StoredRecord.Key>] {
         try journal.withLock { open in
             try folder.check()
@@ -107,7 +107,7 @@ package final class RecordFiles: Sendable {
         return refused
     }
 
-    /// From here on they are read.
+    /// Makes the records visible to readers.
     private func show(_ batch: [RecordKey: FoundRecord], in journal: StoreFile, bytes: Int) {
         contents.withLock { contents in
             for record in batch.values { contents.recent.add(record) }
@@ -159,8 +159,7 @@ package final class RecordFiles: Sendable {
         return []
     }
 
-    /// Looks at so many keys. Those whose records are damaged are left out, so an empty page has to tell where it
-    /// ended.
+    /// Scans up to `limit` keys. Damaged records are skipped, so even an empty page needs a cursor.
     private func page(
         after start: RecordKey, _ prefix: RecordKey, _ limit: Int
     ) throws -> (found: [(ChildID, LoadedRecord)], next: RecordKey?) {
@@ -194,7 +193,7 @@ extension StoredRecord {
 }
 
 extension RecordFiles.Contents {
-    /// What an earlier process left.
+    /// Recovers the existing files.
     fileprivate init(of folder: StoreFolder, problems: ProblemList) throws {
         let names = try folder.names()
         let files = try names.compactMap(StoredName.init).sorted { $0.last < $1.last }.map { name in
@@ -212,7 +211,7 @@ extension RecordFiles.Contents {
             }
         }
         for name in names where name.hasSuffix(RecordFiles.unfinishedEnding) { folder.remove(name) }
-        // Those set aside count too: no name is used again.
+        // Include damaged files, so that no name is reused.
         let known = names.compactMap { StoredName($0.split(separator: ".").prefix(2).joined(separator: ".")) }
         nextNumber = 1 + (known.map(\.last).max() ?? 0)
     }

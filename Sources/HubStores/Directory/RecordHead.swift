@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a file of the store begins with. These 24 bytes stay as they are in all later formats.
+/// The header of every store file. Later formats must keep this 24-byte layout.
 enum FileHeader {
     static let version: UInt32 = 1
     static let count = 24
@@ -14,8 +14,6 @@ enum FileHeader {
         return bytes
     }
 
-    /// Whether it is intact.
-    ///
     /// - Throws: if a later version of ProcessHub wrote the file.
     static func isIntact(in file: StoreFile) throws -> Bool {
         let bytes = try file.bytes(at: 0, count: count)
@@ -34,7 +32,7 @@ enum FileHeader {
     }
 }
 
-/// What stands before the value of a record, in journals and tables alike.
+/// The header of a record, in both journals and tables.
 ///
 /// Little-endian numbers: the checksum of all that follows in the head (8 bytes), a mark (4), the lengths of key (2),
 /// version (1), one byte of zero, the length of the value (4), seconds since 1970 (4), how much of the journal was on
@@ -50,14 +48,14 @@ package struct RecordHead: Sendable {
 
     private static let mark: UInt32 = 0x4443_5248
     static let fixedCount = 40
-    /// What the longest takes.
+    /// The maximum header size.
     static let longest = fixedCount + (2 + 2 * RecordKey.nameBytes + Int(UInt8.max) + Int(UInt8.max)).filledUp
 
-    /// Of the head itself.
+    /// The size of the header.
     var count: Int { Self.fixedCount + (keyCount + versionCount).filledUp }
     var countWithValue: Int { count + valueCount.filledUp }
 
-    /// `nil` if there is no intact one.
+    /// `nil` if there is no intact header at the offset.
     package init?(in memory: UnsafeRawBufferPointer, at offset: Int) {
         guard memory.count - offset >= Self.fixedCount, memory.number(at: offset + 8) == Self.mark else { return nil }
         keyCount = Int(memory.number(at: offset + 12, as: UInt16.self))
@@ -103,7 +101,7 @@ package struct RecordHead: Sendable {
 }
 
 extension Int {
-    /// The next multiple of eight: what begins at one is read a word at a time.
+    /// Rounded up to a multiple of eight, so that data can be read in aligned words.
     var filledUp: Int { (self + 7) & ~7 }
 }
 

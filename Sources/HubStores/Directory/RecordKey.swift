@@ -2,14 +2,14 @@
 
 internal import HubCore
 
-/// A key as its bytes in a file: hub and part, each behind its length, then the child. In the order of these bytes, the
-/// children of a hub stand together and in the order of their own.
+/// A key in its file encoding: the length-prefixed hub and part, then the child id. In byte order, a hub's children are
+/// adjacent and sorted.
 struct RecordKey: Hashable, Comparable, Sendable {
     let bytes: [UInt8]
 
     init(bytes: [UInt8]) { self.bytes = bytes }
 
-    /// `nil` if a name is too long for a file, as no valid one is.
+    /// `nil` if a name is too long. Valid names always fit.
     init?(hub: HubID, part: StoredRecord.Part, child: ChildID) {
         let (hub, part, child) = (hub.rawValue.utf8, part.rawValue.utf8, child.rawValue.utf8)
         guard hub.count <= Self.nameBytes, child.count <= Self.nameBytes else { return nil }
@@ -31,7 +31,7 @@ struct RecordKey: Hashable, Comparable, Sendable {
         bytes.count >= prefix.bytes.count && prefix.bytes.order(beside: bytes[..<prefix.bytes.count]) == 0
     }
 
-    /// The child of a key that begins with these bytes; `nil` if it is no text, as no store of ours writes it.
+    /// The child id after the prefix; `nil` if it is not valid UTF-8.
     func child(after prefix: RecordKey) -> ChildID? {
         String(validating: bytes[prefix.bytes.count...], as: UTF8.self).map { ChildID($0) }
     }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Where a record is, and what was known of it there.
+/// A record's key, version and location.
 struct FoundRecord: Sendable {
     let key: RecordKey
     let version: [UInt8]
@@ -21,10 +21,10 @@ struct RecordPlace: Sendable {
         self.valueCount = UInt32(valueCount)
     }
 
-    /// What it takes in the file.
+    /// The record's size in the file.
     var count: Int { Int(headCount) + Int(valueCount).filledUp }
 
-    /// The record; `nil` if it is damaged, which the file remembers.
+    /// Loads the record. If it is damaged, marks the file and returns `nil`.
     func load() throws -> LoadedRecord? {
         let bytes = try file.bytes(at: offset, count: Int(headCount))
         let head = bytes.withUnsafeBytes { RecordHead(in: $0, at: 0) }
@@ -47,7 +47,7 @@ struct LoadedRecord {
     var version: [UInt8] { headBytes.withUnsafeBytes { head.version(in: $0, at: 0) } }
 }
 
-/// Goes through the records of a file from front to back, and passes over what is damaged.
+/// Scans a file's records in order, skipping damaged ones.
 struct RecordScanner {
     private let file: StoreFile
     private var end: Int
@@ -84,7 +84,7 @@ struct RecordScanner {
         return nil
     }
 
-    /// The record of this key, in a part of a file where they are in order.
+    /// Finds a key in a sorted part of the file.
     mutating func find(_ key: RecordKey) throws -> FoundRecord? {
         while let head = try nextHead() {
             let names = start - windowStart + RecordHead.fixedCount

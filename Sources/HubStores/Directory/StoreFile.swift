@@ -10,14 +10,14 @@ internal import Synchronization
     internal import Darwin
 #endif
 
-/// An open file of the store, closed with its last reference: whoever reads from it can go on after it was deleted.
+/// An open store file. It closes with its last reference, so readers can continue after it is deleted.
 final class StoreFile: Sendable {
     let path: String
     private let descriptor: CInt
     private let problems: ProblemList
     private let damaged = Atomic(false)
 
-    /// - Parameter isNew: whether it is made now, for writing.
+    /// - Parameter isNew: whether to create the file for writing.
     init(path: String, isNew: Bool, problems: ProblemList) throws {
         let descriptor = open(path, isNew ? O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC : O_RDONLY | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else { throw DirectoryStoreError(path: path, systemCode: errno) }
@@ -34,8 +34,7 @@ final class StoreFile: Sendable {
         return Int(info.st_size)
     }
 
-    /// These bytes, or as many of them as the file has. What a disk can no longer read comes as zeros, for checksums to
-    /// find.
+    /// Reads up to `count` bytes. Unreadable sectors are returned as zeros, which the checksums detect.
     func bytes(at offset: Int, count: Int) throws -> [UInt8] {
         var fault: CInt = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { memory, filled in
@@ -78,7 +77,7 @@ final class StoreFile: Sendable {
     /// Returns once all that was written is on disk.
     func flush() throws {
         #if canImport(Darwin)
-            // There, `fsync` leaves it in the cache of the disk.
+            // On Darwin, `fsync` does not flush the drive's cache.
             let isDone = fcntl(descriptor, F_FULLFSYNC) == 0 || fsync(descriptor) == 0
         #else
             let isDone = fdatasync(descriptor) == 0
@@ -86,15 +85,15 @@ final class StoreFile: Sendable {
         guard isDone else { throw DirectoryStoreError(path: path, systemCode: errno) }
     }
 
-    /// Drops what is behind these bytes, as far as that can be done.
+    /// Truncates the file, ignoring errors.
     func cut(to count: Int) { _ = ftruncate(descriptor, off_t(count)) }
 
-    /// Gives the file its name for good; another one of that name is gone.
+    /// Renames the file, replacing any file of that name.
     func finish(as name: String) throws {
         guard rename(path, name) == 0 else { throw DirectoryStoreError(path: name, systemCode: errno) }
     }
 
-    // What is damaged.
+    // Damage.
 
     static let asideEnding = ".damaged"
 
@@ -105,17 +104,17 @@ final class StoreFile: Sendable {
         problems.add("\(path) is damaged: what can be read is kept, and the file gets the ending \(Self.asideEnding)")
     }
 
-    /// Nobody can tell a crash during a write from a file that lost its end later.
+    /// A crash during a write is indistinguishable from a later truncation.
     func noteCut(at offset: Int) {
         problems.add(
             "\(path) is cut off at byte \(offset): harmless after a crash during a write, else records are lost")
     }
 
-    /// Deletes the file, or sets it aside if it is damaged: the records in it are in another one by now.
+    /// Deletes a file that is no longer needed, or renames it if it is damaged.
     func retire() { _ = isDamaged ? rename(path, path + Self.asideEnding) : unlink(path) }
 }
 
-/// What a store has to tell people, each thing once.
+/// A store's warnings for operators, without duplicates.
 package final class ProblemList: Sendable {
     private let texts = Mutex<[String]>([])
 

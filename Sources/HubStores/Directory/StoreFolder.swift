@@ -8,14 +8,13 @@
     internal import Darwin
 #endif
 
-/// The directory of a store while it is open: nobody else opens it meanwhile. The lock ends with the process, however
-/// that ends.
+/// An open, exclusively locked store directory. The system releases the lock even if the process crashes.
 final class StoreFolder: Sendable {
     let path: String
     private let lock: CInt
     private let folder: CInt
 
-    /// - Parameter isNew: whether a missing directory is made.
+    /// - Parameter isNew: whether to create a missing directory.
     init(path: String, isNew: Bool) throws {
         if isNew { try Self.create(path) }
         let lock = open(path + Self.lockName, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
@@ -39,7 +38,7 @@ final class StoreFolder: Sendable {
 
     private static let lockName = "/lock"
 
-    /// Directories above it are made too.
+    /// Also creates parent directories.
     private static func create(_ path: String) throws {
         if mkdir(path, 0o700) == 0 { return flushFolder(above: path) }
         let fault = errno
@@ -59,7 +58,7 @@ final class StoreFolder: Sendable {
         return String(path[..<slash])
     }
 
-    /// So that the new directory outlives a power cut.
+    /// Makes the new directory survive a power failure.
     private static func flushFolder(above path: String) {
         let descriptor = open(folder(above: path) ?? "/", O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return }
@@ -67,7 +66,7 @@ final class StoreFolder: Sendable {
         close(descriptor)
     }
 
-    /// Waits a moment for one that is about to let go.
+    /// Acquires the lock, waiting briefly in case its holder is about to release it.
     private func take() throws {
         for _ in 0..<100 {
             if flock(lock, LOCK_EX | LOCK_NB) == 0 { return signLock() }
@@ -77,7 +76,7 @@ final class StoreFolder: Sendable {
         throw DirectoryStoreError(path: path, cause: "is in use by \(lockOwner)")
     }
 
-    /// Whose lock it is, for the error of the next one. On a full disk it stays unsaid.
+    /// Writes the process id for other processes' error messages. Failures, such as a full disk, are ignored.
     private func signLock() {
         let text = Array("\(getpid())\n".utf8)
         if ftruncate(lock, 0) == 0 { _ = pwrite(lock, text, text.count, 0) }
@@ -91,7 +90,7 @@ final class StoreFolder: Sendable {
         return owner == "\(getpid())" ? "this process, under another path" : "process \(owner)"
     }
 
-    /// Fails if the directory is no longer where it was: whatever is written then is found by nobody.
+    /// Throws if the directory was moved, deleted or replaced, because further writes would be lost.
     func check() throws {
         var (here, mine) = (stat(), stat())
         guard stat(path + Self.lockName, &here) == 0 else {
@@ -115,13 +114,13 @@ final class StoreFolder: Sendable {
 
     func remove(_ name: String) { unlink("\(path)/\(name)") }
 
-    /// Returns once files that were made or renamed are found after a power cut too.
+    /// Makes file creations and renames durable.
     func flush() throws {
         guard fsync(folder) == 0 else { throw DirectoryStoreError(path: path, systemCode: errno) }
     }
 }
 
-/// The store has to be opened anew.
+/// The store must be reopened.
 struct VanishedFolder: Error {
     let cause: DirectoryStoreError
 }

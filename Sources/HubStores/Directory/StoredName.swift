@@ -2,8 +2,8 @@
 
 /// The name of a file of the store. Numbers grow and are never used again.
 ///
-/// A table holds all that was written to the journals up to its last number, from its first one on. So the names alone
-/// tell which files are outdated: those that lie within another one.
+/// A table holds the records of all journals in its number range. A file is therefore obsolete if another file's range
+/// contains its numbers.
 enum StoredName: Hashable {
     case journal(Int)
     case table(ClosedRange<Int>)

@@ -51,7 +51,7 @@ final class Table: Sendable {
         return try scanner.find(key)
     }
 
-    /// The records whose keys stand behind this one, one after the other.
+    /// An iterator over the records after `last`.
     func records(after last: RecordKey?) -> () throws -> FoundRecord? {
         let start = last.flatMap { index.block(for: $0)?.start } ?? FileHeader.count
         var (scanner, last) = (RecordScanner(file, min(start, end)..<end), last)
@@ -67,7 +67,6 @@ final class Table: Sendable {
     }
 }
 
-/// What stands at the end of a table.
 struct TableFooter {
     let end: Int
     let indexCount: Int
@@ -104,13 +103,12 @@ struct TableFooter {
     }
 }
 
-/// Writes a table beside the others.
 struct TableWriter {
     private var appender: FileAppender
     private var index = BlockIndex()
     private var flushed = 0
 
-    /// Small pieces reach the disk early, so that the flush of a journal never waits for a large one.
+    /// Flush at this interval, so that a journal's flush never waits behind a large one.
     private static let pieceBytes = 16 << 20
 
     init(_ file: StoreFile) throws {

@@ -77,7 +77,7 @@ extension CopyMessage {
     }
 }
 
-// What a child is made from that may sleep: in a field of its own, as a wish without a past.
+// The specification of a child that may sleep is an extension field, encoded as a desired child with a zero stamp.
 
 extension ByteWriter {
     mutating func origin(of copy: FoundCopy) throws(WireFault) {

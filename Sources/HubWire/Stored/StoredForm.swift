@@ -2,10 +2,10 @@
 
 package import HubCore
 
-/// How a hub writes what it keeps in a store. Every version that was ever released is read by every later one: a change that
-/// cannot be a field which older versions skip takes the next number.
+/// The encoding of a hub's stored records. Every release must read all earlier formats. A change needs a new version
+/// unless it fits in a field that older releases skip.
 package enum StoredForm {
-    /// Before each value.
+    /// The first byte of each value.
     static let version: UInt8 = 1
 
     package static func bytes(of wish: DesiredChild) throws(WireFault) -> [UInt8] {
@@ -18,7 +18,7 @@ package enum StoredForm {
         return wish
     }
 
-    /// - Parameter time: when the state was given, in wall-clock milliseconds since 1970.
+    /// - Parameter time: when the snapshot was taken, in wall-clock milliseconds since 1970.
     package static func bytes(of copy: FoundCopy, givenAt time: UInt64) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in
             writer.varint(time)
@@ -37,7 +37,6 @@ package enum StoredForm {
         }
     }
 
-    /// What a node knew last of its hub.
     package static func bytes(ofMembers members: [NodeName], horizon: Stamp) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in
             writer.stamp(horizon)

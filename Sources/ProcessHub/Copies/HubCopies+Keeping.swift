@@ -6,7 +6,7 @@ internal import Synchronization
 // Copies of children that run on other nodes.
 
 extension HubCopies {
-    /// A node says something about copies. Called on the loop of its connection.
+    /// Handles a peer's replication message, on the connection's event loop.
     func received(_ message: CopyMessage, from peer: NodeName) {
         switch message {
         case .keeps(let kinds, let asks): keeps(Set(kinds), peer, asks: asks)
@@ -44,7 +44,7 @@ extension HubCopies {
         if asks { greet(peer, asks: false) }
         askAgain(peer)
         guard isNews else { return }
-        // What was sent before it was ready is lost.
+        // Messages sent before the peer was ready are lost.
         for flow in state.withLock({ Array($0.flows.values) }) { flow.update { $0.linked(peer, isNew: false) } }
         chooseAgain()
     }
@@ -61,7 +61,7 @@ extension HubCopies {
         watch()
     }
 
-    /// Asks now and then whether the copies are needed of which nothing was heard.
+    /// Periodically asks hosts whether copies without recent updates are still needed.
     func watch() {
         let isFirst = state.withLock { state in
             defer { state.isWatched = true }
@@ -87,9 +87,9 @@ extension HubCopies {
         if !isEmpty { watch() }
     }
 
-    /// Members came a moment ago: a dismissal may have been lost while their connections were made.
+    /// Reports all copies to their hosts after a join, because a dismissal may have been lost while connecting.
     func tellHostsOfAll() {
-        // It ends when the messages are on their way.
+        // The task ends when the messages are sent.
         Task.detached {
             self.tellHosts(of: self.state.withLock { $0.vault.takeUnheard(since: .zero, at: Clock.elapsed()) })
         }
@@ -109,7 +109,7 @@ extension HubCopies {
         }
     }
 
-    /// Forgets what this node holds of a child, and ends the instance that waits for it.
+    /// Drops the local copy of a child and ends its standby.
     func drop(_ child: ChildID, _ cause: StopOrder.Cause) {
         state.withLock { $0.vault.drop(child) }
         endStandby(of: child, cause)

@@ -4,22 +4,22 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-// The search for what is left of a child whose host was lost.
+// State recovery for a child that lost its host, failed or slept.
 
 extension HubCopies {
-    /// Looks for what is left of a child: on this node, and on all members that may have more of it.
+    /// Finds a child's newest state on this node and on all members that may have one.
     func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning {
         let child = order.child.id
         var left = Beginning()
         let plan = plan(of: kind)
-        // Nobody has copies of anything.
+        // No node keeps copies.
         if isSingle, storage == nil || plan == nil,
             state.withLock({ $0.placement.keepers.isEmpty && $0.vault.isEmpty && $0.standbys.isEmpty })
         {
             return left
         }
         if let plan {
-            // Who sleeps begins anew with each call that wakes it.
+            // Each wake is a new start, so an on-demand child accepts states from earlier starts.
             let found = await search(child, since: order.child.idle == nil ? order.since : .zero)
             left.copy = found.best
             left.isUnbroken = found.isComplete && plan.isSynchronous
@@ -35,7 +35,7 @@ extension HubCopies {
             }
         }
         let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
-        // An earlier state that it still takes in would come after the newest.
+        // Wait for a state that the standby is still applying, or it could overwrite the newest one.
         let isReady = await standby?.taking?.wait(atMost: Limits.pauseLimit) ?? true
         if let standby, standby.isMade, isReady,
             let instance = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child)),
@@ -99,7 +99,7 @@ extension HubCopies {
         }
     }
 
-    /// A member that was just met may not have heard what is looked for.
+    /// Repeats pending queries to a newly connected member, which may have missed them.
     func askAgain(_ peer: NodeName) {
         let children = state.withLock { state in
             state.searches.filter { $0.value.contains { $0.search.awaits(peer) } }.map(\.key)
@@ -107,7 +107,7 @@ extension HubCopies {
         if !children.isEmpty { sendAll(children, to: peer) { .wanted($0) } }
     }
 
-    /// Members of a version that knows no copies do not answer. Who is not connected yet may.
+    /// Stops waiting for members whose version lacks replication. Members that are not connected yet may still reply.
     private func giveUpStrangers(of child: ChildID) {
         let connected = Set(state.withLock { $0.searches[child] ?? [] }.flatMap(\.strangers)).filter {
             calls.switchboard?.connection(to: $0)?.isOpen ?? false
@@ -121,14 +121,14 @@ extension HubCopies {
         for search in over { search.open() }
     }
 
-    /// Asks all members, for all children that are looked for at the same time.
+    /// Queries all members, batching concurrent searches.
     private func ask(for child: ChildID) {
         let isFirst = state.withLock { state in
             state.wanted.append(child)
             return state.wanted.count == 1
         }
         guard isFirst else { return }
-        // It ends when the questions are on their way.
+        // The task ends when the queries are sent.
         Task.detached {
             let (children, members) = self.state.withLock { state in
                 defer { state.wanted = [] }
@@ -142,7 +142,7 @@ extension HubCopies {
         let now = Clock.elapsed()
         var lacking: [ChildID] = []
         for child in children {
-            // Who takes the child over at the same time, for it sees other members, is to have its state too.
+            // Include a running instance's state: a peer with a different view may be taking the child over.
             if let copy = state.withLock({ $0.vault.found(child, own: $0.flows[child]?.latest, at: now) }) {
                 send(.found(child, copy), to: peer)
             } else {
@@ -151,7 +151,7 @@ extension HubCopies {
         }
         if lacking.isEmpty { return }
         guard let storage, !storage.isShared else { return sendAll(lacking, to: peer) { .lacks($0) } }
-        // It ends when the disk has answered. If it does not, silence says that nobody knows.
+        // The task ends with the read. On failure send nothing, because `lacks` would claim that there is no state.
         Task.detached { [lacking] in
             guard let stored = try? await storage.load(lacking) else { return }
             for (child, copy) in stored { self.send(.found(child, copy), to: peer) }

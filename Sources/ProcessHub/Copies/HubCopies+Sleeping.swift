@@ -3,20 +3,20 @@
 internal import HubCore
 internal import Synchronization
 
-// Children that end when nobody calls them, and begin again when somebody does.
+// Children that sleep when idle and wake on the next call.
 
 extension HubCopies {
     struct Sleeper {
         let idle: Duration
-        /// The turns that had finished when it was looked at last.
+        /// The number of finished turns at the last check.
         var turns: UInt64
-        /// It was called last before then.
+        /// An upper bound for the time of the last call.
         var since: Instant
-        /// When it is looked at next.
+        /// The time of the next check.
         var next: Instant
     }
 
-    /// Ends an instance of this node once nobody has called it for so long.
+    /// Puts a local instance to sleep after `idle` without calls.
     func watch(_ child: ChildID, _ idle: Duration) {
         let now = Clock.elapsed()
         let next = now.advanced(by: idle)
@@ -32,14 +32,14 @@ extension HubCopies {
         guard let instance = calls.table.instance(ProcessID(hub: hub, child: child)) else { return }
         let now = Clock.elapsed()
         let (turns, isBusy) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
-        // While the store lacks its state, it could not end.
+        // An instance cannot sleep until its state is stored.
         let isStored = instance.copies?.isHeld ?? true
         let next = state.withLock { state -> Instant? in
-            // Of an earlier instance nobody asks any more.
+            // Ignore timers of an earlier instance.
             guard var sleeper = state.sleepers[child], sleeper.next == instant else { return nil }
             if isBusy || turns != sleeper.turns {
                 (sleeper.turns, sleeper.since) = (turns, now)
-                sleeper.next = now.advanced(by: sleeper.idle / 4)  // it may have been called long before now
+                sleeper.next = now.advanced(by: sleeper.idle / 4)  // The last call may have been long ago.
             } else if !isStored {
                 sleeper.next = now.advanced(by: Limits.wakingPause)
             } else {
@@ -63,9 +63,9 @@ extension HubCopies {
         }
     }
 
-    /// What a child is made from that sleeps somewhere; `nil` if there is none.
+    /// The specification of a sleeping child; `nil` if there is none.
     ///
-    /// - Throws: ``HubError`` if the store cannot say.
+    /// - Throws: ``HubError`` if the store cannot be read or members do not respond.
     func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
         guard storage != nil else { return nil }
         let found = await search(child, since: .zero)

@@ -4,12 +4,12 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-// Passive instances: they take in each state that comes, and wait to take over.
+// Standby instances, which apply each replicated state and wait to take over.
 
 extension HubCopies {
     /// Makes an instance of a child that runs elsewhere, or gives it the newest state.
     func standBy(_ child: ChildID) {
-        if isSingle { return }  // what is kept for others is kept for their stores
+        if isSingle { return }  // Copies then serve only as backups for stores.
         enum Next { case nothing, make, take(until: Latch) }
         let next = state.withLock { state -> Next in
             guard !state.isOver, state.flows[child] == nil, let kept = state.vault[child], kept.host != own else {
@@ -29,7 +29,7 @@ extension HubCopies {
         }
         switch next {
         case .nothing: return
-        // It ends when the order is given: on the loop of a connection nobody waits for the hub's machine.
+        // The task ends once the start is ordered. The connection's event loop must not wait for the hub's machine.
         case .make: Task.detached { self.make(child) }
         case .take(let isOver): Task.detached { await self.takeStates(of: child, until: isOver) }
         }
@@ -37,7 +37,7 @@ extension HubCopies {
 
     private func make(_ child: ChildID) {
         guard let wished = state.withLock({ $0.child })?(child) else {
-            // The hub's machine has yet to hear of it: readers are told then.
+            // The machine does not know the child yet. `published` retries once it does.
             return state.withLock { $0.standbys[child] = nil }
         }
         let epoch = calls.mintEpoch()
@@ -55,7 +55,7 @@ extension HubCopies {
         instances.start([order], for: standbys)
     }
 
-    /// What became of an instance that waits to take over.
+    /// Handles a lifecycle report from a standby.
     func heard(_ report: InstanceOwner.Report) {
         switch report {
         case .started(let activations):
@@ -76,7 +76,7 @@ extension HubCopies {
         }
     }
 
-    /// The next state makes another one.
+    /// The next replicated state creates a new standby.
     private func forget(_ activation: InstanceID) {
         state.withLock { state in
             if state.standbys[activation.child]?.epoch == activation.epoch { state.standbys[activation.child] = nil }
@@ -96,10 +96,10 @@ extension HubCopies {
 
     private func nextState(of child: ChildID, until isOver: Latch) -> FoundCopy? {
         state.withLock { state in
-            // It may have taken over, and another one wait since.
+            // The standby may have been promoted and replaced.
             guard let standby = state.standbys[child], standby.taking === isOver else { return nil }
             guard let copy = state.vault[child]?.copy, standby.taken.map(copy.isNewer) ?? true else {
-                // Under the same lock, so that who brings the next state sees it.
+                // Clear under the same lock, so that the next state starts a new task.
                 state.standbys[child]?.taking = nil
                 return nil
             }

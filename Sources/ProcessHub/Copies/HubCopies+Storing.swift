@@ -3,8 +3,8 @@
 internal import HubCore
 internal import HubStores
 
-// States that go to a store: it holds a copy like any node. A directory is one node's own disk, so a second node has each state
-// too, where there is one.
+// Saving states. The store acts as one more replica. With per-node stores, each state also goes to a second node if
+// there is one.
 
 extension HubCopies {
     /// How the states of a kind are copied; `nil` if they are not.
@@ -18,7 +18,7 @@ extension HubCopies {
             isSynchronous: saving.isSynchronous || copying.isSynchronous, reads: copying.reads)
     }
 
-    /// Who is to have the state of an instance that runs here: this node stands for the store.
+    /// The nodes that should hold a local instance's state. This node's own name represents the store.
     func holders(of flow: CopyFlow) -> [NodeName] {
         guard let storage, flow.hasState else { return nodes(of: flow.child, besides: own) }
         return nodes(of: flow.child, besides: own, atLeast: storage.isShared ? 1 : 2) + [own]
@@ -30,7 +30,7 @@ extension HubCopies {
         storage?.save(copy, of: flow.child.id) { [own] outcome in
             switch outcome {
             case .kept:
-                // The next owner may have read the store before, and will write over this.
+                // The next owner may already have read the store, and would overwrite this state.
                 if tenure?.holds == false { flow.notHeld("the node's lease ended before the store answered") }
                 flow.held(copy.number, under: epoch, by: own)
             case .refused: flow.notHeld("the store has the state of a later activation")
@@ -39,19 +39,19 @@ extension HubCopies {
         }
     }
 
-    /// What was stored of children that somebody stopped is worth nothing. Called before readers forget of which kind they are.
+    /// Erases the stored states of stopped children. Must run while the read table still has their kinds.
     ///
-    /// - Parameter isAsked: somebody on this node may wait for a stop, which is acknowledged after this node's writes.
+    /// - Parameter isAsked: whether a local caller may await a stop, which is acknowledged after this node's writes.
     func erase(_ rows: [ReadRow], isAsked: @autoclosure () -> Bool) {
         guard let storage else { return }
         for row in rows {
             guard case .stopped(let stamp)? = row.end else { continue }
-            // A child that has just fallen asleep is unknown to readers. A kind that this node does not run may have a state.
+            // A child that just fell asleep is not in the read table. A kind unknown to this node may have a state.
             let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind
             guard kind != nil || storage.hasSleepers,
                 kind.flatMap(calls.kinds.plan(of:)).map({ $0.handover != nil }) ?? true
             else { continue }
-            // One node is enough to tell a store that all share.
+            // A shared store needs only one writer.
             if !storage.isShared || stamp.incarnation == calls.incarnation || isAsked() {
                 storage.erase(row.child, at: stamp)
             }

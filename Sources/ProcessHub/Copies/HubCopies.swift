@@ -5,16 +5,16 @@ internal import HubTransport
 internal import Logging
 internal import Synchronization
 
-/// Has instances of one hub's children on several nodes: sends the states of those that run here, and keeps those of others.
+/// Replicates a hub's children: sends the states of local instances, and keeps those of remote ones.
 ///
-/// Who runs a child is decided by the hub's machine as ever. It knows nothing of copies: they are looked for when an instance is
-/// made whose predecessor was lost.
+/// The hub's machine still decides where a child runs, and is unaware of replicas. They are searched when an instance
+/// replaces a lost one.
 final class HubCopies: Sendable {
     struct State {
         var placement: CopyPlacement { didSet { placements += 1 } }
-        /// How often that changed.
+        /// Counts changes to `placement`.
         var placements = 0
-        /// Of the children that run here.
+        /// One per local child.
         var flows: [ChildID: CopyFlow] = [:]
         var vault = CopyVault()
         /// Instances of children that run elsewhere.
@@ -22,7 +22,7 @@ final class HubCopies: Sendable {
         var searches: [ChildID: [Search]] = [:]
         var wanted: [ChildID] = []
         var isWatched = false
-        /// Children that may sleep, and what was seen of them last.
+        /// Idle tracking for children that may sleep.
         var sleepers: [ChildID: Sleeper] = [:]
         var isOver = false
         var child: (@Sendable (ChildID) -> Child?)?
@@ -32,15 +32,15 @@ final class HubCopies: Sendable {
     struct Standby {
         var epoch = Epoch.none
         var isMade = false
-        /// It takes a state in; opened when that is over.
+        /// Set while a state is being applied, and opened afterwards.
         var taking: Latch?
-        /// What it took last.
+        /// The last state applied.
         var taken: FoundCopy?
     }
 
     struct Search {
         var search: CopySearch
-        /// Members of which nobody knows whether they keep copies.
+        /// Members that have not announced whether they keep copies.
         var strangers: Set<NodeName>
         let isOver: Latch
     }
@@ -49,12 +49,11 @@ final class HubCopies: Sendable {
     let instances: Instances
     let logger: Logger
     private let kinds: Set<ProcessKind>
-    /// What outlives the nodes; `nil` if nothing does.
     let storage: HubStorage?
     /// `nil` unless each node has a store of its own.
     let repair: StoreRepair?
     private let strategy: any RedundancyStrategy
-    /// No child has copies, as far as this node's configuration goes.
+    /// Whether this node is configured without redundancy.
     let isSingle: Bool
     private let sendMessage: @Sendable (CopyMessage, NodeName) -> Void
     let state: Mutex<State>
@@ -88,10 +87,10 @@ final class HubCopies: Sendable {
         state = Mutex(State(placement: placement))
     }
 
-    /// Members tell each other of copies: there are instances that wait to take over, or each node has a store of its own.
+    /// Whether members exchange copies, either for standbys or for per-node stores.
     var tellsMembers: Bool { !isSingle || storage?.isShared == false }
 
-    /// Tells how the hub's children are found.
+    /// Sets the lookup for desired children.
     func bind(_ child: (@Sendable (ChildID) -> Child?)?) { state.withLock { $0.child = child } }
 
     func send(_ message: CopyMessage, to peer: NodeName) { sendMessage(message, peer) }
@@ -115,23 +114,22 @@ final class HubCopies: Sendable {
         state.withLock { $0.vault[child].map { ($0.copy.state.gate.version, $0.since) } }
     }
 
-    // MARK: - Who has copies
+    // MARK: - Placement
 
-    /// The nodes that are to have a child which runs on `host`, but for that one.
+    /// The nodes other than `host` that should hold a copy of a child.
     ///
-    /// - Parameter least: how many nodes are to have it, whatever the strategy says.
+    /// - Parameter least: the minimum number of nodes including `host`, regardless of the strategy.
     func nodes(of child: Child, besides host: NodeName, atLeast least: Int = 1) -> [NodeName] {
         if isSingle, least < 2 { return [] }
         return state.withLock { $0.placement }.nodes(of: child, besides: host, atLeast: least, at: Clock.elapsed())
     }
 
-    /// What the instance on a node does.
     func role(of child: ChildID, on node: NodeName, host: NodeName, among others: [NodeName]) -> Role {
         node == host || strategy.active(of: child, among: [host] + others).contains(node) ? .active : .passive
     }
 }
 
-// MARK: - What the hub tells
+// MARK: - Hub events
 
 extension HubCopies {
     /// The members changed.
@@ -142,7 +140,7 @@ extension HubCopies {
             let present = state.placement.present
             return (seen, state.updateSearches { $0.see(present) })
         }
-        // A process of that name may have been here before: the new one has nothing of what it held.
+        // A new incarnation has none of the copies that its predecessor held.
         for node in strangers { linked(node, isNew: true) }
         for search in over { search.open() }
         repair?.see(view.members)
@@ -155,15 +153,15 @@ extension HubCopies {
         chooseAgain()
     }
 
-    /// This side of the cluster may run children from now on, or no longer.
+    /// This side of the cluster gained or lost quorum.
     func see(hasQuorum: Bool) {
         state.withLock { $0.placement.hasQuorum = hasQuorum }
         chooseAgain()
     }
 
-    /// There is a connection to a node.
+    /// A connection to a node opened.
     ///
-    /// - Parameter isNew: it is another process than before.
+    /// - Parameter isNew: whether the node is a new incarnation.
     func linked(_ peer: NodeName, isNew: Bool = false) {
         if !tellsMembers { return mentionSleepers(to: peer) }
         greet(peer, asks: true)
@@ -175,11 +173,11 @@ extension HubCopies {
         send(.keeps(kinds.sorted(), asks: asks), to: peer)
     }
 
-    /// Members came or went, or said that they keep copies.
+    /// Recomputes the holders of all local children.
     func chooseAgain() {
         let flows = state.withLock { Array($0.flows.values) }
         guard !flows.isEmpty else { return }
-        // It ends when all were looked at; whoever drives the hub does not wait for that.
+        // The task ends after one pass. It is detached to keep the work off the hub's driver.
         Task.detached {
             let lacking = flows.count { !self.chooseHolders(of: $0) }
             guard lacking > 0, self.faults.admits(at: Clock.elapsed()) else { return }
@@ -196,14 +194,14 @@ extension HubCopies {
             let nodes = holders(of: flow)
             let awaited = placement.awaited(at: Clock.elapsed())
             flow.update { $0.choose(nodes, present: placement.present.union([own]), awaited: awaited) }
-            // Another thread may have chosen by later members meanwhile.
+            // Retry if placement changed, because this may have overwritten another thread's newer choice.
             guard number == state.withLock({ $0.placements }) else { continue }
             let wanted = placement.copies(of: flow.child)
             return wanted == .max || nodes.count(where: { $0 != own }) + 1 >= wanted
         }
     }
 
-    /// Readers of this node learn what the hub's machine knows.
+    /// Handles rows that were published to the read table.
     func published(_ rows: [ReadRow]) {
         updateSleepers(rows)
         var (gone, missing, moved) = ([ChildID](), [ChildID](), [NodeName: [ChildID]]())
@@ -213,7 +211,7 @@ extension HubCopies {
             for row in rows {
                 let (kept, hasStandby) = (state.vault[row.child], state.standbys[row.child] != nil)
                 if row.end != nil, kept != nil || hasStandby { gone.append(row.child) }
-                // The copy may be of a later start, of which this node has yet to hear.
+                // The copy may belong to a later start that has not reached this node yet.
                 if row.end != nil, let kept, kept.host != own { lacked[kept.host, default: []].append(row.child) }
                 guard let kept, case .wished = row.content else { continue }
                 if !hasStandby { missing.append(row.child) }
@@ -260,7 +258,7 @@ extension HubCopies {
 }
 
 extension HubCopies.State {
-    /// - Returns: those that are over now.
+    /// - Returns: the latches of the searches that just finished.
     mutating func updateSearches(
         of child: ChildID? = nil, _ change: (inout CopySearch) -> Void
     ) -> [Latch] {
@@ -292,10 +290,10 @@ extension HubCopies: CopyKeeper {
         guard let flow = instance.copies else { return }
         let isHeld = flow.isHeld
         let latest = flow.end(isSafe: isSafe)
-        // The store may be busy with an earlier state, and was not given this one.
+        // This state may not be queued yet if the store is still writing an earlier one.
         if let latest, flow.hasState, !isHeld, !isSafe { storage?.save(latest, of: instance.child) }
         let now = Clock.elapsed()
-        // What failed is begun again, mostly here. What moved has no copy until its new host has sent one.
+        // A failed child usually restarts here. A moved child has no copy until its new host sends one.
         var isKept = isSafe && tellsMembers && flow.hasState && calls.table[instance.id] != nil
         if case .failed = exit { isKept = true }
         if isKept { watch() }
@@ -332,7 +330,7 @@ extension HubCopies: CopyKeeper {
             let nothing = GateCopy(epoch: epoch, version: 0, since: epoch)
             return flow.took(HandedState(bytes: [], stateVersion: 0, gate: nothing))
         }
-        // It ends when the state is taken, or in time.
+        // The task ends when the snapshot completes or times out.
         Task.detached {
             do throws(SealFault) {
                 flow.took(try await self.instances.snapshot(of: instance))

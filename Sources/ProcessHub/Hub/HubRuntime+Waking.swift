@@ -3,15 +3,14 @@
 internal import HubCore
 internal import Synchronization
 
-// Children that run nowhere and begin because they are called: those that sleep in a store, and those that their callers say how
-// to start.
+// On-demand starts, for children that are asleep in a store or are called through an `orStart` reference.
 
-/// What became of a call to one.
+/// The progress of an on-demand start.
 enum Waking {
-    /// Somebody finds out what it is made from, and starts it.
+    /// A task is looking up the child's specification and starting it.
     case isUnderWay
-    /// It did not begin; for a moment nobody tries again, unless it may have failed for want of an origin. There is no fault if
-    /// nobody knows such a child.
+    /// The start failed; the error is `nil` if the child is unknown. The failure is cached briefly, but a caller with
+    /// an origin may retry an attempt that had none.
     case failed(HubError?, hadOrigin: Bool)
 }
 
@@ -31,19 +30,19 @@ extension HubRuntime {
             }
         }
         guard let isFirst else { return false }
-        // It ends when the child runs, or cannot; the start has a deadline.
+        // The task ends when the start succeeds, fails or times out.
         if isFirst { Task.detached { await self.wake(process.child, origin) } }
         return true
     }
 
-    /// Why a child could not begin that is called.
+    /// The error of a recently failed on-demand start.
     func wakingFault(of child: ChildID) -> HubError? {
         waking.withLock { if case .failed(let fault, _)? = $0[child] { fault } else { nil } }
     }
 
-    /// Returns when these run, as far as they were put to sleep.
+    /// Starts those of the children that are asleep, and waits for the result. Start failures are ignored.
     ///
-    /// - Throws: ``HubError`` if the store cannot say whether one of them sleeps.
+    /// - Throws: ``HubError`` if the lookup in the store fails.
     func wake(_ children: [ChildID]) async throws {
         let asleep = try await sleeping(children.filter { !isKnown($0) })
         if !asleep.isEmpty { _ = await start(asleep) }
@@ -78,7 +77,7 @@ extension HubRuntime {
     }
 
     private func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
-        // Begun without the member that has its state, it would write over that.
+        // Wait for previous members. Starting without the one that has the state would overwrite it.
         while storage?.isShared == false, !isReunited, !isOver {
             guard (try? await Task.sleep(for: Limits.storeRetry)) != nil else { return nil }
         }
@@ -88,7 +87,7 @@ extension HubRuntime {
     private func wake(_ child: ChildID, _ origin: Child?) async {
         var (isStarted, fault) = (false, nil as HubError?)
         do throws(HubError) {
-            // What sleeps knows best what it is made from.
+            // The stored specification takes precedence over the caller's.
             if let made = try await sleeping(child) ?? origin {
                 fault = await start([made])
                 isStarted = fault == nil
@@ -108,10 +107,10 @@ extension HubRuntime {
             }, at: until)
     }
 
-    /// - Returns: why it does not run.
+    /// - Returns: the error if a start failed.
     private func start(_ children: [Child]) async -> HubError? {
         do throws(HubError) {
-            // Many may call it at a time, on all nodes: it is started once.
+            // `.keep` lets concurrent callers on any node share one start.
             let record = OperationRecord(children.map(\.id))
             try await start(children, StartOptions(existing: .keep), as: record).outcome().check()
             return nil

@@ -341,13 +341,13 @@ extension HubRuntime {
         }
     }
 
-    /// Does the asynchronous first step of an operation once the hub is ready, then continues with the time that is left.
+    /// Runs an operation's asynchronous first step once the hub is ready, then calls `next` with the remaining time.
     private func prepare<Value: Sendable>(
         _ record: OperationRecord, within time: Duration, _ step: @escaping @Sendable () async throws -> Value,
         then next: @escaping @Sendable (Value, Duration) -> Void
     ) -> OperationRecord {
         let end = Clock.elapsed().advanced(by: time)
-        // It ends by the deadline.
+        // The task ends by the deadline.
         Task.detached {
             let result = await self.calls.deadlines.within(time) {
                 try await self.whenReady()
@@ -362,7 +362,7 @@ extension HubRuntime {
         return record
     }
 
-    /// Asks for an operation on children that may be asleep. They are woken first, because the registry does not know them.
+    /// Submits an operation after waking its sleeping children, which the registry does not know.
     private func ask(
         _ record: OperationRecord, waking ids: [ChildID], _ time: Duration,
         _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent

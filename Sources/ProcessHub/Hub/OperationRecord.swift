@@ -10,7 +10,7 @@ final class OperationRecord: Sendable {
         var answers: [ChildAnswer] = []
         /// The children that were refused before the machine was asked, by index.
         var refused: [Int: ChildFailure] = [:]
-        /// Those that are being stopped and cannot end before this operation has.
+        /// Stopping children that cannot end until this operation does.
         var insiders: [ChildID: ChildOutcome] = [:]
         /// How many children the machine was asked to stop, if some may be insiders.
         var stopping = Int.max
@@ -64,7 +64,7 @@ final class OperationRecord: Sendable {
 
     func answer(_ answers: [ChildAnswer]) {
         let isDecided = state.withLock { state in
-            // All at once: whoever brings the answers of many is not to copy them again and again.
+            // Reserve once, to avoid repeated reallocation for large operations.
             if state.answers.isEmpty { state.answers.reserveCapacity(children.count - state.refused.count) }
             state.answers.append(contentsOf: answers)
             if !state.insiders.isEmpty { for answer in answers { state.insiders[answer.child] = nil } }
@@ -137,7 +137,7 @@ final class OperationRecord: Sendable {
         return outcome
     }
 
-    /// The answers by their places, if there is one for each child; a child that is named twice may have been asked for once.
+    /// Matches answers by index; `nil` unless each child has one. A duplicate id may have been submitted only once.
     private func byPlace(
         _ answers: [ChildAnswer], _ refused: [Int: ChildFailure]
     ) -> ((Int, ChildID) -> ChildOutcome?)? {

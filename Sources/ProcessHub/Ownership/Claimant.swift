@@ -4,8 +4,8 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-/// Asks whoever grants ownership, for one hub of this node: keeps a lease, sends claims in batches, and tells the hub's machine
-/// what it may run.
+/// A hub's client for the ownership authority. It renews a lease, sends claims in batches, and reports the answers to
+/// the hub's machine.
 final class Claimant: Sendable {
     fileprivate struct Request: Sendable {
         let lease: any OwnershipLease
@@ -18,9 +18,9 @@ final class Claimant: Sendable {
         var children = OwnedChildren()
         /// `nil` while nothing may be claimed.
         var lease: (any OwnershipLease)?
-        /// Counts the times in which claims were possible: what is answered after its own is nothing to rely on.
+        /// Incremented each time a lease becomes usable. Answers from an earlier period count as refusals.
         var period = 0
-        /// Requests under way in this one.
+        /// The requests in flight in this period.
         var requests = 0
         /// Opened to renew the lease ahead of time.
         var renewal = Latch()
@@ -50,11 +50,11 @@ final class Claimant: Sendable {
         self.post = post
     }
 
-    /// The hub runs: nothing is begun before there is a lease.
+    /// Starts the lease loop. No child starts until there is a lease.
     func begin() {
         hasBegun.store(true, ordering: .relaxed)
         post(.authorityAnswered(.lost))
-        // It ends with the hub, which says so.
+        // The task ends after `end(isQuiet:)`.
         Task.detached { [self] in
             while !isOver.isOpen {
                 guard let lease = await obtain() else { continue }
@@ -70,7 +70,7 @@ final class Claimant: Sendable {
 
     /// The hub has ended.
     ///
-    /// - Parameter isQuiet: nothing of it runs any more. Else its lease runs out by itself.
+    /// - Parameter isQuiet: whether all instances have ended. If so the lease is revoked; otherwise it expires.
     func end(isQuiet: Bool) {
         if isQuiet { givesBack.store(true, ordering: .relaxed) }
         isOver.open()
@@ -78,7 +78,7 @@ final class Claimant: Sendable {
         if !hasBegun.load(ordering: .relaxed) { hasEnded.open() }
     }
 
-    /// Waits until nobody has to wait for the lease to end.
+    /// Waits briefly for the lease to be revoked.
     func ended() async { _ = await hasEnded.wait(atMost: Limits.leaseEnd) }
 
     private func log<Value>(_ failure: Result<Value, any Error>?) {
@@ -111,7 +111,7 @@ extension Claimant {
 
     /// Renews a lease until it has ended, or the hub has.
     private func keep(_ lease: any OwnershipLease) async {
-        // Granted under earlier leases; they are claimed once more before anything goes on.
+        // Grants from earlier leases must be confirmed before the node serves again.
         var unconfirmed = state.withLock { $0.children.granted }
         var end = Clock.elapsed()
         var (patience, pause) = (Limits.authorityAnswer, Duration.zero)
@@ -151,7 +151,7 @@ extension Claimant {
         }
     }
 
-    /// What this node was granted before is still its own, unless somebody else was granted it since.
+    /// Reclaims earlier grants, and reports the children that another node has been granted since.
     private func confirm(
         _ claims: inout [OwnershipClaim], under lease: any OwnershipLease, until deadline: Instant
     ) async {
@@ -182,7 +182,7 @@ extension Claimant {
         flush()
     }
 
-    /// What this node ran may be somebody else's.
+    /// Stops serving, because other nodes may own this node's children now.
     private func close() {
         tenure.close()
         guard state.withLock({ $0.lease.take() }) != nil else { return }
@@ -195,20 +195,20 @@ extension Claimant {
 // MARK: - Claims
 
 extension Claimant {
-    /// To be sent with the next ``flush()``.
+    /// Queues an action for the next ``flush()``.
     func ask(_ action: AuthorityAction) { state.withLock { $0.children.ask(action) } }
 
-    /// Sends what waits, in batches.
+    /// Sends the queued actions in batches.
     func flush() {
         while let request = state.withLock({ $0.next() }) {
-            // It ends when it is answered, or its time is over.
+            // The task ends when the request completes or times out.
             Task.detached { await self.send(request) }
         }
     }
 
     private func send(_ request: Request) async {
         let answer = await within(Limits.authorityAnswer) { [self] () async throws -> [OwnershipAnswer] in
-            // Also where it never returns: then there is one request less at a time, until the next lease.
+            // A request that never returns occupies its slot until the next period.
             defer { returned(in: request.period) }
             if !request.releases.isEmpty { try await request.lease.release(request.releases) }
             if request.claims.isEmpty { return [] }
@@ -219,7 +219,7 @@ extension Claimant {
         case .failure?, nil:
             log(answer)
             hear([], to: request)
-            // Another node may wait for these, while nothing more happens on this one.
+            // Retry now: another node may be waiting for these releases, and nothing else may trigger a flush.
             guard !request.releases.isEmpty, await !isOver.wait(atMost: Limits.leaseRetry) else { return }
             state.withLock { $0.children.releaseAgain(request.releases) }
             flush()
@@ -231,7 +231,7 @@ extension Claimant {
         flush()
     }
 
-    /// Claims without an answer may have been granted: they are made again, under higher epochs.
+    /// Unanswered claims may have been granted, so they are retried under higher epochs.
     private func hear(_ answers: [OwnershipAnswer], to request: Request) {
         var granted: [InstanceID] = []
         var refused: [Duration: [InstanceID]] = [:]
@@ -258,7 +258,7 @@ extension Claimant {
 }
 
 extension Claimant.State {
-    /// Releases first: somebody may wait for them.
+    /// Releases go first, because another node may be waiting for them.
     fileprivate mutating func next() -> Claimant.Request? {
         guard let lease, requests < Limits.authorityRequests else { return nil }
         var request = Claimant.Request(lease: lease, period: period)

@@ -2,11 +2,11 @@
 
 internal import HubCore
 
-/// What one node claimed of a hub's children, and what waits to be sent to whoever grants it: a value, changed under a lock.
+/// One node's claims in a hub, and its queue of requests for the authority. Used under a lock.
 struct OwnedChildren: Sendable {
     private struct Claimed {
         var epoch: Epoch
-        /// It was granted, and may be confirmed under another lease.
+        /// A granted claim may be confirmed under a later lease.
         var isGranted = false
     }
 
@@ -34,7 +34,7 @@ struct OwnedChildren: Sendable {
             }
         case .release(let old):
             for claim in old {
-                // What was never claimed, or is claimed anew, has nothing to be released.
+                // Skip children that were never claimed, or were claimed again since.
                 guard let known = claimed[claim.child], known.epoch <= claim.epoch else { continue }
                 claimed[claim.child] = nil
                 pending[claim.child] = nil
@@ -43,7 +43,7 @@ struct OwnedChildren: Sendable {
         }
     }
 
-    /// The next claims to be sent, each child once: an earlier claim of it is of no use to anybody.
+    /// Dequeues claims to send, skipping superseded ones.
     mutating func nextClaims(atMost count: Int) -> [OwnershipClaim] {
         var next: [OwnershipClaim] = []
         while next.count < count, let claim = claims.popFirst() {
@@ -87,12 +87,11 @@ struct OwnedChildren: Sendable {
         }
     }
 
-    /// Somebody else owns the child.
+    /// Another node owns the child.
     mutating func wasRefused(_ claim: OwnershipClaim) {
         if claimed[claim.child]?.epoch == claim.epoch { claimed[claim.child] = nil }
     }
 
-    /// What this node runs, as far as it was granted.
     var granted: [OwnershipClaim] {
         claimed.compactMap { child, known in
             known.isGranted ? OwnershipClaim(child: child, epoch: known.epoch) : nil

@@ -6,15 +6,14 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// What one hub keeps in its store, as its nodes use it: which children are to run, the states of those that have one, and
-/// whom each node knew last.
+/// A hub's typed access to its store: desired children, their states, and the members that each node last knew.
 final class HubStorage: Sendable {
-    /// What the store gave cannot be used.
+    /// The store gave no usable response.
     struct Fault: Error, CustomStringConvertible {
         let description: String
     }
 
-    /// What a node knows of its hub when it ends.
+    /// The hub metadata that a node persists across restarts.
     private struct Memory: Equatable {
         var members: [NodeName] = []
         var horizon = Stamp.zero
@@ -27,7 +26,7 @@ final class HubStorage: Sendable {
     private let writer: StoreWriter
     private let logger: Logger
     private let calls: CallDriver
-    /// As it was written last.
+    /// The last value written.
     private let memory = Mutex(Memory())
     /// How many problems of a directory were logged.
     private let problems = Mutex(0)
@@ -46,13 +45,13 @@ final class HubStorage: Sendable {
     /// Every node reads what the others wrote.
     var isShared: Bool { store.isShared }
 
-    /// Does something once all that was recorded until now is written, or could not be: then with the reason. Whether a record has
-    /// room in the store matters to these children alone.
+    /// Calls `done` once all records queued so far are written, or with the reason if a write fails. An oversized
+    /// record counts as a failure only if it belongs to one of `children`.
     func afterWrites(of children: [ChildID], _ done: @escaping @Sendable (String?) -> Void) {
         writer.afterWrites { [writer] fault in done(fault ?? writer.oversized(among: children)) }
     }
 
-    /// Nothing comes any more. See ``StoreWriter/finish(by:)``.
+    /// See ``StoreWriter/finish(by:)``.
     func finish(by end: Instant) async -> Int { await writer.finish(by: end) }
 
     private func key(_ part: StoredRecord.Part, _ child: ChildID) -> StoredRecord.Key {
@@ -71,10 +70,10 @@ final class HubStorage: Sendable {
     }
 }
 
-// MARK: - What is to run
+// MARK: - Desired children
 
 extension HubStorage {
-    /// - Parameter isMine: whether this node writes a wish; where all write to one store, one of them is enough.
+    /// - Parameter isMine: whether this node writes the record to a shared store, where one writer is enough.
     func record(_ records: DesiredRecords, isMine: (DesiredChild) -> Bool) {
         if !hasSleepers, records.wishes.contains(where: \.isOfSleeper) { noteSleepers() }
         for wish in records.wishes where !wish.isOfSleeper && (!isShared || isMine(wish)) {
@@ -84,7 +83,7 @@ extension HubStorage {
         remember(horizon: records.horizon)
     }
 
-    /// Who comes back alone waits for these.
+    /// Persists the horizon, and the members to wait for after a full restart.
     func remember(members: [NodeName]? = nil, horizon: Stamp = .zero) {
         let news = memory.withLock { memory -> Memory? in
             let now = Memory(members: members ?? memory.members, horizon: max(horizon, memory.horizon))
@@ -98,7 +97,7 @@ extension HubStorage {
         }
     }
 
-    /// Reads all that is to run, and which members this node knew last.
+    /// Loads all desired children, and the members that this node last knew.
     func recall() async throws -> (records: DesiredRecords, members: [NodeName]) {
         defer { logProblems() }
         var records = DesiredRecords()
@@ -120,7 +119,7 @@ extension HubStorage {
         guard let own = try await reader.read([key]).first, !own.value.isEmpty else {
             return (records, [])
         }
-        // What is written from now on is later, also if the clock was set back.
+        // New writes must get higher versions, even if the clock was set back.
         if let epoch = Epoch(bytes: own.version) { _ = calls.observe(epoch) }
         do {
             let (members, horizon) = try StoredForm.members(from: own.value)
@@ -142,7 +141,7 @@ extension HubStorage {
         return page
     }
 
-    /// Damaged files are set aside by the store itself; people have to hear of it.
+    /// Logs new problems of a directory store, such as damaged files.
     private func logProblems() {
         guard let directory = store as? DirectoryStore else { return }
         let news = problems.withLock { known in
@@ -173,18 +172,18 @@ extension HubStorage {
         }
     }
 
-    /// What was stored of a child that was stopped counts for nothing.
+    /// Replaces a stopped child's state with a tombstone.
     func erase(_ child: ChildID, at stop: Stamp) { write(.state, child, FoundCopy.erased(at: stop).version) { [] } }
 
-    /// The newest states that the store has, and what stops left.
+    /// Loads the newest state or tombstone of each child.
     ///
-    /// - Throws: what the store throws, and a ``Fault`` for a state that only a later release can read: whoever began without it
-    ///   would write over it.
+    /// - Throws: the store's error, or a ``Fault`` if only a later release can read a state. Starting without that
+    ///   state would overwrite it.
     func load(_ children: [ChildID]) async throws -> [ChildID: FoundCopy] {
         defer { logProblems() }
         var newest: [ChildID: StoredRecord] = [:]
         for child in children { newest[child] = writer.unwritten(key(.state, child)) }
-        // Another node may have put a later state into the store than the one that waits here.
+        // Another node may have stored a later state than the one queued here.
         let keys = children.filter { isShared || hasSleepers || newest[$0] == nil }.map { key(.state, $0) }
         for record in try await reader.read(keys) {
             let isLater = newest[record.key.child]?.version.lexicographicallyPrecedes(record.version) ?? true
@@ -252,12 +251,12 @@ extension HubStorage {
 }
 
 extension FoundCopy {
-    /// The later of two is the one whose bytes come later.
+    /// Sorts by epoch, then by snapshot number.
     fileprivate var version: [UInt8] { state.gate.epoch.bytes + number.bytesInOrder }
 }
 
 extension DesiredChild {
-    /// What begins when it is called stands in the store with its state alone: there may be millions.
+    /// An on-demand child has only a state record, because there may be millions.
     fileprivate var isOfSleeper: Bool {
         if case .running(let child, _) = content { child.idle != nil } else { origin == DesiredChild.sleep }
     }

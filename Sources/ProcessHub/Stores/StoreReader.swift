@@ -4,8 +4,8 @@ internal import HubCore
 internal import HubStores
 internal import Synchronization
 
-/// Reads from a store, in time. Who asks while it is busy shares the next request: when thousands of children begin, a request
-/// for each would leave no connection for writes.
+/// Reads from a store with a timeout, and batches concurrent reads. Otherwise thousands of starting children would
+/// leave no connection for writes.
 final class StoreReader: Sendable {
     private struct Question {
         let keys: [StoredRecord.Key]
@@ -17,7 +17,7 @@ final class StoreReader: Sendable {
         var requests = 0
     }
 
-    /// Requests at a time, and questions in each.
+    /// The maximum concurrent requests, and reads per request.
     private static let width = (requests: 4, questions: 64)
 
     private let store: any HubStore
@@ -42,7 +42,7 @@ final class StoreReader: Sendable {
             state.requests += 1
             return true
         }
-        // It ends when nobody waits.
+        // The task ends when the queue is empty.
         if hasRoom { Task.detached { while let questions = self.take() { await self.answer(questions) } } }
         return try await question.answer.value().get()
     }
@@ -63,7 +63,7 @@ final class StoreReader: Sendable {
             let found = Dictionary(records.map { ($0.key, $0) }) { first, _ in first }
             for question in questions { question.answer.fulfill(.success(question.keys.compactMap { found[$0] })) }
         case .failure(let error):
-            // Those behind them too: else they pile up while the store hangs.
+            // Fail the queued reads too, or they pile up while the store hangs.
             let behind = state.withLock { state in
                 defer { state.waiting = [] }
                 return state.waiting
@@ -72,7 +72,7 @@ final class StoreReader: Sendable {
         }
     }
 
-    /// A store may never answer: over a connection that broke without a word, say.
+    /// A store may never respond, for example over a half-open connection.
     private func inTime(
         _ body: @escaping @Sendable () async throws -> [StoredRecord]
     ) async -> Result<[StoredRecord], any Error> {

@@ -4,21 +4,22 @@ internal import HubCore
 internal import Logging
 internal import Synchronization
 
-/// Reads what is to run when a hub begins, again and again until the store answers.
+/// Loads the desired children when a hub starts, retrying until the store responds.
 ///
-/// Members that run the hub know what a shared store would say. With one of them the hub begins without the answer, and hears it later.
+/// If the store is shared and another member runs the hub, that member has the same data. The hub then starts without
+/// waiting, and receives the result later.
 final class StoreRecall: Sendable {
     private struct State {
         var reading: Task<Void, Never>?
-        /// What was read before the hub began.
+        /// The result, if it arrived before the hub started.
         var early: HubEvent?
         var post: (@Sendable (HubEvent) -> Void)?
         var isOver = false
     }
 
-    /// The hub may begin.
+    /// Opens when the hub may start.
     let isPrepared = Latch()
-    /// Its node may look for members.
+    /// Opens when the node may join the cluster.
     let mayJoin = Latch()
     private let storage: HubStorage
     private let deadlines: Deadlines
@@ -31,11 +32,11 @@ final class StoreRecall: Sendable {
         self.logger = logger
     }
 
-    /// Begins to read, unless it has.
+    /// Starts loading. Idempotent.
     func start() {
         state.withLock { state in
             guard state.reading == nil, !state.isOver else { return }
-            // It ends when the store has answered, or with the hub.
+            // The task ends when the store responds or the hub ends.
             state.reading = Task.detached { await self.read() }
         }
     }
@@ -43,8 +44,8 @@ final class StoreRecall: Sendable {
     /// Another member runs the hub.
     func sawMember() { if storage.isShared { isPrepared.open() } }
 
-    /// - Parameter post: hears what is read from now on.
-    /// - Returns: what was read until now.
+    /// - Parameter post: receives the result if it arrives later.
+    /// - Returns: the result if it has already arrived.
     func hubBegins(post: @escaping @Sendable (HubEvent) -> Void) -> HubEvent? {
         start()
         return state.withLock { state in

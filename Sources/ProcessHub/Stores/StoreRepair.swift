@@ -7,8 +7,8 @@ internal import Synchronization
 
 /// Keeps each stored state on two nodes while members come and go, when each node has a store of its own.
 ///
-/// A running child copies its own state; a sleeping one depends on this. A pass reads the store page by page, offers the
-/// versions to the members that should hold them, and sends the states that they lack.
+/// A running child replicates its own state, but a sleeping one cannot. A repair pass reads the store page by page,
+/// offers the versions to the members that should hold them, and sends the states that they lack.
 final class StoreRepair: Sendable {
     /// Where and why a pass stopped.
     struct Unfinished: Error {
@@ -42,7 +42,7 @@ final class StoreRepair: Sendable {
     private let send: @Sendable (StoreMessage, NodeName) -> Void
     private let state = Mutex(State())
 
-    /// - Parameter delay: how long the members must be unchanged before a pass. A restarting node comes back with its store.
+    /// - Parameter delay: how long membership must be stable before a pass, so that a restarting node can return.
     init(
         _ storage: HubStorage, delay: Duration, _ calls: CallDriver, _ logger: Logger,
         send: @escaping @Sendable (StoreMessage, NodeName) -> Void
@@ -95,7 +95,7 @@ final class StoreRepair: Sendable {
         }
     }
 
-    /// Makes sure that so many other members hold each state of this node, as far as there are any.
+    /// Copies each local state to `copies` other members, or to all if there are fewer.
     func evacuate(copies: Int, by end: Instant) async throws(Unfinished) {
         state.withLock { $0.evacuations += 1 }
         defer { state.withLock { $0.evacuations -= 1 } }
@@ -141,7 +141,7 @@ extension StoreRepair {
         }
     }
 
-    /// Stores would otherwise hand the records of old stops back and forth for ever.
+    /// Skips old tombstones, which stores would otherwise exchange forever.
     private func isWorthCopying(_ state: StoredState) -> Bool {
         guard state.value.isEmpty, let stop = Epoch(bytes: state.version.prefix(16)) else { return true }
         let now = Clock.wallMilliseconds()
@@ -235,10 +235,10 @@ extension StoreRepair {
     private func reply(
         to request: UInt64, of peer: NodeName, _ work: @escaping @Sendable (HubStorage) async throws -> [ChildID]
     ) {
-        // It ends when the store has answered, or in time.
+        // The task ends when the store responds or times out.
         Task.detached { [self] in
             let result = await deadlines.within(Limits.storeAnswer) { [storage] in try await work(storage) }
-            // A node that leaves promises nothing: its own last pass may be past these states.
+            // A leaving node must not acknowledge: its final pass may already be past these states.
             let stays = state.withLock { $0.evacuations == 0 && $0.staying.contains { $0.name == node } }
             if stays, case .success(let missing)? = result { send(.missing(request: request, missing), peer) }
         }

@@ -5,21 +5,21 @@ internal import HubStores
 internal import Logging
 internal import Synchronization
 
-/// Writes what a hub keeps: what waits goes together, one batch after the other, and of one key only the newest.
+/// Writes a hub's records in sequential batches, keeping only the newest pending record per key.
 ///
-/// A store that is slow, full or away stops nobody: what it did not take waits, and is written when it does.
+/// A slow, full or unavailable store blocks no caller. Records stay queued until it recovers.
 final class StoreWriter: Sendable {
     enum Outcome: Sendable {
         case kept
         /// The store has a later version.
         case refused
-        /// It is tried again, and told again, unless the store has no room for it.
+        /// Unless the record is oversized, the write is retried and reports another outcome.
         case failed(String)
     }
 
     private struct Waiting {
         var record: StoredRecord
-        /// Of all that was written; a newer record takes the place of an older one.
+        /// The position in the write order. A newer record for the same key inherits it.
         let number: UInt64
         var done: (@Sendable (Outcome) -> Void)?
     }
@@ -32,17 +32,17 @@ final class StoreWriter: Sendable {
     private struct State {
         var waiting: [StoredRecord.Key: Waiting] = [:]
         var order = PiecedQueue<StoredRecord.Key>()
-        /// What the store has and has not answered, or did not take.
+        /// The batch that is in flight or awaiting a retry.
         var batch: [StoredRecord.Key: Waiting] = [:]
         var last: UInt64 = 0
         var flushes: [Flush] = []
-        /// Children that are to run and whose record is too large for the store, with the reason.
+        /// Desired children whose records are too large for the store, with the reason.
         var oversized: [ChildID: String] = [:]
         var isWriting = false
         var failures = 0
-        /// What the store did not take is tried again once this opens, or in time.
+        /// Opened to cut the retry backoff short.
         var pause: Latch?
-        /// Who waits until all is written.
+        /// Opened when all records are written.
         var ends: [Latch] = []
 
         var unsaved: Int { batch.count + waiting.count }
@@ -57,7 +57,7 @@ final class StoreWriter: Sendable {
     private let faults = LogRate()
     private let state = Mutex(State())
 
-    /// - Parameter patience: after how long a write is cancelled, and made again with twice the time.
+    /// - Parameter patience: the write timeout, which doubles each time it expires.
     init(
         _ store: any HubStore, of hub: HubID, _ calls: CallDriver, _ logger: Logger,
         patience: Duration = Limits.storeAnswer
@@ -70,12 +70,13 @@ final class StoreWriter: Sendable {
         showUnsaved = meters.unsavedRecords(of: hub.rawValue)
     }
 
-    /// - Parameter done: what became of the record, or of a newer one of its key; none if a newer one has a `done` of its own.
+    /// - Parameter done: receives the outcome. Not called if a newer record for the key supersedes this one in the
+    ///   queue.
     func write(_ record: StoredRecord, done: (@Sendable (Outcome) -> Void)? = nil) {
         let isFirst = state.withLock { state in
             state.last += 1
             if var known = state.waiting[record.key] {
-                // Later of two that were encoded side by side.
+                // Records that are encoded concurrently may arrive out of order.
                 guard !record.version.lexicographicallyPrecedes(known.record.version) else { return false }
                 known.record = record
                 known.done = done
@@ -88,11 +89,11 @@ final class StoreWriter: Sendable {
             return !state.isWriting
         }
         show()
-        // It ends when everything is written.
+        // The task ends when the queue is empty.
         if isFirst { Task.detached { await self.work() } }
     }
 
-    /// Again if it changed meanwhile, so that of two threads the later count stays.
+    /// Updates the gauge. Loops so that a racing thread cannot leave a stale count.
     private func show() {
         var shown: Int?
         while case let count = state.withLock({ $0.unsaved }), count != shown {
@@ -101,12 +102,12 @@ final class StoreWriter: Sendable {
         }
     }
 
-    /// What was given to ``write(_:done:)`` and is perhaps not in the store yet.
+    /// The record passed to ``write(_:done:)`` that the store has not acknowledged yet.
     func unwritten(_ key: StoredRecord.Key) -> StoredRecord? {
         state.withLock { ($0.waiting[key] ?? $0.batch[key])?.record }
     }
 
-    /// Does something once all that was given until now is written, or could not be: then with the reason.
+    /// Calls `done` once all records queued so far are written, or with the reason if a write fails.
     func afterWrites(_ done: @escaping @Sendable (String?) -> Void) {
         let isIdle = state.withLock { state in
             if !state.isWriting { return true }
@@ -116,9 +117,9 @@ final class StoreWriter: Sendable {
         if isIdle { done(nil) }
     }
 
-    /// Nothing comes any more: all is written, however often that fails, or time is up.
+    /// Waits at shutdown until all records are written or the deadline passes.
     ///
-    /// - Returns: how many records the store has not taken.
+    /// - Returns: the number of unwritten records.
     func finish(by end: Instant) async -> Int {
         let isOver = Latch()
         let (isWriting, pause) = state.withLock { state in
@@ -131,7 +132,7 @@ final class StoreWriter: Sendable {
         return state.withLock { $0.unsaved }
     }
 
-    // MARK: - One batch after the other
+    // MARK: - Batches
 
     private func work() async {
         var time = patience
@@ -143,14 +144,14 @@ final class StoreWriter: Sendable {
             case .failure(let fault as OversizedRecords)?: told(fault.refused, fault, of: batch)
             case .failure(let error)?: await failed("\(error)".capped(bytes: Limits.shownBytes))
             case nil:
-                // Should it be carried out late, its versions keep it from doing harm.
+                // The versions make it harmless if the write is applied late.
                 await failed("no answer in \(time)")
                 time *= 2
             }
             show()
         }
         let ends = state.withLock { state -> [Latch] in
-            guard !state.isWriting else { return [] }  // somebody else goes on already
+            guard !state.isWriting else { return [] }  // Another task has taken over.
             defer { state.ends = [] }
             return state.ends
         }
@@ -175,7 +176,7 @@ final class StoreWriter: Sendable {
         }
     }
 
-    /// Why the store has no room for one of these children, if so.
+    /// The error for the first of these children whose record is oversized.
     func oversized(among children: [ChildID]) -> String? {
         state.withLock { state in
             if state.oversized.isEmpty { return nil }
@@ -222,7 +223,7 @@ final class StoreWriter: Sendable {
         let (done, flushes, unsaved, failures) = state.withLock { state in
             state.failures += 1
             defer { state.flushes = [] }
-            // What waits behind the batch is not stored either.
+            // The records queued behind the batch are not stored either.
             let done = state.batch.values.compactMap(\.done) + state.waiting.values.compactMap(\.done)
             return (done, state.flushes, state.unsaved, state.failures)
         }
@@ -239,7 +240,7 @@ final class StoreWriter: Sendable {
             state.pause = pause
             return !state.ends.isEmpty
         }
-        // Far shorter than a call may take: who comes meanwhile is told after the next attempt.
+        // Keep this well below the call deadline: new writers get an outcome only after the next attempt.
         _ = await pause.wait(atMost: Limits.storeRetry * (isEnding ? 1 : min(failures, 4)))
     }
 }
