@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds the benchmarks in release mode, on Linux linked with the runtime as servers mostly are, runs them and prints one
-# table; ends with 1 if a bar was measured and missed.
+# Builds the benchmarks in release mode (on Linux with a static runtime, as is usual for servers), runs them and prints
+# a table. Exits with 1 if a measured target was missed.
 set -euo pipefail
 cd "$(dirname "$0")"
 runtime=()

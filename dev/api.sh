@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks that everything public of the last release is still there: dev/api.txt lists it. What its types are is checked by
-# the tests, which compile a program of a user (Tests/UserTests/Released).
+# Checks that the last release's public API, listed in dev/api.txt, still exists. The tests check its types by compiling
+# a user's program (Tests/UserTests/Released).
 #
 #   dev/api.sh [OPTION...]   the options go to `swift build`
-#   dev/api.sh --write       writes the list anew: for a release; then Tests/UserTests/Released has to use what is new
+#   dev/api.sh --write       regenerates the list for a release; then use the new API in Tests/UserTests/Released
 set -euo pipefail
 cd "$(dirname "$0")/.."
 word=check

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds the packages beside this one, without optimisation: the benchmarks, the examples, which it runs, and the fuzz targets,
-# which only link with their sanitizer. A change of the library may not leave them behind. Then the demo of a release build.
+# Checks that the sibling packages still work with the library. Makes debug builds of the benchmarks, the examples
+# (which it runs) and the fuzz targets (which need their sanitizer to link). Then runs the demo from a release build.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

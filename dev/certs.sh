@@ -20,13 +20,13 @@ node() { # directory, file name, node name, first second, last second, extension
     issue "$1" "$2" "$3" "$4" "$5" "${6:-node}" -cert "$1/ca.pem" -keyfile "$1/ca.key"
 }
 
-# One certificate of each sort that is no good, all of them for the same node.
+# Creates one of each type of invalid certificate for a node.
 bad() { # directory, node name
     node "$1" "$2-expired" "$2" 20200101000000Z 20210101000000Z
     node "$1" "$2-not-yet-valid" "$2" 21100101000000Z 21200101000000Z
     node "$1" "$2-wrong-name" x 20200101000000Z 21200101000000Z
     node "$1" "$2-server-only" "$2" 20200101000000Z 21200101000000Z server
-    # Signed by an authority between it and that of the cluster: alone, and with that one's certificate behind it.
+    # Signed by an intermediate CA, without and with the intermediate's certificate appended.
     issue "$1" between between 20200101000000Z 21200101000000Z intermediate -cert "$1/ca.pem" -keyfile "$1/ca.key"
     issue "$1" "$2-no-intermediate" "$2" 20200101000000Z 21200101000000Z node \
         -cert "$1/between.pem" -keyfile "$1/between.key"

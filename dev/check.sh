@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Format, build and tests. The rules of the repository itself (licence lines, sizes, imports, paths and tests that the
-# documents name) are tests too: Tests/IntegrationTests/RepositoryTests.swift.
+# Lints, builds and tests. The repository's own rules (licence lines, sizes, imports, and the paths and tests named in
+# the docs) are tested in Tests/IntegrationTests/RepositoryTests.swift.
 # Arguments go to `swift test`, for instance: dev/check.sh --filter Gate
-# What failed is told once more at the end, after thousands of lines of what passed.
+# Failures are repeated at the end of the output.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-# The packages beside ours link our sources in; only what is their own is checked with them.
+# The sibling packages symlink our sources; lint only their own files.
 mapfile -t others < <(find Benchmarks Fuzz Examples -name '*.swift' -not -path '*/.build*' 2>/dev/null)
 swift format lint --strict --recursive Sources Tests Plugins Package.swift "${others[@]}"
 

@@ -1,19 +1,19 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Real nodes in network namespaces, and what networks and machines do to them. Needs root, the ip command and Node.js. A cut is
-# a rule of iptables where that is there, else a route into nowhere.
+# Injects network and process faults into real nodes in network namespaces. Needs root, ip and Node.js. A cut is an
+# iptables rule if available, otherwise a blackhole route.
 #
-#   dev/cuts.sh [NODES] [PROGRAM] [TRIAL...]     3 to 7 nodes, 5 by default; PROGRAM is a built phub; all trials by default
+#   dev/cuts.sh [NODES] [PROGRAM] [TRIAL...]   3 to 7 nodes (default 5); PROGRAM is a built phub; all trials by default
 #
-# views: cuts, kill -9, pauses and restarts. All nodes must have one view 2 s after a start, a leave, a kill -9 and a restart,
-# and 5 s after a fault was healed.
+# views: cuts, kill -9, pauses and restarts. Views must agree 2 s after a start, leave, kill -9 or restart, and 5 s
+# after a fault heals.
 #
-# late, one, halves, one_way, link, ring, flapping, stop: the nodes call counters under each partition strategy, with and
-# without replicas. A side without quorum starts nothing. 5 s after healing each counter runs once, in the right roles, and has
-# all that it ever answered.
+# late, one, halves, one_way, link, ring, flapping, stop: the nodes call counters under each partition strategy, with
+# and without replicas. A side without quorum must start nothing. 5 s after healing, each counter must run once, in the
+# right roles, with every acknowledged increment.
 #
-# Ends with 1 if any of that failed. Times are measured up to 30 s.
+# Exits with 1 on any failure. Times are measured up to 30 s.
 set -euo pipefail
 
 count=${1:-5}
@@ -69,7 +69,7 @@ split() { # nodes of one side; the others are the other side
     done
 }
 
-# Waits until all nodes see exactly all nodes, and go on to for a second: what they said before a fault does not count.
+# Waits until every view has listed exactly all nodes for a second, so that stale output does not count.
 agree() { # what happened, in how many seconds at most
     local names start now since verdict
     since=0

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Nodes whose processes are owned through etcd and kept there, under load, while nodes and members of etcd are killed, stopped and
-# started again, and leases are revoked. The processes write into a store that refuses an epoch below the last: no two instances may
-# have one epoch, none may take a call after a later one wrote, and what callers are told never goes back. All of it on 127.0.0.1,
-# with data in a temporary folder. Needs etcd in PATH. As root, with nft, it runs in a network namespace and splits that too.
+# Load-tests nodes that use etcd as authority and store, while nodes and etcd members are killed, paused and restarted
+# and leases are revoked. Processes write to an epoch-fenced store. Epochs must be unique, no instance may take a call
+# after a later one wrote, and answers must never regress. Runs on 127.0.0.1 with temporary data. Needs etcd in PATH. As
+# root with nft, it runs in a network namespace and also injects partitions.
 #
-#   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; ends with 1 if something was wrong
-#   dev/etcd.sh costs [CHILDREN]     starts and a lost node, beside a hub without an authority
+#   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; exits with 1 on failure
+#   dev/etcd.sh costs [CHILDREN]     times starts and failover, compared with a hub without an authority
 #
-# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests gives the clusters of the ordinary tests an etcd. Two sorts of test do not hold
-# then: those that add a node without the authority, and those whose lost node only closes its connections, and so keeps its lease.
+# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary tests on etcd. Expect failures in tests that add
+# a node without the authority, or whose lost node only closes its connections and so keeps its lease.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds and runs each example; they say themselves whether all went well. Arguments go to `swift build`.
-# All build in one folder, so that the library is built once. It holds the plan of another package each time.
+# Builds and runs each example; each checks its own result. Arguments go to `swift build`.
+# They share a build folder so that the library is built once. Its build plan changes with each package.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 for example in Examples/*/run.sh; do

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Builds all fuzz targets and runs each for so many seconds (30 by default) from its committed corpus. Fails on a
-# finding; the input that caused it then lies under Fuzz/.build-fuzz/findings.
+# Builds all fuzz targets and runs each from its committed corpus for the given seconds (default 30). Fails on a finding
+# and saves the input under Fuzz/.build-fuzz/findings.
 # A second argument names the one target to run, for instance: dev/fuzz.sh 60 ValueFuzz
 set -euo pipefail
 cd "$(dirname "$0")/../Fuzz"
@@ -15,13 +15,13 @@ if [[ -n ${2:-} ]]; then targets=("$2"); fi
 export SWIFT_BACKTRACE=enable=no
 findings=.build-fuzz/findings
 for target in "${targets[@]}"; do
-    # The flag for the compiler says both again: of two single ones its front end takes the last, and would fuzz blindly.
+    # Repeat both sanitizers in one flag. Given two flags, the frontend uses only the last and omits coverage.
     swift build -c release --scratch-path .build-fuzz --sanitize fuzzer --sanitize address \
         -Xswiftc -sanitize=fuzzer,address --product "$target"
 done
 mkdir -p "$findings"
 for target in "${targets[@]}"; do
-    # What a run learns goes beside the build, not into the committed corpus.
+    # New inputs go into the build folder, not the committed corpus.
     learned=.build-fuzz/learned/$target
     mkdir -p "$learned"
     seeds=Corpus/${corpora[$target]}

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The image and the manifest, where there is neither Docker nor Kubernetes. Three pods are replaced one by one, as a StatefulSet
-# does it, while counters are called: no call may fail and no count be lost. Each pod has a new address, a read-only root, the
-# image's user and phub as its first process. Needs root, ip, dnsmasq and curl.
+# Tests the image and manifest without Docker or Kubernetes. Replaces three pods in turn, like a StatefulSet, while
+# counters are called; no call may fail and no count be lost. Each pod has a new address, a read-only root, the image's
+# user and phub as PID 1. Needs root, ip, dnsmasq and curl.
 #
 #   swift build -c release --static-swift-stdlib --product phub
 #   debootstrap --variant=minbase bookworm ROOT
@@ -18,7 +18,7 @@ source "$here/dev/namespaces.sh"
 manifest() { sed -n "s/^ *$1/\1/p" "$here/deploy/kubernetes.yaml"; }
 user=$(sed -n 's/^USER //p' "$here/Dockerfile")
 domain=default.svc.cluster.local
-# CoreDNS may give one answer for so many seconds.
+# How many seconds CoreDNS may cache an answer.
 cached=30
 last_host=1
 counters=30
@@ -42,7 +42,7 @@ start_name_server() {
     sleep 1
 }
 
-# Time passes, and the name server learns of pods as late as it may.
+# Waits a second. DNS records are updated as late as the cache allows.
 tick() {
     if [ -n "${pids[dns]:-}" ] && [ $((SECONDS - published)) -ge "$cached" ]; then
         sed "s/$/ phub-nodes.$domain/" "$work"/address-* > "$work/hosts"

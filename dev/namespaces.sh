@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# For scripts that source it: hosts in network namespaces, on a bridge that leads nowhere else. What is in `pids` is killed at
-# the end, and the folder `work` stays if the script failed.
+# Source this to create hosts in network namespaces on an isolated bridge. On exit, the processes in `pids` are killed.
+# The `work` folder is kept if the script failed.
 
 [ "$(id -u)" = 0 ] || { echo "root only: it makes network namespaces" >&2; exit 77; }
 

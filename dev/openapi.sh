@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Compares openapi.yaml with a node of its own on 127.0.0.1. Needs schemathesis 4 (`pip install schemathesis`).
+# Tests openapi.yaml against a temporary node on 127.0.0.1. Needs schemathesis 4 (`pip install schemathesis`).
 #
 #   dev/openapi.sh [PROGRAM] [OPTIONS OF SCHEMATHESIS...]        PROGRAM is a built phub
 set -euo pipefail
@@ -23,8 +23,8 @@ start a
 start b --seed "$(sed -n 's/^listening: .* at \(.*\),.*/\1/p' a.out)"
 "$phub" start counter visits --status "$work"
 
-# No schema can say which kinds, methods and nodes a cluster has. So a request that fits the description may get a 400, but only
-# with a code that the description names for that. This check takes the place of the one that allows no 400 at all.
+# A schema cannot list a cluster's kinds, methods and nodes, so a valid request may get a 400, but only with a
+# documented code. This check replaces the one that forbids any 400.
 cat > hooks.py << 'END'
 import schemathesis
 
@@ -34,7 +34,7 @@ def valid_requests_are_understood(context, response, case):
         codes = case.operation.schema.raw_schema["components"]["schemas"]["Mismatch"]["enum"]
         assert response.json()["error"]["code"] in codes, "a request that fits the description was refused as malformed"
 END
-# What is too long is refused with 413, which schemathesis does not count as a refusal by itself.
+# Oversized requests get 413, which schemathesis does not count as a rejection by default.
 printf '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n' > schemathesis.toml
 export SCHEMATHESIS_HOOKS=hooks PYTHONPATH=$work
 

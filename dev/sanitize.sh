@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Runs the tests under the thread sanitizer and the address sanitizer, each in a build folder of its own, one test after
-# another: what is many times slower must not also share the machine, or deadlines pass that are not at fault. A failed
-# expectation prints the values it saw, which reads running event loops: look at failures first, then at races.
+# Runs the tests under the thread and address sanitizers, each in its own build folder. Tests run serially, because the
+# slowdown would otherwise cause spurious timeouts. A failed expectation prints values and so reads running event loops:
+# look at failures before races.
 # Usage: dev/sanitize.sh [thread|address] [arguments of swift test…]; without a name both run.
 set -euo pipefail
 cd "$(dirname "$0")/.."

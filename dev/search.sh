@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Searches gates and calls through many more orders of events than the suite does, optimised, and lists how many states
-# each planted bug took. The first argument is the number of states (default one million; about half a minute).
+# Explores many more event orders of gates and calls than the suite does, in an optimised build, and lists the states
+# needed to find each planted bug. The first argument is the state count (default one million; about 30 s).
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD

@@ -2,10 +2,10 @@
 # SPDX-License-Identifier: Apache-2.0
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
-#   dev/simulate.sh [SEEDS [FIRST]]     so many seeds of each profile and of drawn mixtures (default 500), from FIRST on
+#   dev/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
 #   dev/simulate.sh planted [MOST [FIRST [BUGS]]]
-#                                       how many seeds each planted bug takes, at most so many (default 20000), from
-#                                       FIRST on; only those bugs, if they are named (a comma between them)
+#                                       seeds needed to find each planted bug, up to MOST (default 20000), from
+#                                       FIRST; BUGS is an optional comma-separated filter
 #   dev/simulate.sh same [SEEDS]        the same seeds give the same traces: twice, with deterministic hashing, and in a
 #                                       debug build
 #   dev/simulate.sh traffic             what membership sends in a quiet cluster of 50, 200 and 1000 nodes
@@ -59,7 +59,7 @@ SWIFT
 export SWIFT_BACKTRACE=enable=no
 simulator() { # configuration
     local runtime=()
-    # Linked into the program the runtime costs less to call: 6 %. Apple's platforms have their own.
+    # A statically linked runtime is 6% faster. Apple platforms use the system's runtime.
     if [ "$1" = release ] && [ "$(uname)" = Linux ]; then runtime=(--static-swift-stdlib); fi
     swift build --package-path "$package" -c "$1" --product phub-sim ${runtime[@]+"${runtime[@]}"} >&2 || return 1
     echo "$package/.build/$1/phub-sim"

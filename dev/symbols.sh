@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Writes what users of the package can name, with its documentation, as a symbol graph (JSON) into a directory.
-# Other arguments go to `swift build`. The extractor leaves out what is exported again from another module, unless told.
+# Writes the public API and its documentation to a directory as a JSON symbol graph.
+# Other arguments go to `swift build`. The extractor omits re-exported symbols by default.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 directory=${1:?usage: dev/symbols.sh DIRECTORY [OPTION...]}

@@ -108,7 +108,7 @@ struct SimulateCommand: ParsableCommand {
         }
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
-        // A few seeds cannot see everything, and a profile leaves things out.
+        // Full coverage needs many seeds and no profile.
         if profile == nil, !withoutHubs, seeds >= 500, !campaign.marks.missing.isEmpty { throw ExitCode.failure }
     }
 }

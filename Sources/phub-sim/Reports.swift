@@ -10,7 +10,6 @@ internal import HubSimulator
     internal import Darwin
 #endif
 
-/// What a campaign says at its end.
 struct CampaignReport {
     private let campaign: Campaign
     private let seconds: Double
@@ -36,7 +35,6 @@ struct CampaignReport {
     }
 }
 
-/// What nodes send.
 enum TrafficReport {
     static func print() {
         Swift.print("| nodes | messages per node and second | bytes per node and second |\n|---|---|---|")

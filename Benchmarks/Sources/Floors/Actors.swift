@@ -3,7 +3,7 @@
 public import Distributed
 internal import Synchronization
 
-/// What a call costs with no library at all.
+/// Baseline: a plain actor call.
 public actor PlainCounter {
     private var count = 0
     public init() {}
@@ -13,7 +13,7 @@ public actor PlainCounter {
     }
 }
 
-/// What a call through a proxy costs with the standard library alone.
+/// Baseline: a proxy call that uses only the standard library.
 public distributed actor BareCounter {
     public typealias ActorSystem = BareSystem
     private var count = 0
@@ -26,8 +26,8 @@ public distributed actor BareCounter {
     }
 }
 
-/// The least actor system that executes calls: it finds the instance, passes the arguments as values and lets the
-/// standard library work out the method. No gate, no encoding.
+/// A minimal actor system, with no gate or encoding. It looks up the instance, passes arguments as values and lets the
+/// standard library dispatch the method.
 public final class BareSystem: DistributedActorSystem {
     public typealias ActorID = Int
     public typealias InvocationEncoder = BareInvocation

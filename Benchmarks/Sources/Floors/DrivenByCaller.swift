@@ -2,7 +2,7 @@
 
 internal import Synchronization
 
-/// A ``Skeleton`` whose driver is never woken, because whoever posts an event drives: shown for orientation.
+/// A ``Skeleton`` variant, for comparison, in which the thread that posts an event also runs the driver.
 public final class DrivenByCaller: Sendable {
     private enum Event: Sendable {
         case asked(UnsafeContinuation<Void, Never>)

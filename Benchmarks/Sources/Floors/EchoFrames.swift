@@ -2,7 +2,7 @@
 
 internal import NIOCore
 
-/// The frames of the floor, of the shape and the sizes that calls have: `u32 length, u8 type, varint id, payload`.
+/// Baseline frames with the shape and size of real calls: `u32 length, u8 type, varint id, payload`.
 enum EchoFrame {
     static let request: UInt8 = 1
     static let reply: UInt8 = 2
@@ -62,7 +62,7 @@ enum EchoFrame {
     }
 }
 
-/// Cuts what arrives into frames.
+/// Splits incoming bytes into frames.
 struct EchoReader {
     private var rest: ByteBuffer?
 

@@ -5,15 +5,14 @@ internal import NIOCore
 internal import NIOPosix
 internal import NIOSSL
 
-/// When bytes leave for the socket.
+/// When writes are flushed.
 package enum Flushing: String, CaseIterable, Sendable {
-    /// Every frame by itself.
+    /// After every frame.
     case each
-    /// All frames of one turn of the event loop together.
+    /// Once per event loop tick.
     case coalesced
 }
 
-/// The other end of the raw echo.
 package enum EchoServer {
     /// Serves until standard input closes.
     package static func serve(_ flushing: Flushing, certificates: String?) async throws -> Never {

@@ -3,7 +3,7 @@
 internal import Distributed
 package import Harness
 
-/// The cases that need nothing of the library and that its figures are divided by.
+/// Baseline cases that do not use the library. Its results are reported relative to these.
 package enum FloorCases {
     package static func actors() throws -> [Case] {
         [plainCall(), try bareCall(), try bareCalls()]

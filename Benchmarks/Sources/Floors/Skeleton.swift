@@ -4,9 +4,9 @@ internal import Dispatch
 internal import Foundation
 internal import Synchronization
 
-/// The least that an awaited operation costs whose decisions are taken by a serial driver on a thread of its own: the
-/// caller posts an event, the driver is woken, handles it and begins a task, which makes an actor and posts another event,
-/// which wakes the driver again, which resumes the caller. Nothing is decided or remembered.
+/// The minimum cost of an awaited operation on a serial driver with its own thread. The caller posts an event. The
+/// driver wakes and starts a task, which creates an actor and posts a second event. The driver wakes again and resumes
+/// the caller. No other work is done.
 public final class Skeleton: Sendable {
     private enum Event: Sendable {
         case asked(UnsafeContinuation<Void, Never>)
@@ -15,12 +15,12 @@ public final class Skeleton: Sendable {
     }
 
     private let inbox = Mutex<[Event]>([])
-    /// Raised once for every event.
+    /// Signalled once per event.
     private let posted = DispatchSemaphore(value: 0)
 
     public init() {}
 
-    /// Begins to drive, until ``end()``.
+    /// Runs the driver until ``end()``.
     public func begin() { Thread.detachNewThread { self.drive() } }
 
     public func once() async {

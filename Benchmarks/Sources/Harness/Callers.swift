@@ -12,8 +12,8 @@ public struct Callers: Sendable {
     private let peer: OtherProcess?
 
     /// - Parameters:
-    ///   - timesEach: whether every call is timed; only asked of one caller, where two clock readings vanish.
-    ///   - peer: the process that is called, whose CPU time is a figure too.
+    ///   - timesEach: whether to time every call. Use with one caller, where two clock reads are negligible.
+    ///   - peer: the called process, whose CPU time is also measured.
     public init(_ count: Int, timesEach: Bool = false, peer: OtherProcess? = nil) {
         self.count = count
         self.timesEach = timesEach
@@ -75,7 +75,7 @@ public struct Callers: Sendable {
     }
 }
 
-/// A flag that a thread of its own raises: the pool that runs the callers may be too busy to do it in time.
+/// A flag set by a dedicated thread, because the callers' pool may be too busy to set it on time.
 private final class Alarm: Sendable {
     private let flag = Atomic(false)
     var rang: Bool { flag.load(ordering: .relaxed) }

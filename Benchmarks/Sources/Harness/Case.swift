@@ -3,10 +3,10 @@
 /// The figures of one run of one case.
 public typealias Sample = [Metric: Double]
 
-/// One thing that is measured, once in every round.
+/// A benchmark that runs once per round.
 public struct Case: Sendable {
     public let name: String
-    /// It makes everything anew each time: trying it out first would warm nothing.
+    /// Skips the warm-up, because each run builds its own setup.
     public let isOnce: Bool
     public let run: @Sendable (_ time: Duration) async throws -> Sample
 
@@ -19,21 +19,21 @@ public struct Case: Sendable {
     }
 }
 
-/// What a figure is held to: another figure of the same run, or a number.
+/// A performance target: absolute, or relative to another result of the same run.
 public struct Bar: Sendable {
     public enum Limit: Sendable {
         case atMost(Double)
         case atLeast(Double)
-        /// The figure is shown, and held to nothing.
+        /// Reported but not enforced.
         case reported
     }
 
     public let caseName: String
     public let metric: Metric
-    /// The case whose figure of the same round divides; `nil` for an absolute bar.
+    /// The baseline case, or `nil` for an absolute target.
     public let floor: String?
     public let limit: Limit
-    /// What a figure may exceed its multiple of the floor by.
+    /// A fixed amount allowed on top of the multiple of the baseline.
     public let allowance: Double
 
     public init(
@@ -46,7 +46,7 @@ public struct Bar: Sendable {
         self.allowance = allowance
     }
 
-    /// Whether a ratio (or a figure, of an absolute bar) meets the bar; the allowance is taken off already.
+    /// Whether a ratio or absolute value meets the target. The caller has subtracted the allowance.
     public func isMet(by value: Double) -> Bool {
         switch limit {
         case .atMost(let bound): value <= bound

@@ -4,7 +4,7 @@ internal import Foundation
 
 /// The clocks of the operating system that figures are taken from.
 public enum Clocks {
-    /// Nanoseconds on a clock that never goes back.
+    /// Monotonic time in nanoseconds.
     public static func elapsed() -> UInt64 { read(CLOCK_MONOTONIC) }
     /// CPU nanoseconds of all threads of this process.
     public static func processCPU() -> UInt64 { read(CLOCK_PROCESS_CPUTIME_ID) }

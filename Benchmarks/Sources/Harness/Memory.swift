@@ -2,11 +2,11 @@
 
 internal import Foundation
 
-/// What a process holds.
+/// Process memory usage.
 public enum Memory {
     /// Bytes of memory that a process has in use.
     ///
-    /// - Parameter process: its number; `self` for this one.
+    /// - Parameter process: a process id, or `self`.
     public static func residentBytes(of process: String = "self") -> Int {
         let text = (try? String(contentsOfFile: "/proc/\(process)/statm", encoding: .utf8)) ?? ""
         let words = text.split(separator: " ")

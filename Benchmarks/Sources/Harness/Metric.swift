@@ -15,7 +15,7 @@ public enum Metric: String, CaseIterable, Sendable {
     /// Bytes per item.
     case bytes
 
-    /// Whether a case is better known by the left figure than by the right one.
+    /// Whether `left` is preferred as a case's headline metric.
     static func tellsMore(_ left: Metric, _ right: Metric) -> Bool {
         let order: [Metric] = [.p50, .rate, .bytes, .cpu, .p99, .peer]
         return (order.firstIndex(of: left) ?? 0) < (order.firstIndex(of: right) ?? 0)

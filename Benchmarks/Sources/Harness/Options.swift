@@ -2,7 +2,7 @@
 
 internal import Foundation
 
-/// What the command line asks for.
+/// Command-line options.
 public struct Options: Sendable {
     public var rounds = 5
     public var seconds = 0.5
@@ -31,7 +31,7 @@ public struct Options: Sendable {
         }
     }
 
-    /// Whether cases are to be prepared in whose names any of these words stands.
+    /// Whether to prepare cases whose names contain any of these words.
     public func wants(_ words: String) -> Bool {
         guard let only else { return true }
         return words.split(separator: " ").contains { only.contains($0) }

@@ -2,12 +2,11 @@
 
 internal import Foundation
 
-/// This program, started once more in another role: the other end of a connection.
+/// A child process that runs this program as the other end of a connection.
 ///
-/// The other process says `ready WORD…` on its standard output when it can be used, and ends when its standard input
-/// closes, so that none outlives the run.
+/// It prints `ready WORD…` once it is usable. It exits when its standard input closes, so it cannot outlive the run.
 public final class OtherProcess: Sendable {
-    /// What stood behind `ready`.
+    /// The words after `ready`.
     public let words: [String]
     private let input: FileHandle
     private let output: FileHandle
@@ -31,20 +30,20 @@ public final class OtherProcess: Sendable {
 
     deinit { try? input.close() }
 
-    /// Says something to the other process and waits for its answer, on this thread.
+    /// Sends a command and blocks until the reply.
     public func ask(_ words: String...) -> [String] {
         tell(words)
         return answer()
     }
 
-    /// Says something to the other process, which ``answer()`` waits for.
+    /// Sends a command. Read the reply with ``answer()``.
     public func tell(_ words: [String]) {
         try? input.write(contentsOf: Data(words.joined(separator: " ").utf8 + [UInt8(ascii: "\n")]))
     }
 
     public func answer() -> [String] { Self.line(from: output) }
 
-    /// Ends it without a word to anybody.
+    /// Sends SIGKILL.
     public func kill() { Foundation.kill(identifier, SIGKILL) }
 
     /// Bytes of memory that it has in use.
@@ -71,14 +70,14 @@ public final class OtherProcess: Sendable {
     }
 }
 
-/// The other process's half of the arrangement.
+/// The child's side of ``OtherProcess``.
 public enum ServingRole {
-    /// Says that this process can be used, and ends it when its standard input closes.
+    /// Reports readiness, and exits when standard input closes.
     public static func ready(_ words: String...) async throws -> Never {
         try await ready(words) { _ in [] }
     }
 
-    /// Says that this process can be used, answers what it is asked, and ends it when its standard input closes.
+    /// Reports readiness, answers commands, and exits when standard input closes.
     public static func ready(
         _ words: [String], answering: @escaping @Sendable ([String]) async throws -> [String]
     ) async throws -> Never {

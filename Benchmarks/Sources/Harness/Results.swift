@@ -17,15 +17,14 @@ public struct Results: Sendable {
         (samples[name] ?? []).compactMap { $0[metric] }
     }
 
-    /// The median over the rounds of one figure divided by another of the same round, so that a slow minute of the
-    /// machine weighs on both.
+    /// The median of the per-round ratios, so that a temporary slowdown affects both sides.
     public func ratio(_ name: String, to floor: String, _ metric: Metric, minus allowance: Double = 0) -> Double? {
         let ratios = zip(figures(name, metric), figures(floor, metric)).map { ($0 - allowance) / $1 }
         return ratios.isEmpty ? nil : median(ratios)
     }
 }
 
-/// The middle value, the upper one of two; 0 of nothing.
+/// The upper median, or 0 if there are no values.
 public func median(_ values: [Double]) -> Double {
     let sorted = values.sorted()
     return sorted.isEmpty ? 0 : sorted[sorted.count / 2]

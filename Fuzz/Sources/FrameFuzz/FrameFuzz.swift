@@ -22,7 +22,7 @@ public func fuzzFrames(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     return 0
 }
 
-/// What came of the bytes of a peer.
+/// The result of decoding a peer's bytes.
 struct Arrival: Equatable {
     /// Type and stream id of each frame; a skipped one counts its type alone.
     var frames: [[UInt64]] = []

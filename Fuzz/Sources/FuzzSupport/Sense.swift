@@ -3,7 +3,7 @@
 internal import HubCore
 package import HubWire
 
-/// Stops the fuzzer if bytes that decode to an envelope do not come back from it.
+/// Traps if a decoded envelope does not round-trip.
 package func expectSense(of type: FrameType, in payload: UnsafeRawBufferPointer) {
     switch type {
     case .hello: expectSense(Hello.self, payload)
@@ -22,7 +22,7 @@ package func expectSense(of type: FrameType, in payload: UnsafeRawBufferPointer)
     }
 }
 
-/// Stops the fuzzer if bytes that decode to this envelope do not come back from it.
+/// Traps if a decoded envelope of this type does not round-trip.
 package func expectSense<E: Envelope>(_ type: E.Type, _ payload: UnsafeRawBufferPointer) {
     var reader = ByteReader(payload)
     guard let envelope = try? E(from: &reader) else { return }

@@ -3,10 +3,10 @@
 internal import HubCore
 internal import HubWire
 
-/// What one peer sends to the machines of a node. The first byte says to which one; then message follows message.
+/// Feeds a peer's messages to a state machine, which the first byte selects.
 ///
-/// Each message that decodes has to come back from its own bytes, and the machine has to live through it: whatever it
-/// answers, now or when time passes, must be a message that can be sent.
+/// Every decoded message must round-trip. The machine must not crash, and all it sends, at once or on a timer, must be
+/// encodable.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzzPeers(_ start: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     guard count > 1 else { return 0 }
@@ -32,7 +32,7 @@ public func fuzzPeers(_ start: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     return 0
 }
 
-/// Stops the fuzzer if a message that was read does not come back from its own bytes.
+/// Traps if a decoded message does not round-trip.
 private func expectSame<M: Equatable>(
     _ message: M, _ read: (inout ByteReader) throws(WireFault) -> M,
     _ write: (M, inout ByteWriter) throws(WireFault) -> Void

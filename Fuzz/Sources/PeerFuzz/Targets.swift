@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-/// Who sends, and in which life.
+/// The sender and its incarnation.
 private let peer: NodeName = "n-1"
 private let life = Incarnation(rawValue: 0x1122_3344_5566_7788)
 private let own = Incarnation(rawValue: 0xAABB)
@@ -45,7 +45,7 @@ struct NodeTarget {
 struct HubTarget {
     private var machine = HubMachine(hub: "h", node: "m", incarnation: own, seed: 1)
     private var now = beginning
-    /// Nothing a peer sends keeps a machine busy for ever.
+    /// No input may keep a machine busy forever.
     private static let mostBatches = 1_000
 
     init() {
@@ -74,7 +74,7 @@ struct HubTarget {
         }
     }
 
-    /// Sends what can be sent, and does with instances as it is told.
+    /// Encodes outgoing messages and simulates instance orders.
     private func answers(to effect: HubEffect) -> [HubEvent] {
         switch effect {
         case .send(let message, _):

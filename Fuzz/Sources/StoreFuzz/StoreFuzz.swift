@@ -4,10 +4,10 @@ internal import Foundation
 internal import HubCore
 internal import HubStores
 
-/// The first byte says whether a journal or a table is read; the rest is what stands in the file behind its header.
+/// The first byte selects a journal or a table; the rest is the file's content after its header.
 ///
-/// Its checksums are made right, or else nothing behind them would ever be reached. Whatever stands there, a store opens, lists
-/// children in their order, and has the same ones after it wrote them anew.
+/// Checksums are corrected so that the parser is reached. For any input the store must open, list children in order,
+/// and keep the same children after a rewrite.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzzStores(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = [UInt8](UnsafeRawBufferPointer(start: start, count: count))
@@ -25,7 +25,7 @@ public func fuzzStores(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     return 0
 }
 
-/// A directory with one file, in memory where the system has such a place.
+/// A directory with one file, on a RAM disk if available.
 struct StoreFolderOfOne {
     private static let path = {
         let memory = "/dev/shm"
@@ -59,7 +59,7 @@ struct StoreFolderOfOne {
     }
 }
 
-/// Bytes of a file with a header, and with the sums that belong to them.
+/// File content with a header and valid checksums.
 struct Summed {
     private(set) var bytes: [UInt8]
 

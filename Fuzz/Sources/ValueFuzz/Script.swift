@@ -2,8 +2,7 @@
 
 internal import HubWire
 
-/// A value that uses its encoder as the bytes say: containers under few keys, opened again, replaced, and written to long
-/// after others were opened.
+/// A value whose bytes script its use of the encoder: containers are reopened, replaced and written out of order.
 struct Script: Encodable {
     let steps: ArraySlice<UInt8>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Nests as deep as the bytes want.
+/// Nests to any depth.
 struct Branch: Codable, Equatable {
     var name: String?
     var left: [Branch]
@@ -34,7 +34,7 @@ final class Derived: Base, Equatable {
     static func == (left: Derived, right: Derived) -> Bool { left.id == right.id && left.flag == right.flag }
 }
 
-/// Two numbers without keys, which may stand there as bytes.
+/// Two unkeyed numbers, which may be encoded as a byte string.
 struct Couple: Codable, Equatable {
     var first: Int
     var second: Int?

@@ -2,8 +2,8 @@
 
 internal import HubWire
 
-/// Uses an encoder as the bytes say: what comes out must be a value. Then decodes the bytes as any value and as values of
-/// some types; what decodes must survive being encoded again.
+/// Drives an encoder from the input and checks that the output is valid. Then decodes the input as a tree and as
+/// several types; whatever decodes must round-trip.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzzValues(_ start: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     let bytes = UnsafeRawBufferPointer(start: start, count: count)
@@ -34,7 +34,7 @@ public func fuzzValues(_ start: UnsafePointer<UInt8>, _ count: Int) -> CInt {
     return 0
 }
 
-/// What is no value at all must be none for a type either.
+/// Malformed input must also fail to decode as a concrete type.
 private func refuse<T: Decodable>(_ type: T.Type, _ bytes: UnsafeRawBufferPointer) {
     if (try? ValueDecoder().decode(type, from: bytes)) != nil { fatalError("\(type) was decoded from malformed bytes") }
 }

@@ -2,14 +2,14 @@
 
 internal import HubCore
 
-/// Many seeds, one after another.
+/// Runs many seeds in sequence.
 package struct Campaign {
     package var nodes: ClosedRange<Int>
     package var duration: Time
     package var profile: Profile?
-    /// Worlds without the machines of hubs are quicker: large clusters are looked at by them.
+    /// Disable to simulate large clusters faster.
     package var hasHubs = true
-    /// Hubs tell a few others what changes, and each seed draws how many.
+    /// Whether hubs use gossip, with a fanout drawn from the seed.
     package var hasGossip = false
     package private(set) var marks = MarkCounts()
     /// How many seeds reached each mark.
@@ -35,7 +35,7 @@ package struct Campaign {
         return plan
     }
 
-    /// Runs one seed and adds it up.
+    /// Runs one seed and updates the totals.
     package mutating func run(_ seed: UInt64, meddler: (any Meddler)? = nil) -> RunResult {
         let result = Simulation.run(plan(of: seed), meddler: meddler)
         add(result)

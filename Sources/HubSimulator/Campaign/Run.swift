@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What became of one plan.
 package struct RunResult: Sendable {
     package var plan: Plan
     package var violation: Violation?
@@ -11,7 +10,7 @@ package struct RunResult: Sendable {
     package var simulated: Time
     package var marks: MarkCounts
 
-    /// The one line that brings the same run about again.
+    /// The command that reproduces this run.
     package var replay: String {
         let profile = plan.profile.map { " --profile \($0.rawValue)" } ?? ""
         let hubs = plan.climate.hubs.hubs == 0 ? " --without-hubs" : plan.climate.hubs.hasGossip ? " --gossip" : ""
@@ -21,9 +20,9 @@ package struct RunResult: Sendable {
 }
 
 package enum Simulation {
-    /// Runs a plan to its end, or until something is wrong.
+    /// Runs a plan to its end or its first violation.
     ///
-    /// - Parameter reporter: is told each line of the trace.
+    /// - Parameter reporter: receives each line of the trace.
     package static func run(
         _ plan: Plan, meddler: (any Meddler)? = nil, reporter: ((String) -> Void)? = nil
     ) -> RunResult {

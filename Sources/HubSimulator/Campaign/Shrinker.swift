@@ -2,8 +2,8 @@
 
 /// Looks for the fewest faults that still break the same rule.
 ///
-/// After Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (2002): leaves out ever smaller pieces
-/// of the list, then tries to end sooner.
+/// Follows Zeller and Hildebrandt, *Simplifying and Isolating Failure-Inducing Input* (2002): removes ever smaller
+/// parts of the list, then tries to end the run sooner.
 package struct Shrinker {
     private var best: Plan
     private let rule: Violation.Rule
@@ -17,7 +17,7 @@ package struct Shrinker {
         makeMeddler = meddler
     }
 
-    /// - Returns: the plan that is left.
+    /// - Returns: the reduced plan.
     package mutating func shrink(runsAtMost limit: Int = 2_000) -> Plan {
         var pieces = 2
         while !best.faults.isEmpty, runs < limit {

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// What nodes send: their membership when nothing happens, and hubs.
+/// Measures idle membership traffic and hub traffic.
 package enum Traffic {
     package struct Row: Sendable {
         package var nodes: Int
@@ -12,8 +12,8 @@ package enum Traffic {
     }
 
     /// - Parameters:
-    ///   - warmth: how long the cluster gets to find together.
-    ///   - span: how long is measured.
+    ///   - warmth: the time allowed for the cluster to form.
+    ///   - span: the measurement period.
     package static func measure(nodes: Int, warmth: Time = .seconds(40), span: Time = .seconds(20)) -> Row {
         var plan = Plan(seed: 1, nodes: nodes, duration: warmth + span)
         plan.climate.startSpread = .seconds(5)
@@ -21,10 +21,10 @@ package enum Traffic {
         return measure(plan, warmth: warmth, span: span)
     }
 
-    /// The same where every node runs a hub.
+    /// Measures traffic with a hub on every node.
     ///
     /// - Parameters:
-    ///   - fanout: how many members a node tells what changes; `nil` for everybody.
+    ///   - fanout: the gossip fanout, or `nil` to broadcast.
     ///   - isBusy: whether callers of each node start, stop or change a child each second.
     package static func measureHubs(
         nodes: Int, fanout: Int?, isBusy: Bool, warmth: Time = .seconds(20), span: Time = .seconds(30)

@@ -2,18 +2,17 @@
 
 package import HubCore
 
-/// Where the chance of a simulation comes from: one stream of numbers for each purpose, so that one draw more in one
-/// place leaves every other place as it was.
+/// Independent random streams, one per purpose, so that an extra draw from one does not affect the others.
 package enum Chance: UInt64 {
-    /// What sort of world a seed is.
+    /// The world's configuration.
     case climate = 1
     /// Which faults happen, and when.
     case faults = 2
-    /// How long things are on their way.
+    /// Network delays.
     case delays = 3
-    /// What happens to messages that may be lost.
+    /// Faults of unreliable messages.
     case losses = 4
-    /// How long a process takes to get to what arrived.
+    /// Scheduling delays of processes.
     case drivers = 5
     /// What callers do.
     case callers = 6
@@ -21,15 +20,15 @@ package enum Chance: UInt64 {
     case machines = 7
     /// What sort of hubs a world has, and what their callers, instances and authorities do.
     case hubs = 8
-    /// What a few worlds go through beside their faults.
+    /// Extra faults in a few worlds.
     case extras = 9
-    /// Which sides of a split go on.
+    /// Partition strategies.
     case sides = 10
-    /// Whom hubs tell what changes.
+    /// Gossip settings.
     case gossip = 11
-    /// Whether hubs keep what runs where it outlives them.
+    /// Whether hubs have a store.
     case stores = 12
-    /// On how many nodes the state of a child is.
+    /// The replication factor.
     case copies = 13
 
     /// The stream of this purpose in the world of a seed.

@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// What is going to happen, ordered by time; what is due at one time happens in the order it was put in.
+/// Pending events, ordered by time and then by insertion.
 ///
-/// A binary heap of small keys; what they stand for lies beside it and is never moved.
+/// A binary heap of small keys. The elements are stored separately and never move.
 struct EventQueue<Element> {
-    /// Time, number and place in one word, so that one comparison without a branch tells which comes first: two that are
-    /// compared are as likely to be in order as not. Numbers have 38 bits, places 26: more than any world comes to.
+    /// Packs time, sequence number (38 bits) and slot (26 bits) into one word for a branchless comparison, since the
+    /// result is unpredictable. No world exceeds these sizes.
     private struct Key {
         private let word: UInt128
 
@@ -70,8 +70,8 @@ struct EventQueue<Element> {
         }
     }
 
-    /// What was last belongs near the end again: the gap goes all the way down, and the key rises from there, which takes
-    /// half the comparisons.
+    /// Moves the gap to the bottom, then sifts the key up. The key came from the end of the heap, so this halves the
+    /// comparisons.
     private mutating func sink() {
         let end = heap.withUnsafeMutableBufferPointer { heap in
             let key = heap[0]
@@ -95,7 +95,7 @@ struct EventQueue<Element> {
 }
 
 extension Array {
-    /// Hands out all elements, the first one first, and keeps the memory.
+    /// Removes all elements in order, keeping the capacity.
     @inline(__always)
     mutating func takeAll(_ body: (consuming Element) -> Void) {
         turnRound()

@@ -14,9 +14,9 @@ extension Time {
 
 /// A node's clocks: elapsed time that runs a little too fast or too slowly, and a wall clock that jumps.
 struct NodeClock {
-    /// What the elapsed clock showed when the world began; another one for each node, for it means nothing.
+    /// The elapsed clock's arbitrary initial value, different on each node.
     let origin: Int64
-    /// By how much it runs too fast.
+    /// The clock's drift.
     let perMillion: Int64
     /// By how much the wall clock is wrong, in milliseconds.
     var wallOffset: Int64
@@ -30,7 +30,7 @@ struct NodeClock {
         return Instant(nanoseconds: elapsed, wallMilliseconds: UInt64(Swift.max(0, wall)))
     }
 
-    /// Never goes back: the rate is far above zero.
+    /// Monotonic, because the drift is small.
     private func elapsed(at time: Time) -> Int64 { origin + time + time * perMillion / 1_000_000 }
 
     /// The first time at which the clock shows `instant` or more; `nil` if that is beyond every simulation.

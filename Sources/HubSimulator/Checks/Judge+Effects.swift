@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// What is checked after each event, on what its effects touched.
+// Checks that run after each event, on the state that its effects touched.
 
 extension Judge {
     /// A machine is about to handle an event.
@@ -49,7 +49,7 @@ extension Judge {
         }
     }
 
-    /// After it said that it left, a machine only shows itself.
+    /// After leaving, a machine may only report its state and disconnect.
     private func checkFarewell(_ effect: NodeEffect, _ node: SimulatedNode, at now: Time) {
         switch effect {
         case .viewChanged, .rosterChanged, .note, .disconnect: break
@@ -66,7 +66,7 @@ extension Judge {
         }
     }
 
-    /// The other one with the name may have ended meanwhile, but it was a node of this name once.
+    /// The rival must have had this name, but may have exited since.
     private func checkNameTaken(by other: Incarnation?, _ node: SimulatedNode, at now: Time) {
         if let other, other != node.incarnation, isAlive(other) { return }
         let isTaken = owners.contains { incarnation, seat in
@@ -117,7 +117,7 @@ extension Judge {
         }
     }
 
-    // MARK: - Beliefs
+    // MARK: - Rosters
 
     private func check(_ roster: Roster, _ node: SimulatedNode, at now: Time) {
         let seat = node.seat
@@ -184,11 +184,10 @@ extension Judge {
         fail(.falseDeath, node.seat, "\(Seats.name(owner)) lives and is called dead: \(cause)", at: now)
     }
 
-    /// A process that has a twentieth of a processor may be told more by the hubs of many nodes than it can do before a
-    /// probe is given up. Here it does one thing after another; shipped, a probe waits for what came before it to be read,
-    /// not for what follows from that.
+    /// Excuses a slow process (5% of a CPU) whose hub messages take longer than the probe timeout. The simulator
+    /// handles them serially; in production a probe only waits for earlier messages to be read.
     ///
-    /// - Returns: until when it is excused for that, and the others for what they know of it.
+    /// - Returns: until when the process, and other nodes' opinions of it, are excused.
     func isKeptBusy(_ seat: Int, from now: Time, until end: Time) -> Time? {
         guard end - now > .seconds(1) else { return nil }
         witnesses[seat].floodedUntil = end + .seconds(5)
@@ -207,7 +206,7 @@ extension Judge {
 
     // MARK: - Settling
 
-    /// Who is dead or gone by the roster and still in the view.
+    /// Tracks members that the roster lists as dead or left but that are still in the view.
     private func refreshLeavings(_ seat: Int, at now: Time) {
         guard let roster = witnesses[seat].roster, let view = witnesses[seat].view else { return }
         var leavings: [Witness.Leaving] = []

@@ -2,11 +2,11 @@
 
 internal import HubCore
 
-// What lies there unread speaks first: a driver hands its machine all that arrived before it lets time pass.
+// A driver must deliver all received messages to its machine before it fires timers.
 
 extension Judge {
-    /// Time passed for a machine while messages lay there that it had not been handed. Nobody is suspected or called dead
-    /// by it whom these would have spoken for: so it is if the machine as it was, told of them first, accuses it of nothing.
+    /// Checks timers that fired while messages were unread. An accusation is a violation if the machine would not have
+    /// made it after reading those messages.
     func passedTime(
         _ accusations: [Accusation], _ before: NodeMachine, unread: [NodeEvent], _ node: SimulatedNode, at now: Time
     ) {
@@ -25,7 +25,7 @@ extension Judge {
     }
 }
 
-/// What a machine says against a member.
+/// A suspicion or a declaration of death.
 struct Accusation {
     var name: NodeName
     var incarnation: Incarnation

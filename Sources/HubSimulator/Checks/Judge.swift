@@ -2,29 +2,29 @@
 
 internal import HubCore
 
-/// Watches a world and says what broke. After an event it looks only at what the event's effects touched; the whole
-/// cluster is looked at when everything has been well for a while.
+/// Checks a world's invariants. After each event it checks only what the effects touched. It checks the whole cluster
+/// after a period without faults.
 final class Judge {
     let bounds: Bounds
     let plan: Plan
     @exclusivity(unchecked) var witnesses: [Witness]
     @exclusivity(unchecked) private(set) var violation: Violation?
-    /// When the last trouble is over; `Time.max` while there is one without end.
+    /// When the last fault ends; `Time.max` during an open-ended fault.
     @exclusivity(unchecked) private(set) var calmSince: Time = 0
-    /// When the troubles began that are not over.
+    /// When the current faults began.
     @exclusivity(unchecked) private var disturbedSince: Time = 0
-    /// Before this time a living node may be taken for dead: somebody could not be reached.
+    /// False deaths are tolerated until this time, because a node was unreachable.
     @exclusivity(unchecked) private(set) var excusedUntil: Time = 0
-    /// Whose incarnation it is.
+    /// The seat of each incarnation.
     @exclusivity(unchecked) var owners: [Incarnation: Int] = [:]
-    /// Incarnations that were heard by another node's machine, and those that heard another one.
+    /// Incarnations whose messages were received, and those that received any.
     @exclusivity(unchecked) var heard: Set<Incarnation> = []
     @exclusivity(unchecked) var hearing: Set<Incarnation> = []
-    /// Incarnations that left in good order, and when.
+    /// Incarnations that left gracefully, and when.
     @exclusivity(unchecked) var goneWell: [Incarnation: Time] = [:]
-    /// Incarnations that somebody called dead.
+    /// Incarnations that were declared dead.
     @exclusivity(unchecked) var buried: Set<Incarnation> = []
-    /// The two that could not reach each other last, and until when.
+    /// The most recently disconnected pair, and until when.
     @exclusivity(unchecked) private var blockedPair: [Int] = []
     @exclusivity(unchecked) private var blockedUntil: Time = -.seconds(100)
     @exclusivity(unchecked) var falseDeaths = 0
@@ -33,7 +33,7 @@ final class Judge {
     /// The longest that it took to agree.
     @exclusivity(unchecked) private(set) var slowestAgreement: Time = 0
 
-    /// Something that has to be so at a time, unless there is new trouble before.
+    /// A condition that must hold by a deadline, unless another fault comes first.
     struct Duty {
         var incarnation: Incarnation
         var seat: Int
@@ -51,13 +51,13 @@ final class Judge {
         if violation == nil { violation = Violation(rule: rule, time: time, seat: seat, text: text) }
     }
 
-    /// Adds a duty; its number comes back when it is due.
+    /// Adds a duty and returns its index.
     func owe(_ duty: Duty) -> Int {
         duties.append(duty)
         return duties.count - 1
     }
 
-    // MARK: - Trouble
+    // MARK: - Faults
 
     func disturbed(at now: Time, until end: Time) {
         calmSince = max(calmSince, end)
@@ -69,7 +69,7 @@ final class Judge {
         if excusedUntil > now { excusedUntil = now + Self.aftermath }
     }
 
-    /// How long the rumours of a time of trouble go round.
+    /// How long rumours keep circulating after a fault.
     private static let aftermath: Time = .seconds(15)
 
     func struck(by fault: Fault, at now: Time) {
@@ -85,7 +85,7 @@ final class Judge {
         }
     }
 
-    /// A process that stands still for less than anybody's patience, and not for the second time in a row, is not dead.
+    /// A short, isolated pause must not get a process declared dead.
     private func paused(_ seat: Int, for span: Time?, _ fault: Planned, at now: Time) {
         let isShort = span.map { $0 <= Plan.shortPause } ?? false
         let isUsual = plan.climate.membership == Climate().membership && plan.climate.slowNode == nil
@@ -93,8 +93,7 @@ final class Judge {
         witnesses[seat].pausedLast = fault.end
     }
 
-    /// Two nodes cannot reach each other. As long as no others are in trouble and a third and a fourth reach both,
-    /// nobody dies of it.
+    /// Records a cut between two nodes. It must cause no death if it is the only fault and two other nodes reach both.
     private func blocked(_ one: Int, _ other: Int, until end: Time, at now: Time) {
         let pair = [min(one, other), max(one, other)]
         let isAlone = blockedPair == pair || blockedUntil < now - Self.aftermath
@@ -125,7 +124,7 @@ final class Judge {
         if heard.contains(old) { heard.insert(node.incarnation) }
     }
 
-    /// The process stood still and goes on.
+    /// The process resumed after a pause.
     func wentOn(_ node: SimulatedNode, after span: Time, at now: Time) {
         let seat = node.seat
         let patience = Time(plan.climate.membership.pauseTime)
@@ -159,7 +158,7 @@ final class Judge {
         }
     }
 
-    /// Whether the process of an incarnation runs under it.
+    /// Whether a process is running under this incarnation.
     func isAlive(_ incarnation: Incarnation) -> Bool {
         guard let seat = owners[incarnation] else { return false }
         return witnesses[seat].isRunning && witnesses[seat].incarnation == incarnation

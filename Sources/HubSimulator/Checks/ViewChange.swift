@@ -2,13 +2,13 @@
 
 internal import HubCore
 
-/// What is different in a view: nearly all members of a large one are as they were, and were looked at then.
+/// The difference between two views, so that unchanged members are not checked again.
 struct ViewChange {
-    /// Members that were not there in this life.
+    /// Members with a new incarnation.
     private(set) var new: [Member] = []
-    /// Lives that are there no more.
+    /// Incarnations that were removed.
     private(set) var gone: [Incarnation] = []
-    /// Whether the members are sorted by name, each once, if those of before were.
+    /// Whether names are sorted and unique, assuming that the old view's were.
     private(set) var isInOrder = true
 
     init(from old: [Member], to members: [Member]) {
@@ -21,7 +21,7 @@ struct ViewChange {
             }
             let isNew = next == old.count || !Self.isSame(old[next], member)
             if isNew { new.append(member) } else { next += 1 }
-            // Two that were there follow each other as they did.
+            // Existing members keep their relative order.
             if let previous, isNew || previous.isNew, previous.name >= member.name { isInOrder = false }
             previous = (member.name, isNew)
         }

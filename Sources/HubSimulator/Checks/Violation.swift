@@ -2,11 +2,11 @@
 
 internal import HubCore
 
-/// A promise that did not hold in a simulated world.
+/// An invariant that failed in a simulated world.
 package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
     package var rule: Rule
     package var time: Time
-    /// Whose view or process it is; `nil` for the whole cluster.
+    /// The affected node, or `nil` for the whole cluster.
     package var seat: Int?
     package var text: String
 
@@ -18,65 +18,65 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Rule: String, Hashable, Sendable, CaseIterable {
         /// S15: versions grow, and a dead incarnation never comes back.
         case views
-        /// S14: of two with one name one stays; no incarnation is taken twice.
+        /// S14: one of two nodes with the same name survives; incarnations are unique.
         case identity
         /// S16: nothing grows without a bound.
         case bounds
-        /// Nobody who lives and can be reached is declared dead.
+        /// No live, reachable node is declared dead.
         case falseDeath
-        /// Nobody is accused while what speaks for it lies there unread.
+        /// No node is accused while messages that would clear it are unread.
         case unread
-        /// Who ended or fell silent is known to have, in time.
+        /// Crashed and silent nodes are detected in time.
         case detection
         /// A change about one member acts once that member was unchanged for the settle time.
         case settling
-        /// L1 for membership: once all is well, everybody soon has the same view: of those who live.
+        /// L1 for membership: after faults end, all views soon list exactly the live nodes.
         case agreement
-        /// A standing follows another one only as documented, and doubt ends by a member's word.
+        /// Standings change only as documented, and only a member's verdict ends doubt.
         case standing
-        /// Who is in a view has been heard, and has heard.
+        /// Every member of a view has exchanged messages in both directions.
         case contact
-        /// Who left in good order is not taken for dead.
+        /// A node that left gracefully is not declared dead.
         case leaving
-        /// What a machine asks for is what its effects promise.
+        /// A machine's effects follow their documented contract.
         case contract
         /// What a sender encodes, its peer decodes.
         case wire
-        /// S3: what callers were told is in the state of a process, wherever it went; only a crash may take it along.
+        /// S3: acknowledged calls survive moves; only a crash may lose them.
         case lost
         /// No call fails because a process moved.
         case unserved
         /// S6: no call is applied twice.
         case twice
-        /// S7: what a caller was told is so.
+        /// S7: the outcome reported to a caller is true.
         case outcome
         /// L4: every call ends.
         case endless
         /// S2: no two activations of a child share an epoch, and epochs grow.
         case epochs
-        /// S8: what was acknowledged as started stays desired while one holder of the wish survives.
+        /// S8: an acknowledged start stays desired while one holder of its record survives.
         case wishes
-        /// S8: as many hold a wish as the answer says, and a majority.
+        /// S8: a record has as many holders as reported, and a majority.
         case holders
         /// S9: what was acknowledged as stopped never runs again without a new start.
         case resurrection
-        /// S11: nothing runs that is not desired, or not where it belongs, for long.
+        /// S11: undesired or misplaced instances do not run for long.
         case orphan
-        /// S12: readers find what runs, and what their callers were told.
+        /// S12: lookups reflect running instances and acknowledged operations.
         case lookup
-        /// S13: each activation is told once when it begins and once when it ends, in order.
+        /// S13: hooks report each activation's start and end once, in order.
         case hooks
         /// Every child of an operation is answered once, and the operation ends by its deadline.
         case operations
-        /// A start that is taken back leaves nothing.
+        /// A rolled-back start leaves nothing.
         case rollback
-        /// L1: once all is well every wish runs exactly once, and every registry says so.
+        /// L1: after faults end, every desired child runs exactly once and all registries agree.
         case placement
-        /// S10: a side without quorum starts nothing, and has it again once all is well.
+        /// S10: a side without quorum starts nothing, and regains quorum after faults end.
         case quorum
-        /// Nobody starts afresh what a member runs.
+        /// No node starts a child afresh while a member runs it.
         case afresh
-        /// L2: what a lost node ran runs again in time.
+        /// L2: a lost node's children restart in time.
         case recovery
         /// No batch of a hub's driver does work in proportion to the number of children.
         case work
@@ -87,16 +87,16 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
 
 /// How long things may take in a world of this climate.
 package struct Bounds: Hashable, Sendable {
-    /// From the end of the last trouble until everybody agrees.
+    /// From the end of the last fault until all views agree.
     package var agreement: Time
     /// Until a silent node is suspected, and dead, everywhere.
     package var suspected: Time
     package var dead: Time
-    /// Until a process that ended, and whose address refuses, is dead everywhere.
+    /// Until a crashed process that refuses connections is declared dead everywhere.
     package var ended: Time
-    /// From a change that stays to the view.
+    /// Until a stable change appears in the view.
     package var settled: Time
-    /// From the end of the last trouble until every child runs where it belongs, and everybody knows.
+    /// From the end of the last fault until every child is placed correctly and all nodes know.
     package var hubs: Time
     /// Whether the climate is mild enough to ask for detection in time.
     package var areStrict: Bool
@@ -117,7 +117,7 @@ package struct Bounds: Hashable, Sendable {
         areStrict = hasUsualSettings && climate.slowNode == nil && climate.lossPerMillion <= 10_000
     }
 
-    /// What a slow authority, slow initializers and few places at a time add.
+    /// Extra time for a slow authority, slow initializers and low start concurrency.
     private static func hubDelay(_ climate: HubClimate) -> Time {
         (climate.isAuthoritySlow ? .seconds(5) : 0) + (climate.settings.parallelStarts < 16 ? .seconds(6) : 0)
     }

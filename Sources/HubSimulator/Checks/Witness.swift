@@ -5,7 +5,7 @@ internal import HubCore
 /// What the judge has seen of one process.
 struct Witness {
     var isRunning = false
-    /// Until then it may be taken for dead: it is told more than it can read.
+    /// Until this time the process is overloaded and may be declared dead.
     var floodedUntil: Time = -1
     var incarnation = Incarnation(rawValue: 0)
     var view: MemberView?
@@ -15,7 +15,7 @@ struct Witness {
     var retired: Set<Incarnation> = []
     /// Incarnations that it called dead or gone.
     var departed: Set<Incarnation> = []
-    /// What is out of its beliefs and still in its view, and since when.
+    /// Members that are dead or left in the roster but still in the view, and since when.
     var leavings: [Leaving] = []
     var wasAskedToLeave = false
     var hasLeft = false
@@ -23,11 +23,11 @@ struct Witness {
     /// The hubs it was told to run, sorted.
     var hubs: [HubID] = []
     var isDraining = false
-    /// A member's word arrived since the process last began to doubt.
+    /// Whether a verdict arrived since the process last became unsure.
     var heardVerdict = false
-    /// It stood still for longer than others wait, and does not doubt yet: until it does nothing is executed.
+    /// The process paused past the limit and is not yet unsure. It must not execute calls.
     var mustDoubt = false
-    /// When it went on after it stood still last.
+    /// When the last pause ended.
     var pausedLast: Time = -.seconds(100)
 
     struct Leaving {

@@ -2,33 +2,33 @@
 
 internal import HubCore
 
-/// What a caller asked of a hub, and what it was told so far.
+/// A requested operation and its answers so far.
 struct AskedWork {
     var sort: Sort
-    /// As they were named; one may be named twice.
+    /// As requested; may contain duplicates.
     var children: [ChildID]
-    /// What other nodes call it.
+    /// The operation's id on other nodes.
     var key: RequestID
     var askedAt: Time
     var deadline: Time
-    /// When the caller's node has to have told it everything.
+    /// When all answers are due.
     var overdueAt: Instant
     /// How many answers each child got.
     var answers: [ChildID: Int] = [:]
     var answered = 0
     var hasFailed = false
-    /// It was turned away as a whole: nothing was begun.
+    /// Whether the whole operation was refused before any work.
     var isRefused = true
-    /// Whether another operation was under way for one of its children, or was asked for meanwhile.
+    /// Whether its children had no pending operation when it was requested.
     var isAlone: Bool
-    /// How often it was late for a good reason.
+    /// How often a delay was excused.
     var excuses = 0
-    /// Of the members when it was asked.
+    /// The members at the time of the request.
     var lives: [MemberLife] = []
-    /// Of a start: those that end their own wish.
+    /// The started children that may stop themselves.
     var isFleeting: Set<ChildID> = []
 
-    /// A start that is content with a child that is there.
+    /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
 
     enum Sort: Hashable {
@@ -57,15 +57,15 @@ struct AskedWork {
     var rollsBack: Bool { if case .start(let options) = sort { options.onFailure == .rollBack } else { false } }
 }
 
-/// What ends together with what a member runs.
+/// Identifies one run of a hub on a member.
 struct MemberLife: Hashable {
     var name: NodeName
     var incarnation: Incarnation
-    /// Of its hub.
+    /// The hub's run number.
     var life: Int?
 }
 
-// MARK: - What callers ask
+// MARK: - Requests
 
 extension HostedHub {
     func beginRequests() {
@@ -73,7 +73,7 @@ extension HostedHub {
         nextRequest = now.advanced(by: .milliseconds(Int64(chance.below(2_000))))
     }
 
-    /// A caller of this node asks for something, at random.
+    /// Issues a random operation from this node.
     func request() {
         let climate = world.plan.climate.hubs
         guard !world.isClosing, !isLeaving else { return nextRequest = nil }
@@ -96,7 +96,7 @@ extension HostedHub {
         }
     }
 
-    /// Sends a child to some node, or starts those that nobody runs yet.
+    /// Moves a child to a random node, or starts the children.
     private func requestMove(of ids: [ChildID], _ deadline: Duration) {
         if chance.below(3) > 0 {
             return move(ids[0], to: Seats.name(chance.index(below: world.plan.nodes)), deadline: deadline)
@@ -105,7 +105,7 @@ extension HostedHub {
         start(ids.map { Child(id: $0, kind: chance.pick(kinds).kind) }, StartOptions(deadline: deadline))
     }
 
-    /// Starts children that nobody ever asked for, or has some of those stopped for good, whoever started them.
+    /// Starts children with fresh ids, or permanently stops some that any node started.
     private func requestOnce(_ count: Int, _ climate: HubClimate, _ deadline: Duration) {
         var living = world.sessions[id] ?? []
         defer { world.sessions[id] = living }
@@ -147,7 +147,7 @@ extension HostedHub {
 
     func start(_ children: [Child], _ options: StartOptions) {
         let number = ask(.start(options), children.map(\.id), Time(options.deadline))
-        // What is kept may have been desired by somebody else, as one that ends its own wish.
+        // A kept child may have been started by another caller as one that stops itself.
         let mayBeKept = options.existing == .keep
         operations[number]?.isFleeting = Set(
             children.filter {
@@ -185,7 +185,7 @@ extension HostedHub {
     }
 }
 
-// MARK: - What they are told
+// MARK: - Answers
 
 extension HostedHub {
     func answered(_ number: UInt64, _ answers: [ChildAnswer]) {
@@ -206,8 +206,8 @@ extension HostedHub {
         operations[number] = work
     }
 
-    /// Read your writes: what a caller is told stands in its node's rows (S12), unless somebody else asked for something
-    /// of the child too: what is told in one batch may be older than another thing that is told with it.
+    /// Checks read-your-writes on the caller's node (S12). Skips children with concurrent operations, because an answer
+    /// may be older than a change in the same batch.
     private func checkRead(_ answer: ChildAnswer, _ work: AskedWork) {
         guard work.isAlone, world.wishes.isUntouched(answer.child, by: work, self),
             !world.isOvertaken(answer.child, on: self)
@@ -215,17 +215,17 @@ extension HostedHub {
         switch answer.outcome {
         case .started(let route, _):
             guard case .wished(let kind, _, _, let hosts) = rows[answer.child] else {
-                // Where views may differ, two owners may begin it, and one that fails ends the wish.
+                // While views differ, two owners may start the child, and a failure on either stops it.
                 guard !work.isFleeting.contains(answer.child), !work.rollsBack, world.isCalm else { return }
                 return complain(.lookup, "\(answer.child) was started and readers do not know it (S12)")
             }
-            // One that may be taken back is told when all are decided; it may have failed since.
+            // A start with rollback is answered once all children are decided. This one may have failed since.
             if work.rollsBack, !Behaviour(kind).isSteady { return }
             if hosts.contains(where: { $0.epoch >= route.epoch }) { return }
-            // One that ends by itself may have ended when its caller is told.
+            // A child that ends by itself may be gone before the answer.
             if !Behaviour(kind).isSteady { return }
-            // The answer may have waited for others, and its host's life be over, or that of the host it moved to since, or
-            // it met another activation.
+            // While the answer waited for others, the original or a later host may have died, or the instance may have
+            // lost a conflict.
             if work.lives != memberLives() || world.isSuperseded(answer.child, route, on: self) { return }
             complain(.lookup, "\(answer.child) was started and readers do not see where (S12)")
         case .stopped:
@@ -241,8 +241,7 @@ extension HostedHub {
         }
     }
 
-    /// Nobody is told that its time is over while the answer of an owner lies there unread: what came while the process
-    /// stood still is read before its timers.
+    /// An operation must not time out while an owner's answer is unread. After a pause, messages come before timers.
     private func checkUnread(_ answer: ChildAnswer, _ work: AskedWork) {
         guard case .failed(.deadlinePassed) = answer.outcome else { return }
         for case .received(.operation(.answered(work.key, _, _)), _, _) in inbox {
@@ -252,7 +251,7 @@ extension HostedHub {
 
     /// The members that this hub sees, as they are.
     private func memberLives() -> [MemberLife] {
-        // In the order of the view, which is that of their names.
+        // In view order, which is by name.
         var lives = view?.members.map { MemberLife(name: $0.name, incarnation: $0.incarnation) } ?? []
         for hub in world.hubs(of: id) {
             if let place = lives.firstIndex(where: { $0.name == hub.name }) { lives[place].life = hub.life }
@@ -277,10 +276,10 @@ extension HostedHub {
         world.wishes.finished(work, isRolledBack: isRolledBack, self)
     }
 
-    /// An operation should have ended by now, if the process did not stand still.
+    /// Checks that an operation has ended, unless the process was paused.
     func checkOverdue(_ number: UInt64) {
         guard let work = operations[number] else { return }
-        // Who stands still or is slow tells nobody anything in time.
+        // A paused or slow process cannot answer in time.
         let isExcused = world.now - node.runsSince < .seconds(1) || world.now - node.slowUntil < .seconds(3)
         if work.overdueAt.advanced(by: .milliseconds(200)) < now || (isExcused && work.excuses < 20) {
             operations[number]?.excuses += 1

@@ -2,11 +2,10 @@
 
 internal import HubCore
 
-/// The increments that callers asked for, what they were told of them, and which states hold them: the history that S3, S6,
-/// S7 and L4 are checked on.
+/// The history of calls, outcomes and states, used to check S3, S6, S7 and L4.
 ///
-/// A process counts. Its state is the last increment that it executed, and each knows the one before: so a copy of a state is
-/// one number, and two states show where they parted.
+/// Each process is a counter. Its state is its last increment, which links to the previous one. A state is therefore
+/// one number, and two states can be traced back to where they diverged.
 struct CallBook {
     /// The number of an increment; 0 is the state of a process that has executed none.
     typealias State = Int
@@ -14,7 +13,7 @@ struct CallBook {
     enum End: Equatable {
         case answered
         case failed(Outcome)
-        /// The caller's process ended: nobody was told anything.
+        /// The caller's process ended before the answer.
         case forgotten
     }
 
@@ -30,9 +29,9 @@ struct CallBook {
     }
 
     private struct Record {
-        /// With which the child goes on.
+        /// The child's current state.
         var state: State = 0
-        /// The lives of hubs that have it.
+        /// The hub runs that hold the state.
         var holders: Set<Int> = []
         /// What was executed up to this increment may be lost.
         var loses: State = 0
@@ -41,7 +40,7 @@ struct CallBook {
     private var calls: [Call] = []
     private var increments = [Increment(call: -1, before: 0)]
     private var records: [HubChild: Record] = [:]
-    /// Where nothing may be lost: the latest state that an answer told of.
+    /// The latest acknowledged state, in worlds that allow no loss.
     private var answered: [HubChild: State] = [:]
     private(set) var ended: UInt64 = 0
 
@@ -54,13 +53,13 @@ struct CallBook {
         return calls.count - 1
     }
 
-    /// The turn of a call had its effect.
+    /// Records the execution of a call.
     ///
-    /// - Returns: the state after it.
+    /// - Returns: the new state.
     mutating func execute(_ number: Int, on state: State, of child: ChildID, on hub: HostedHub) -> State {
         hub.world.note(call: number, hub, "to \(child) is executed on state \(state)")
-        // Two processes of one child may each execute it, while nodes that live do not see each other: one of them goes.
-        // And a copy executes again what its lost predecessor had not passed on.
+        // During a partition two instances may each execute the call; one is discarded later. A replica also
+        // re-executes calls that its lost predecessor had not replicated.
         if case let old = calls[number].increment, old > 0,
             contains(state, old) || (hub.copies == nil && !hub.world.isDivided(hub.id))
         {
@@ -88,7 +87,7 @@ struct CallBook {
             hub.complain(.outcome, "call \(number) to \(child) is said to be executed, and was not (S7)")
         case .failed(.notExecuted) where increment > 0:
             hub.complain(.outcome, "call \(number) to \(child) was executed, and is said never to be (S7)")
-        case .answered where hub.world.losesNothing: break  // judged when it was sent
+        case .answered where hub.world.losesNothing: break  // checked when it was sent
         case .answered:
             guard let record = records[calls[number].key], increment > record.loses,
                 !contains(record.state, increment), !hub.world.isDivided(hub.id)
@@ -98,7 +97,7 @@ struct CallBook {
         }
     }
 
-    /// An answer leaves a process that may lose nothing: all answers of a child tell of one line of states (S4).
+    /// In a lossless world, checks that all answers of a child come from one linear history (S4).
     mutating func answers(_ number: Int, from state: State, on hub: HostedHub) {
         var told = state
         while told > 0, increments[told].call != number { told = increments[told].before }
@@ -110,7 +109,7 @@ struct CallBook {
         answered[key] = max(last, told)
     }
 
-    /// The state that is left of such a process holds all that it answered.
+    /// In a lossless world, checks that the surviving state includes every answered call.
     func checkKept(_ state: State, of child: ChildID, on hub: HostedHub) {
         guard let last = answered[HubChild(hub: hub.id, child: child)], !contains(state, last) else { return }
         hub.complain(.lost, "\(child) goes on without call \(increments[last].call), which was answered (S4)")
@@ -124,7 +123,7 @@ struct CallBook {
 
     // MARK: - States
 
-    /// A child goes on with a state, in which nothing is missing that a caller was told.
+    /// Records that a child continues from `state`, and checks that no acknowledged call is lost.
     mutating func goesOn(_ child: ChildID, with state: State, on hub: HostedHub) {
         let key = HubChild(hub: hub.id, child: child)
         var record = records[key] ?? Record()
@@ -157,24 +156,24 @@ struct CallBook {
     /// Whether the child ever ran.
     func knows(_ child: ChildID, of hub: HostedHub) -> Bool { records[HubChild(hub: hub.id, child: child)] != nil }
 
-    /// A hidden instance took the state in.
+    /// A hidden instance received the state.
     mutating func took(_ state: State, of child: ChildID, on hub: HostedHub) {
         let key = HubChild(hub: hub.id, child: child)
         if records[key]?.state == state { records[key]?.holders.insert(hub.life) }
     }
 
-    /// A hidden instance that took it ends without ever having been in service.
+    /// A hidden instance that received the state ended without serving.
     mutating func dropped(_ child: ChildID, on hub: HostedHub) {
         records[HubChild(hub: hub.id, child: child)]?.holders.remove(hub.life)
     }
 
-    /// Nobody expects anything of what the child held up to now: it was stopped, or ended by itself.
+    /// Allows the child's state so far to be lost, because it was stopped or ended by itself.
     mutating func beginsAnew(_ child: ChildID, on hub: HostedHub) {
         let newest = last
         records[HubChild(hub: hub.id, child: child), default: Record()].loses = newest
     }
 
-    /// A life of a hub is over. What it alone held is lost.
+    /// A hub ended. States that only it held are lost.
     mutating func died(_ hub: HostedHub) {
         let newest = last
         for (key, record) in records where record.holders.contains(hub.life) {

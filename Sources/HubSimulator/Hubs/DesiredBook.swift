@@ -2,13 +2,13 @@
 
 internal import HubCore
 
-/// What callers were told about children, and which lives of hubs held it then: the history that S8 and S9 are checked on.
+/// The history of acknowledged operations and the hub runs that held their records, used to check S8 and S9.
 ///
-/// It says something about a child only where nothing else can have changed it meanwhile: an operation that nobody
-/// answered may still have its effect, within ``afterlife``.
+/// A child is checked only if nothing else can have changed it. An unanswered operation may still take effect within
+/// ``afterlife``.
 struct DesiredBook {
     private var records: [HubChild: Record] = [:]
-    /// Starts that were taken back, and said so in time.
+    /// Starts whose rollback was reported in time.
     private(set) var undone: Set<RequestID> = []
 
     struct Record {
@@ -16,14 +16,14 @@ struct DesiredBook {
         var running: Certain?
         /// An acknowledged stop, and who held it.
         var stopped: Certain?
-        /// Until when a start, a stop or a change of which nobody knows may have its effect.
+        /// Until when a start, stop or change with an unknown outcome may take effect.
         var looseStart: Time = 0
         var looseStop: Time = 0
         var looseChange: Time = 0
         var startAsked: Time = -1
         var stopAsked: Time = -1
         var changeAsked: Time = -1
-        /// When anything was last asked of it or told about it.
+        /// The time of the last request or answer.
         var touched: Time = 0
         var pending = 0
     }
@@ -33,7 +33,7 @@ struct DesiredBook {
         var lives: [Int]
     }
 
-    /// How long what was asked may wander about.
+    /// How long a request may stay in flight.
     private static let afterlife: Time = .seconds(40)
 
     subscript(key: HubChild) -> Record? { records[key] }
@@ -61,7 +61,7 @@ struct DesiredBook {
         }
     }
 
-    /// Whether nothing was asked of the child since this operation was.
+    /// Whether no other operation can have affected the child since this one.
     func isUntouched(_ child: ChildID, by work: AskedWork, _ hub: HostedHub) -> Bool {
         guard let record = records[HubChild(hub: hub.id, child: child)] else { return true }
         let loose =
@@ -83,20 +83,20 @@ struct DesiredBook {
         guard var record = records[key] else { return }
         record.touched = hub.world.now
         let now = hub.world.now
-        // A change gives the wish a newer stamp, which others may hold or not.
+        // A change gives the record a newer stamp, which other nodes may not have.
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
         case .started(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries) else { break }
             guard held.isPermanent else {
-                // It outdoes an earlier start of which its owner knew nothing, and may end by itself.
+                // This start supersedes an earlier one that its owner had not seen, and may end by itself.
                 if let running = record.running, held.version > running.version { record.running = nil }
                 break
             }
-            // What was kept on another node's word has the holders of that wish, not of the one that this node wrote before.
+            // If another node kept the child, the holders refer to its record, not this node's earlier one.
             let isKept = work.keeps && held.count < holders && held.keepers >= holders
             if isUnchanged, !isKept { held.check(holders, hub, answer) }
-            // Where tombstones are collected soon, a horizon may cover what a part of the cluster has not heard of.
+            // With short-lived tombstones, a horizon may cover a record that some nodes have not received.
             let isSafe = !hub.world.forgetsSoon || held.lives.count == registries.count(where: \.isLiving)
             if held.isHighest, isSafe { record.running = Certain(version: held.version, lives: held.lives) }
         case .stopped(_, let holders):
@@ -126,8 +126,8 @@ struct DesiredBook {
         }
     }
 
-    /// While views may differ a start that fails may have been decided by an owner that knew nothing of an earlier one: the
-    /// later wish, which falls, stands for both.
+    /// While views differ, the owner of a failed start may not have seen an earlier start. The failure then cancels
+    /// both.
     private func fall(_ record: inout Record, _ work: AskedWork, _ hub: HostedHub) {
         guard case .start = work.sort, !hub.world.isCalm || record.looseStart >= work.askedAt else { return }
         record.running = nil
@@ -139,7 +139,7 @@ struct DesiredBook {
         release(work, hub, isLoose: false)
     }
 
-    /// Its caller's process ended: nobody knows what becomes of it.
+    /// The caller's process ended, so the outcome is unknown.
     mutating func forgotten(_ work: AskedWork, _ hub: HostedHub) { release(work, hub, isLoose: true) }
 
     private mutating func release(_ work: AskedWork, _ hub: HostedHub, isLoose: Bool) {
@@ -158,7 +158,7 @@ struct DesiredBook {
 
     // MARK: - S9
 
-    /// A life begins with what an earlier one kept: it holds the tombstones that are in it.
+    /// A hub that restores stored records becomes a holder of their tombstones.
     mutating func recalled(_ kept: DesiredRecords, by hub: HostedHub) {
         for wish in kept.wishes where !wish.isRunning {
             let key = HubChild(hub: hub.id, child: wish.id)
@@ -167,7 +167,7 @@ struct DesiredBook {
         }
     }
 
-    /// An activation was ordered: not by anybody who held the tombstone of an acknowledged stop.
+    /// Checks that no holder of an acknowledged stop's tombstone activates the child.
     func ordered(_ instance: InstanceID, on hub: HostedHub) {
         guard let stopped = records[HubChild(hub: hub.id, child: instance.child)]?.stopped,
             stopped.lives.contains(hub.life)
@@ -175,7 +175,7 @@ struct DesiredBook {
         hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)")
     }
 
-    /// A stop was acknowledged in calm times: no instance is left, not even one that is ending.
+    /// Without faults, an acknowledged stop leaves no instance, not even a terminating one.
     private func checkStopped(_ child: ChildID, _ hub: HostedHub) {
         guard hub.world.isCalm else { return }
         for other in hub.world.hubs(of: hub.id) {
@@ -186,7 +186,7 @@ struct DesiredBook {
     }
 }
 
-/// What a life of a hub knows, or knew at its end.
+/// The current or final registry of one run of a hub.
 struct HubRegistry {
     var life: Int
     var isLiving: Bool
@@ -194,12 +194,12 @@ struct HubRegistry {
     let holder: any MachineHolder
 }
 
-/// Where a machine of a hub lies, to be looked at without a copy.
+/// Gives access to a hub's machine without copying it.
 protocol MachineHolder: AnyObject {
     func look<R>(_ body: (inout HubMachine) -> R) -> R
 }
 
-/// The machine of a life that is over.
+/// The machine of a hub that has ended.
 final class HubRemains: MachineHolder {
     private var machine: HubMachine
 
@@ -208,21 +208,21 @@ final class HubRemains: MachineHolder {
     func look<R>(_ body: (inout HubMachine) -> R) -> R { body(&machine) }
 }
 
-/// Who holds the wish that its node's caller was told about.
+/// The holders of a record that was acknowledged to a caller.
 private struct Holding {
     var version: DesiredChild.Version
     var isRunning: Bool
     /// It does not end by itself.
     var isPermanent: Bool
-    /// Living ones.
+    /// The live holders.
     var lives: [Int] = []
-    /// With those that ended lately.
+    /// Includes holders that ended recently.
     var count = 0
-    /// Those that wish for the child too, under whatever stamp.
+    /// Hubs that also desire the child, under any stamp.
     var keepers = 0
-    /// Nobody living holds a later wish: clocks that differ can give one.
+    /// Whether no live hub has a later record, which clock skew can cause.
     var isHighest = true
-    /// The fewest members that anybody had in view lately.
+    /// The size of the smallest recent view on any node.
     var smallestView = Int.max
 
     init?(of child: ChildID, by hub: HostedHub, _ registries: [HubRegistry]) {
@@ -236,7 +236,7 @@ private struct Holding {
             // A collected tombstone is held by the horizon that covers it.
             guard wish != nil || (!isRunning && horizon >= version.since) else { continue }
             var held = wish?.version ?? version
-            // Two owners may have decided one start or one stop, one after the other: they wish for the same.
+            // Two owners may have decided the same operation in turn. Their records are equivalent.
             if let wish, wish.isRunning == isRunning, wish.origin == own.origin { held = max(held, version) }
             if held >= version { count += 1 }
             if held >= version || (isRunning && wish?.isRunning ?? false) { keepers += 1 }
@@ -245,10 +245,10 @@ private struct Holding {
         }
     }
 
-    /// S8: as many hold it as the caller is told, and a majority does, or as many as a node tells.
+    /// S8: the record has as many holders as reported, and at least a majority or the gossip fanout.
     func check(_ holders: Int, _ hub: HostedHub, _ answer: ChildAnswer) {
         if isRunning, hub.world.isOvertaken(answer.child, on: hub) { return }
-        // Who dropped the start, because a horizon passed it, needs no tombstone of it.
+        // A node that dropped the start because a horizon passed it needs no tombstone.
         if !isRunning, hub.world.isDroppedAnywhere(answer.child, hub.id) { return }
         if holders > count {
             hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)")
@@ -260,7 +260,7 @@ private struct Holding {
     }
 }
 
-/// A wish as one registry has it.
+/// One registry's record of a desired child.
 private struct KnownDesired {
     let version: DesiredChild.Version
     let origin: RequestID

@@ -7,7 +7,7 @@ struct HubChild: Hashable {
     var hub: HubID
     var child: ChildID
 
-    /// By the child alone: there is one hub, mostly.
+    /// Hashes only the child, since most worlds have one hub.
     func hash(into hasher: inout Hasher) { hasher.combine(child) }
 }
 
@@ -19,12 +19,12 @@ struct EpochBook {
         var epochs: Set<Epoch> = []
         var highest = Epoch.none
         var highestAt: Time = 0
-        /// On which life of a hub.
+        /// The hub run that used the highest epoch.
         var highestOn = 0
     }
 
-    /// How far apart clocks are that were never set: an activation so much later has the higher epoch, whoever ordered
-    /// either. Orders wait for authorities and slow initializers, so it is generous.
+    /// Without clock jumps, an activation this much later has a higher epoch on any node. The margin is generous
+    /// because orders wait for authorities and slow initializers.
     private static let margin: Time = .seconds(20)
 
     mutating func ordered(_ instance: InstanceID, on hub: HostedHub) {

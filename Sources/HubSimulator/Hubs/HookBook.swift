@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// S13: each activation is told once when it begins and, unless its node ends, once when it is over, in order.
+/// S13: hooks report each activation's start and, unless its node dies, its end, once and in order.
 struct HookBook {
-    /// By child, the activation that was told and is not over.
+    /// Each child's activation that was reported as started but not as ended.
     private(set) var active: [ChildID: Epoch] = [:]
     private var told: Set<InstanceID> = []
-    /// Children whose wish was dropped because a collected tombstone covers it.
+    /// Children dropped because a collected tombstone covers them.
     private(set) var dropped: Set<ChildID> = []
 
     mutating func note(_ note: HubNote, _ hub: HostedHub) {
@@ -37,7 +37,7 @@ struct HookBook {
         }
     }
 
-    /// At a quiet time: what hooks were told is what runs.
+    /// In a quiet period, checks that the hook reports match the running instances.
     func check(_ hub: HostedHub) {
         for (child, epoch) in active where hub.places[InstanceID(child: child, epoch: epoch)] == nil {
             return hub.complain(.hooks, "\(child) under \(epoch) is active for hooks, and does not run (S13)")

@@ -3,25 +3,25 @@
 internal import HubCore
 internal import HubWire
 
-// Callers of a simulated node: each call is the shipped value, told what happened and obeyed as the shipped shell does it.
+// Simulated callers. Each call uses the production `OutgoingCall`, driven as the runtime drives it.
 
-/// A call under way, and what it is about.
+/// A call in flight.
 struct OngoingCall {
     let child: ChildID
-    /// Its number in the book.
+    /// The index in the `CallBook`.
     let number: Int
     let deadline: Instant
-    /// Its caller waits for as long as callers do who say nothing else.
+    /// Whether the call has the default deadline.
     let isPatient: Bool
-    /// `nil` while it waits at a gate of this node and has never left it.
+    /// `nil` while the call has only waited at a local gate.
     var machine: OutgoingCall?
 }
 
-/// A sending whose answer is outstanding.
+/// An attempt that awaits its answer.
 struct CallSending {
     let key: UInt64
     var number: UInt32 = 0
-    /// `nil` for one that stays on this node.
+    /// `nil` for a local attempt.
     var peer: NodeName?
     var link: UInt64 = 0
     /// The epoch that it expects.
@@ -29,7 +29,7 @@ struct CallSending {
 }
 
 extension HostedHub {
-    /// Callers of this node ask processes to count.
+    /// Issues increment calls from this node.
     func makeCalls() {
         guard !world.isClosing, !isLeaving else { return nextCalls = nil }
         nextCalls = now.advanced(by: .nanoseconds(callChance.within(.milliseconds(20)...(.milliseconds(1_000)))))
@@ -55,7 +55,7 @@ extension HostedHub {
         arrive(HeldCall(hub: id, child: child, waiter: waiter, mode: .first(hint: .none), deadline: deadline))
     }
 
-    /// The process is not here, or no longer.
+    /// Routes a call whose process is not on this node.
     private func goOut(_ key: UInt64) {
         guard let call = calls[key] else { return }
         let request = RequestID(caller: node.incarnation, sequence: resident.mint())
@@ -100,7 +100,7 @@ extension HostedHub {
         }
     }
 
-    /// Where it wants to be woken earlier than at its deadline.
+    /// Sets a timer if the call needs one before its deadline.
     private func rearm(_ key: UInt64) {
         guard let call = calls[key], let wake = call.machine?.wakeAt, wake < call.deadline else { return }
         later(.wakes(key), after: Time(now.duration(to: wake)))
@@ -108,7 +108,7 @@ extension HostedHub {
 
     func wake(_ key: UInt64) {
         guard calls[key]?.machine != nil else {
-            // What waits at a gate of this node ends there, if it ever came to it.
+            // A call that reached a local gate expires there.
             if let stream = sendings.first(where: { $0.value.key == key })?.key { resident.stopHolding(stream) }
             return
         }
@@ -133,21 +133,21 @@ extension HostedHub {
         world.calls.end(call.number, end, on: self)
     }
 
-    /// Whether nothing but moves can have been in the way of a call, and it had the usual time.
+    /// Whether the call must succeed: it had the default deadline, and only moves could delay it.
     private func isOwedAnAnswer(_ call: OngoingCall) -> Bool {
         guard world.isSmooth, !isLeaving, call.isPatient, world.calls.knows(call.child, of: self),
             case .wished(let kind, _, _, _)? = rows[call.child]
         else { return false }
-        // Of some kinds there may be nobody to take them.
+        // A rare kind may have no eligible host.
         return Behaviour(kind) != .rare
     }
 
-    /// Whether a call should have ended long ago, and its process did not stand still.
+    /// Whether a call is long overdue although its process was not paused.
     private func isLate(_ call: OngoingCall) -> Bool {
         call.deadline.advanced(by: .seconds(1)) < now && resident.runsSince < call.deadline
     }
 
-    /// At the end of everything: whoever still waits waits for ever.
+    /// At the end of a run, reports calls that never completed.
     func checkCalls() {
         for key in calls.keys.sorted() {
             guard let call = calls[key], isLate(call) else { continue }
@@ -156,7 +156,7 @@ extension HostedHub {
     }
 }
 
-// MARK: - Sendings
+// MARK: - Attempts
 
 extension HostedHub {
     private func transmit(_ key: UInt64, to node: NodeName, _ mode: CallMode, _ number: UInt32) -> CallAction {
@@ -227,7 +227,7 @@ extension HostedHub {
         learn(call.child, error.epoch, from: peer, sending)
     }
 
-    /// Whoever answers says under which epoch it runs.
+    /// Updates the route from the epoch in an answer.
     private func learn(_ child: ChildID?, _ epoch: Epoch, from peer: NodeName?, _ sending: CallSending) {
         guard let child, let peer, epoch > sending.hint else { return }
         raise(child, to: Route(node: peer, epoch: epoch), isComing: false)
@@ -239,7 +239,7 @@ extension HostedHub {
         return sending
     }
 
-    // MARK: - What is known
+    // MARK: - Routes
 
     private func raise(_ child: ChildID, to route: Route, isComing: Bool) {
         if routes.raise(child, to: route, isComing: isComing) { routeChanged(of: child) }
@@ -251,7 +251,7 @@ extension HostedHub {
         }
     }
 
-    /// The hub has heard what runs.
+    /// Records whether the hub has received the registry.
     func informed(_ isInformed: Bool) {
         self.isInformed = isInformed
         guard isInformed else { return }
@@ -265,7 +265,7 @@ extension HostedHub {
         for key in calls.keys.sorted() { tell(key) { $0.linkUp(peer, at: now) } }
     }
 
-    /// A connection is lost, and with it the answers to what it carried.
+    /// Notifies the calls that were in flight on a lost connection.
     func lost(_ link: UInt64) {
         for stream in sendings.keys.sorted() {
             guard let sending = sendings[stream], sending.link == link else { continue }

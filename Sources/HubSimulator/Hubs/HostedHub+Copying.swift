@@ -3,30 +3,30 @@
 internal import HubCore
 internal import HubWire
 
-// Synchronous copies, as the shipped shell keeps them. The instances that wait to take over are left out: a copy is a state.
+// Synchronous replication, modelled on the runtime. Standby instances are omitted: a replica is only a state.
 
-/// What one life of a hub keeps beside its machine where children have copies.
+/// A hub's replication state, kept outside its machine.
 struct SimulatedCopies {
     var placement: CopyPlacement
     var vault = CopyVault()
-    /// By the number of the instance that is to begin with what is found.
+    /// Keyed by the instance that will start from the result.
     var searches: [UInt64: CopySearch] = [:]
 }
 
-/// Copies the state of one instance, and holds its answers back.
+/// Replicates one instance's state and delays its answers.
 struct SimulatedFlow {
     var source: CopySource
     var latest: FoundCopy?
     var answers: [(version: UInt64, waiter: CallWaiter, epoch: Epoch)] = []
     var wake: Instant?
-    /// The gate is sealed, and the state is taken when its turn has ended.
+    /// The gate is sealed; the state is captured when the current turn ends.
     var isTaking = false
 }
 
 // MARK: - Members
 
 extension HostedHub {
-    /// Copies hear of an event before the machine does.
+    /// Passes an event to replication before the machine handles it.
     func showCopies(_ event: HubEvent) {
         switch event {
         case .viewChanged(let view):
@@ -159,7 +159,7 @@ extension HostedHub {
         updateFlow(number) { _ in }
     }
 
-    /// Answers once the copies hold what the answer tells.
+    /// Replies once the replicas hold the call's effect.
     func reply(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
         guard let version = instances[number]?.flow?.source.version, world.meddler?.answersBeforeCopies != true else {
             return replyNow(waiter, epoch, of: number)
@@ -168,16 +168,16 @@ extension HostedHub {
         updateFlow(number) { _ in }
     }
 
-    /// The deadline of a call passed, whose answer may wait for copies.
+    /// Expires a call whose answer may be waiting for replicas.
     func answerExpires(_ number: UInt64, _ waiter: CallWaiter) {
         let place = instances[number]?.flow?.answers.firstIndex { $0.waiter == waiter }
         guard let place, let late = instances[number]?.flow?.answers.remove(at: place) else { return }
         answer(waiter, .hub(HubFailure(HubError(.deadlineExceeded, "not copied", outcome: .unknown))), late.epoch)
     }
 
-    /// Nobody waits for the copies of an instance any more.
+    /// Releases the answers that wait for an instance's replicas.
     ///
-    /// - Parameter isSafe: it goes on elsewhere with all that it did.
+    /// - Parameter isSafe: whether the child continues elsewhere with its full state.
     func releaseAnswers(_ number: UInt64, isSafe: Bool) {
         guard let answers = instances[number]?.flow?.answers else { return }
         instances[number]?.flow?.answers = []
@@ -192,9 +192,9 @@ extension HostedHub {
 // MARK: - Children that are lost
 
 extension HostedHub {
-    /// Asks all members for copies before an instance is made whose predecessor was lost.
+    /// Asks all members for replicas before replacing a lost instance.
     ///
-    /// - Returns: whether that is to be done.
+    /// - Returns: whether a search is needed.
     func searchCopies(_ number: UInt64) -> Bool {
         guard let present = copies?.placement.present, let instance = instances[number], instance.behaviour.handsOver,
             instance.order.cause != .start, !instance.isHidden, instance.handed == nil

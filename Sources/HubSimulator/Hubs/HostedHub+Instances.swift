@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// Instances as small machines: made, run, ended, as the shipped shell does it.
+// The instance lifecycle, modelled on the runtime.
 
 extension HostedHub {
     func happen(_ errand: Errand) {
@@ -43,7 +43,7 @@ extension HostedHub {
         }
     }
 
-    // MARK: - Beginning
+    // MARK: - Starting
 
     func make(_ order: StartOrder) {
         let id = order.instance
@@ -105,7 +105,7 @@ extension HostedHub {
         run(number)
     }
 
-    /// Calls reach it.
+    /// Opens the instance to calls.
     func run(_ number: UInt64) {
         guard let instance = instances[number] else { return }
         let child = instance.id.child
@@ -125,7 +125,7 @@ extension HostedHub {
         live(number, instance.behaviour)
     }
 
-    /// Nobody starts afresh what a member of its view runs, once both had the time to tell each other.
+    /// Checks that no member in the view already runs the child, once both had time to synchronize.
     private func checkAfresh(_ child: ChildID) {
         guard world.now - .seconds(20) > world.roughUntil, world.areExchangesQuick else { return }
         for other in world.hubs(of: id) where other !== self {
@@ -181,18 +181,17 @@ extension HostedHub {
         }
     }
 
-    /// The node leaves, and nobody took the child in time.
+    /// The node is leaving, and no other node took the child in time.
     private func leaveBehind(_ child: ChildID) {
         world.calls.beginsAnew(child, on: self)
         world.troubled(until: world.now)
     }
 
-    /// Whether an instance in service is ended in such a way that its state may go with it.
+    /// Whether this stop may discard a serving instance's state.
     private func isForgotten(by order: StopOrder, _ instance: SimulatedInstance) -> Bool {
         switch order.cause {
         case .stopped: true
-        // Its state travels, unless it has none to hand over, or its hub has them all begin anew; or it is the one of two
-        // sides that gives way.
+        // State is handed over, except with a stateless kind, a cold swap or a lost conflict.
         case .superseded(_?):
             world.isDivided(id)
                 || instance.phase == .running
@@ -202,14 +201,14 @@ extension HostedHub {
     }
 
     /// - Parameters:
-    ///   - refusal: what those are told who wait for it.
+    ///   - refusal: the answer for waiting calls.
     ///   - isFirm: whether its turns are cancelled.
     func begin(
         ending number: UInt64, _ reason: ExitReason, _ refusal: Refusal = .notHere, isFirm: Bool = false
     ) {
         guard let instance = instances[number] else { return }
         if instance.phase == .hidden {
-            // Where all leave at once nobody takes it.
+            // If all nodes leave at once, none takes the child.
             let isLeft = world.hubs(of: id).allSatisfy { $0.view?.standing == .leaving }
             if isLeft { world.calls.beginsAnew(instance.id.child, on: self) }
             world.calls.dropped(instance.id.child, on: self)
@@ -241,7 +240,7 @@ extension HostedHub {
         if open[instance.id.child] == number { open[instance.id.child] = nil }
     }
 
-    /// The node leaves: what runs is ended, and what is made once it is.
+    /// Ends all instances because the node leaves. Those still initializing end afterwards.
     func stopAll() {
         isLeaving = true
         for number in instances.keys.sorted() {
@@ -286,7 +285,7 @@ extension HostedHub {
         later(.authorityAnswers, after: chance.within(100_000...(.milliseconds(chance.below(10) == 0 ? 400 : 30))))
     }
 
-    /// Answers everything that waits, the last question first now and then, and refuses some of it.
+    /// Answers all pending claims, and refuses some at random.
     private func authorityAnswers() {
         isAuthorityAwaited = false
         var granted: [InstanceID] = []
@@ -314,7 +313,7 @@ extension HostedHub {
 }
 
 extension Refusal {
-    /// What callers are told who wait for an instance that ends.
+    /// The refusal for calls that wait on an ending instance.
     fileprivate init(_ cause: StopOrder.Cause) {
         switch cause {
         case .stopped: self = .stopped
@@ -325,7 +324,7 @@ extension Refusal {
 }
 
 extension StopOrder.Cause {
-    /// Whether turns are cancelled. Those of a process that goes on elsewhere are not: their callers did nothing to deserve it.
+    /// Whether running turns are cancelled. They may finish if the process continues elsewhere.
     fileprivate var isFirm: Bool {
         switch self {
         case .stopped, .shutdown: true

@@ -3,11 +3,10 @@
 internal import HubCore
 internal import HubWire
 
-// Instances that move with their states, as the shipped shell does it: sealed, asked, ended or let go on; made in secret,
-// given the state, opened.
+// State handover, modelled on the runtime. The source is sealed, captured, then ended or resumed. The target is created
+// hidden, given the state, then opened.
 
 extension CallBook {
-    /// The state as it travels.
     static func bytes(of state: State) -> [UInt8] {
         var writer = ByteWriter(capacity: 8)
         writer.u64(UInt64(state))
@@ -22,7 +21,7 @@ extension CallBook {
     }
 }
 
-// MARK: - The old node
+// MARK: - Source
 
 extension HostedHub {
     func seal(_ order: SealOrder) {
@@ -34,7 +33,7 @@ extension HostedHub {
         later(.sealingEnds(number, order), after: Time(order.retention))
     }
 
-    /// No turn runs any more: its body ends, and it gives its state.
+    /// After the last turn, ends the body and captures the state.
     func turnsEnded(_ number: UInt64) {
         guard let order = instances[number]?.sealing.take() else { return }
         let longest: Time = instances[number]?.behaviour == .lazy ? .seconds(1) : 200_000
@@ -58,9 +57,9 @@ extension HostedHub {
         copied(number, order, state, by: now.advanced(by: Limits.pauseLimit / 2))
     }
 
-    /// The state is given away once its copies have it, or had the time.
+    /// Hands over the state once the replicas hold it or time out.
     func copied(_ number: UInt64, _ order: SealOrder, _ state: HandedState, by limit: Instant) {
-        guard instances[number]?.gate.version == state.gate.version else { return }  // it went on meanwhile
+        guard instances[number]?.gate.version == state.gate.version else { return }  // resumed meanwhile
         if now < limit, instances[number]?.flow?.source.isHeld(state.gate.version) == false {
             return later(.copied(number, order, state, limit), after: .milliseconds(2))
         }
@@ -77,7 +76,7 @@ extension HostedHub {
     }
 }
 
-// MARK: - The new node
+// MARK: - Target
 
 extension HostedHub {
     func handOver(_ order: HandoverOrder) {
@@ -85,7 +84,7 @@ extension HostedHub {
         later(.takes(number, order), after: chance.within(0...200_000))
     }
 
-    /// A process of another release may not know what to do with the state.
+    /// Delivers the state, which a process of another release may be unable to read.
     func takes(_ number: UInt64, _ order: HandoverOrder) {
         guard let instance = instances[number], instance.phase == .hidden else { return }
         guard world.canRead(order.instance.child, on: seat) else {
@@ -114,7 +113,7 @@ extension HostedHub {
         run(number)
     }
 
-    /// What the gate knows of calls that were executed elsewhere goes in its time.
+    /// Schedules the expiry of cached replies inherited from the predecessor.
     func adopt(_ gate: GateCopy?, _ number: UInt64) {
         for reply in gate?.replies ?? [] { later(.forgets(number, reply.request), after: Time(Limits.windowTime)) }
     }

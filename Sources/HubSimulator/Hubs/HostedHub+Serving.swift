@@ -3,9 +3,9 @@
 internal import HubCore
 internal import HubWire
 
-// Calls that reach the processes of a simulated node, as the shipped shell brings them to their gates.
+// Delivery of incoming calls to gates, modelled on the runtime.
 
-/// A call that arrived while no turn may begin.
+/// A call that arrived while turns are paused.
 struct HeldCall {
     let hub: HubID
     let child: ChildID
@@ -15,7 +15,7 @@ struct HeldCall {
 }
 
 extension HostedHub {
-    /// A call came over a connection, or from a caller of this node whose process came here.
+    /// Handles a remote call, or a local call whose process has moved here.
     func arrive(_ call: HeldCall) {
         if resident.isHolding { return resident.hold(call) }
         guard let number = open[call.child] else {
@@ -53,7 +53,7 @@ extension HostedHub {
             turn, from: .wire(request, call.mode), chain: [], deadline: call.deadline, at: now)
     }
 
-    /// What a caller is told who expected a process here.
+    /// The refusal for a process that is not on this node.
     private func whereabouts(of child: ChildID) -> Refusal {
         guard let route = routes[child]?.route, route.node != name else { return .notHere }
         return .redirect(route)
@@ -74,14 +74,14 @@ extension HostedHub {
     }
 
     func endTurn(_ number: UInt64, _ turn: TurnID, _ caller: CallWaiter) {
-        // It was cancelled, with its instance.
+        // The turn was cancelled with its instance.
         guard let instance = instances[number], instance.gate.runs(turn) else { return }
-        // What ran when the process stood still goes on once its node knows that it is a member.
+        // After a pause, turns resume only once the node has confirmed its membership.
         if resident.isHolding { return heldTurns.append(.turnEnds(number, turn, caller)) }
         let child = instance.id.child
         instances[number]?.state = world.calls.execute(caller.number, on: instance.state, of: child, on: self)
         world.executedOn.append(seat)
-        // Its instance ends, and whoever goes on does without it.
+        // The instance is ending, so its successor will not see this call.
         if instance.phase == .ending { world.calls.beginsAnew(child, on: self) }
         let stored = caller.request.map { _ in StoredReply(bytes: [], isFailure: false) }
         let ended = instances[number]?.gate.finish(turn, reply: stored)
@@ -94,7 +94,7 @@ extension HostedHub {
         if instance.flow?.isTaking ?? false { takeCopy(number) }
     }
 
-    /// The time of a sending is over. One that waits was not executed; of one that runs nobody knows what becomes of it.
+    /// Expires an attempt. A waiting call was not executed; a running call has an unknown outcome.
     func expire(_ number: UInt64, _ turn: TurnID, _ request: RequestID?) {
         withdraw(turn, of: request, number, .deadlinePassed)
         guard let waiter = instances[number]?.waiters.removeValue(forKey: turn) else { return }
@@ -110,9 +110,9 @@ extension HostedHub {
         }
     }
 
-    /// A caller no longer waits.
+    /// Handles a caller's cancellation.
     ///
-    /// - Returns: whether the sending was here.
+    /// - Returns: whether the attempt was found.
     func cancel(_ stream: UInt64, from peer: NodeName) -> Bool {
         for number in instances.keys.sorted() {
             guard
@@ -126,7 +126,7 @@ extension HostedHub {
         return false
     }
 
-    /// Lets no call reach an instance any more: those that wait are refused.
+    /// Closes an instance to calls and refuses the waiting ones.
     ///
     /// - Parameter isFirm: whether the turns that run are cancelled.
     func close(_ number: UInt64, _ refusal: Refusal, isFirm: Bool) {
@@ -139,7 +139,7 @@ extension HostedHub {
         }
         for waiter in instances[number]?.take(stop.refused) ?? [] { answer(waiter, .refusal(refusal), epoch) }
         if isFirm {
-            // What their code does about it is up to them: some go on to their ends.
+            // Cancellation is cooperative, so some turns run to completion.
             for turn in stop.cancelled where callChance.below(2) == 0 {
                 _ = instances[number]?.gate.finish(turn)
                 let failure = HubFailure(HubError(.processStopped, "cancelled", outcome: .unknown))

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// Instances of a side without quorum, as the shipped shell does it: they keep their states and refuse who calls.
+// Suspension without quorum, modelled on the runtime: instances keep their state and refuse calls.
 
 extension HostedHub {
     func suspend(_ id: InstanceID) {
@@ -22,14 +22,14 @@ extension HostedHub {
 
 // MARK: - S10
 
-/// What a node was told of its side, counted without the machine's own book: the most members that it saw at a time.
+/// Tracks quorum independently of the machine, from the largest view that the node has seen.
 struct SideBook {
-    /// So many members are enough, if it is not more than half that is needed.
+    /// The static quorum size, or `nil` for a majority.
     private let enough: Int?
     private var members: [Member] = []
     private var most = 0
 
-    /// `nil` where it is not the number of members that decides.
+    /// Fails unless the strategy is a majority or static quorum.
     init?(_ strategy: any PartitionStrategy) {
         switch strategy {
         case is MajorityQuorum: enough = nil
@@ -38,7 +38,7 @@ struct SideBook {
         }
     }
 
-    /// Who leaves in good order is no longer counted, nor whom a member learns to be gone for good.
+    /// Stops counting members that left gracefully or are known to be permanently gone.
     mutating func see(_ view: MemberView) {
         let hasLeft = members.contains { member in
             !view.contains(member.name) && view.departure(of: member.name, member.incarnation) == .left
@@ -54,7 +54,7 @@ struct SideBook {
 }
 
 extension HostedHub {
-    /// An operator says that nobody is missing, right or wrong: who is there counts from then on, wherever that is heard.
+    /// Simulates an operator resetting the cluster size to the current members, rightly or not.
     func resetClusterSize() {
         world.areSidesSet = true
         post(.clusterSizeReset)

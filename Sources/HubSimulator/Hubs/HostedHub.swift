@@ -3,13 +3,12 @@
 internal import HubCore
 internal import HubWire
 
-/// One life of a hub on one simulated process: its machine with the shipped driver's habits, its instances, its readers,
-/// and the operations that callers of the node wait for.
+/// One run of a hub on a simulated process: its machine, driver, instances, read table and pending operations.
 final class HostedHub: MachineHolder {
     let id: HubID
-    /// Unsafe, for it is read with everything that happens: the world of both outlives every hub in it.
+    /// Unsafe for speed on the hot path. The world and its nodes outlive every hub.
     unowned(unsafe) let node: SimulatedNode
-    /// Tells this life from all others of the world.
+    /// Identifies this run within the world.
     let life: Int
     unowned(unsafe) let world: HubWorld
     unowned(unsafe) let resident: HubResident
@@ -21,22 +20,22 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var viewChangedAt: Time = 0
     /// When it first served.
     @exclusivity(unchecked) var servesSince: Time?
-    /// How many members the smallest view of late had, and since when it is another one.
+    /// The size of the smallest recent view, and until when it counts.
     @exclusivity(unchecked) var smallerView: (count: Int, until: Time) = (.max, 0)
 
     @exclusivity(unchecked) var inbox: [HubEvent] = []
-    /// An array that was emptied, to be filled again.
+    /// A reusable buffer.
     @exclusivity(unchecked) private var taken: [HubEvent] = []
     @exclusivity(unchecked) var effects: [HubEffect] = []
-    /// When the driver goes on with what it left in the inbox.
+    /// When the driver resumes work on its inbox.
     @exclusivity(unchecked) var resumeAt: Instant?
-    /// A tick that came to nothing is not repeated at once.
+    /// Keeps an ineffective tick from repeating at once.
     @exclusivity(unchecked) var tickNotBefore = Instant(nanoseconds: .min)
     @exclusivity(unchecked) var now = Instant.zero
     @exclusivity(unchecked) var orders: [ResidentOrder] = []
     @exclusivity(unchecked) var load: BatchLoad
     @exclusivity(unchecked) private var lastDelta: (delta: DeltaName, bytes: [UInt8])?
-    /// When the machine wants to hear of time, as of its last event: asking it costs.
+    /// The machine's next tick, cached because it is expensive to compute.
     @exclusivity(unchecked) private var machineTick: Instant?
 
     @exclusivity(unchecked) var instances: [UInt64: SimulatedInstance] = [:]
@@ -47,20 +46,20 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var lastInstance: UInt64 = 0
     @exclusivity(unchecked) var errands = EventQueue<Errand>()
     @exclusivity(unchecked) var isLeaving = false
-    /// For good: a node that was emptied once takes children again.
+    /// Set only for a final drain. An emptied node can take children again.
     @exclusivity(unchecked) var isDraining = false
     @exclusivity(unchecked) var hasDrained = false
 
     @exclusivity(unchecked) var rows: [ChildID: ReadRow.Content] = [:]
-    /// Readers see what the members have.
+    /// Whether lookups reflect the members' registries.
     @exclusivity(unchecked) var isInformed = false
     @exclusivity(unchecked) var routes = KnownRoutes()
-    /// Calls of this node, and what waits to be answered.
+    /// Outgoing calls and their unanswered attempts.
     @exclusivity(unchecked) var calls: [UInt64: OngoingCall] = [:]
     @exclusivity(unchecked) var sendings: [UInt64: CallSending] = [:]
     @exclusivity(unchecked) var nextCalls: Instant?
     @exclusivity(unchecked) var callChance: SeededGenerator
-    /// Ends of turns that came while no turn may go on.
+    /// Turn completions deferred while turns are paused.
     @exclusivity(unchecked) var heldTurns: [Errand] = []
     @exclusivity(unchecked) var hooks = HookBook()
     @exclusivity(unchecked) var operations: [UInt64: AskedWork] = [:]
@@ -70,11 +69,11 @@ final class HostedHub: MachineHolder {
     /// `nil` where children have no copies.
     @exclusivity(unchecked) var copies: SimulatedCopies?
 
-    /// Counts the members once more, where a side needs quorum.
+    /// An independent quorum count, if the hub needs quorum.
     @exclusivity(unchecked) var side: SideBook?
     @exclusivity(unchecked) var isPartitioned = false
 
-    /// What the slow authority was asked and has not answered.
+    /// Claims pending at the slow authority.
     @exclusivity(unchecked) var claims: [InstanceID] = []
     @exclusivity(unchecked) var isAuthorityAwaited = false
     @exclusivity(unchecked) var isAuthorityLost = false
@@ -89,7 +88,7 @@ final class HostedHub: MachineHolder {
         self.world = world
         self.node = node
         var settings = world.plan.climate.hubs.hubSettings(of: node.seat)
-        // Shipped hubs know their kinds; that one lacks a kind may also show only when it is to run it.
+        // Production hubs know their kinds, but a missing kind may also surface only at start.
         let kinds = Set(Behaviour.kinds(on: node.seat))
         if world.plan.seed % 2 == 0 { settings.kinds = kinds }
         world.meddler?.change(&settings)
@@ -113,8 +112,8 @@ final class HostedHub: MachineHolder {
     var seat: Int { node.seat }
     var name: NodeName { node.name }
 
-    /// When time passing will be news to it, in nanoseconds of its clock; the largest number for never. Asked several
-    /// times for each event, so in plain numbers.
+    /// The next tick in nanoseconds of the node's clock, or `.max` for none. A plain integer, because it is read
+    /// several times per event.
     var nextTick: Int64 {
         if !inbox.isEmpty, resumeAt == nil { return .min }
         var next = resumeAt?.nanoseconds ?? .max
@@ -135,7 +134,7 @@ final class HostedHub: MachineHolder {
 // MARK: - The driver
 
 extension HostedHub {
-    /// Does what is due: what happens by itself, then the inbox in whole batches, then time.
+    /// Runs due errands, then the inbox in whole batches, then timers.
     func drive(at now: Instant) {
         self.now = now
         let isPushed = resumeAt == nil && !inbox.isEmpty
@@ -199,7 +198,7 @@ extension HostedHub {
         }
         if side != nil { checkSide(after: event, effects[known...]) }
         let pulse = machine.pulse()
-        if case .recalled = event { load.start = pulse.work }  // all at once, before anybody waits for the hub
+        if case .recalled = event { load.start = pulse.work }  // one batch, before the hub has callers
         machineTick = pulse.tick
         if let excess = load.end(pulse.work, isOver: pulse.isIdle && !endsWithContinuation) {
             complain(.work, "one batch took \(excess) accesses of tables")
@@ -211,7 +210,7 @@ extension HostedHub {
         return true
     }
 
-    /// Looks at the machine where it lies: what is read from a copy costs a copy.
+    /// Accesses the machine in place, to avoid a copy.
     func look<R>(_ body: (inout HubMachine) -> R) -> R { body(&machine) }
 
     private func performEffects() {
@@ -262,7 +261,7 @@ extension HostedHub {
         orders.append(.tell(bytes, to: peer))
     }
 
-    /// What goes to several peers at once is encoded once, as the shipped driver does it.
+    /// Encodes a message once for all its recipients, as the production driver does.
     func encode(_ message: HubMessage) -> [UInt8]? {
         let delta = message.delta
         if let delta, let lastDelta, lastDelta.delta == delta { return lastDelta.bytes }
@@ -291,7 +290,7 @@ extension HostedHub {
     }
 }
 
-/// Tells one delta from all others.
+/// Uniquely identifies a delta.
 private struct DeltaName: Equatable {
     var birth: Stamp
     var number: UInt64
@@ -304,14 +303,14 @@ extension HubMessage {
     }
 }
 
-/// Counts what the tables of a machine do between two continuations: never in proportion to the number of children.
+/// Counts table accesses between continuations, which must not grow with the number of children.
 struct BatchLoad {
     var start: UInt64 = 0
     private var events = 0
     private var spinSince = Instant(nanoseconds: .min)
     private var spins = 0
 
-    /// What one batch may take: each of its rows is touched a few times, and some are sent to each of the others.
+    /// The limit per batch. Each row is touched a few times, and some are sent to every peer.
     private let most: UInt64
 
     init(nodes: Int) { most = UInt64((3 + max(5, nodes)) * Limits.batchWork) }
@@ -325,16 +324,16 @@ struct BatchLoad {
         return isFirst
     }
 
-    /// - Returns: what the batch took, if that is too much.
+    /// - Returns: the batch's work, if it exceeds the limit.
     mutating func end(_ total: UInt64, isOver: Bool) -> UInt64? {
-        // A registry that begins anew counts from nothing.
+        // A new registry restarts the count.
         if total < start { start = 0 }
         let work = total - start
         if isOver { start = total }
         return work > most ? work : nil
     }
 
-    /// A machine that goes on and on by itself would never give way.
+    /// Detects a machine that keeps rescheduling itself.
     mutating func checkSpin(_ hub: HostedHub, isPushed: Bool) {
         if isPushed || spinSince > hub.now || spinSince.duration(to: hub.now) > .milliseconds(1) {
             (spinSince, spins) = (hub.now, 0)

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// What hubs keep where it outlives their processes, for each seat.
+/// The simulated stores, per hub and seat.
 struct HubDisks {
     private struct Place: Hashable {
         var hub: HubID
@@ -30,7 +30,7 @@ struct HubDisks {
         disks[Place(hub: hub.id, seat: hub.seat), default: Disk()].members = members
     }
 
-    /// What the next life of a hub begins with.
+    /// The records that a restarted hub loads.
     func recalled(by hub: HostedHub) -> (records: DesiredRecords, members: [NodeName])? {
         guard let disk = disks[Place(hub: hub.id, seat: hub.seat)] else { return nil }
         let wishes = disk.wishes.values.sorted { $0.id < $1.id }

@@ -3,8 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// The calls of one simulated process: what goes over its connections, and what is held back while it may be none of the
-// members.
+// Call traffic of one simulated process, including calls held while its membership is in doubt.
 
 extension HubResident {
     func hand(over orders: inout [ResidentOrder]) {
@@ -13,7 +12,7 @@ extension HubResident {
         frames.removeAll(keepingCapacity: true)
     }
 
-    /// A gap means that the process stood still: what was due meanwhile is late for a good reason.
+    /// Detects pauses from gaps in time, which excuse late work.
     func look(at now: Instant) {
         if let lastSeen, lastSeen.duration(to: now) > .milliseconds(500) { runsSince = now }
         if let lastPulse, lastPulse.duration(to: now) > world.plan.climate.membership.pauseTime { isPresumed = true }
@@ -22,7 +21,7 @@ extension HubResident {
         for hub in hubs { hub.now = max(hub.now, now) }
     }
 
-    /// A number that this process gives once.
+    /// Returns a number that is unique in this process.
     func mint() -> UInt64 {
         lastNumber += 1
         return lastNumber
@@ -81,7 +80,7 @@ extension HubResident {
         if !refuseHeld(stream, from: peer, .cancelled) { _ = hubs.contains { $0.cancel(stream, from: peer) } }
     }
 
-    /// The time of a caller of this node is over: its call is held back no longer.
+    /// Refuses a held local call whose deadline passed.
     func stopHolding(_ stream: UInt64) { _ = refuseHeld(stream, from: node.name, .deadlinePassed) }
 
     private func refuseHeld(_ stream: UInt64, from peer: NodeName, _ refusal: Refusal) -> Bool {
@@ -93,8 +92,8 @@ extension HubResident {
         return true
     }
 
-    /// The answers to what the connection carried are lost. What came over it and is held is brought to no gate: nobody could
-    /// be answered, and what the caller sends again over the next connection is not to find it.
+    /// Handles a lost connection. Its held calls are dropped: they cannot be answered, and a retry on the next
+    /// connection must not find them.
     func lost(_ peer: NodeName) {
         guard let place = links.firstIndex(where: { $0.peer == peer }) else { return }
         let link = links.remove(at: place).number
@@ -104,9 +103,9 @@ extension HubResident {
         for hub in hubs { hub.lost(link) }
     }
 
-    // MARK: What is held back
+    // MARK: Held calls
 
-    /// Whether no turn may begin, nor have its effect: the node does not know whether it is a member.
+    /// Whether turns are paused because the node is unsure of its membership.
     var isHolding: Bool { view?.standing == .unsure || isPresumed }
 
     func hold(_ call: HeldCall) { held.append(call) }

@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// The hubs of one simulated process, as the shipped shell runs them: each on a machine of its own, fed by the node's, and
-/// all calls over the same connections.
+/// The hubs of one simulated process. As in the runtime, each has its own machine, fed by the node's, and they share
+/// connections.
 final class HubResident: Resident {
     /// Unsafe, as those of ``HostedHub`` are: nodes and world outlive what runs in them.
     unowned(unsafe) let node: SimulatedNode
-    /// It keeps its residents, and is not kept by them: else no world would ever be let go.
+    /// Unowned to avoid a retain cycle: the world owns its residents.
     unowned(unsafe) let world: HubWorld
     /// In the order of their ids.
     @exclusivity(unchecked) private(set) var hubs: [HostedHub] = []
@@ -16,22 +16,22 @@ final class HubResident: Resident {
     @exclusivity(unchecked) var lastNumber: UInt64 = 0
     /// Frames of calls, to be put on their connections.
     @exclusivity(unchecked) var frames: [ResidentOrder] = []
-    /// Calls that arrived while no turn may begin, in order.
+    /// Calls that arrived while turns are paused, in order.
     @exclusivity(unchecked) var held: [HeldCall] = []
-    /// When the node looked at the time last; `nil` while it never has.
+    /// The time of the node's last tick, if any.
     @exclusivity(unchecked) var lastPulse: Instant?
-    /// The node was silent for so long that it may have been stopped, and has not looked since.
+    /// The node has not ticked for so long that it may have been paused.
     @exclusivity(unchecked) var isPresumed = false
     @exclusivity(unchecked) var lastSeen: Instant?
-    /// Since when time has passed without a gap.
+    /// When the last pause ended.
     @exclusivity(unchecked) var runsSince = Instant.zero
     @exclusivity(unchecked) private var isLeaving = false
-    /// When a drain has had its time; `nil` unless the node is to leave after it.
+    /// The drain deadline; `nil` unless the node leaves afterwards.
     @exclusivity(unchecked) private var leavesAt: Instant?
     @exclusivity(unchecked) private var isStopping = false
     /// The highest number of an operation of a hub that was stopped.
     @exclusivity(unchecked) private var lastOperation: UInt64 = 0
-    /// Of hubs that were stopped.
+    /// The clocks of stopped hubs.
     @exclusivity(unchecked) private var clocks: [HubID: StampClock] = [:]
 
     init(_ node: SimulatedNode, world: HubWorld) {
@@ -92,7 +92,7 @@ final class HubResident: Resident {
         leaveIfDrained(at: now, into: &orders)
     }
 
-    /// Members that run the hub, this node among them.
+    /// Gives the hub a view of the members that run it, including this node.
     private func see(_ view: MemberView, _ hub: HostedHub) {
         let own = view.members(running: hub.id)
         // A hub that was just started is not yet in the node's own statement.
@@ -126,7 +126,7 @@ extension HubResident {
             drain(at: now)
             leavesAt = hubs.isEmpty ? now : now.advanced(by: world.plan.climate.hubs.drainDeadline)
         case .request(let number):
-            // A hub that had nothing to do for a while has an old notion of the time.
+            // An idle hub's clock is stale.
             for hub in hubs { hub.now = max(hub.now, now) }
             world.request(number, of: hubs)
         }
@@ -171,14 +171,14 @@ extension HubResident {
 }
 
 extension HostedHub {
-    /// The shell's patience begins now; on a busy process the machine hears of it a little later, and so is late to stop
-    /// what is left.
+    /// The runtime's deadline starts now. On a busy process the machine gets the request later, and so stops the
+    /// remaining children late.
     func askToDrain(at now: Instant) {
         let delay: Time = chance.below(2) == 0 ? 0 : chance.within(0...(.milliseconds(50)))
         errands.add(.drains, at: now.nanoseconds + delay)
     }
 
-    /// Whether another one is in its view, as it is.
+    /// Whether the view contains the other hub's current incarnation.
     func sees(_ other: HostedHub) -> Bool { other === self || view?[other.name]?.incarnation == other.node.incarnation }
 
     func see(_ view: MemberView) {

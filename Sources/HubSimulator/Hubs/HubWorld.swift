@@ -3,37 +3,36 @@
 internal import HubCore
 internal import HubWire
 
-/// The hubs of all simulated processes, what their callers were told, and what is checked on it.
+/// The hubs of all simulated processes, with the histories used to check them.
 final class HubWorld {
     let plan: Plan
     let meddler: (any Meddler)?
     @exclusivity(unchecked) var chance: SeededGenerator
     /// Simulated time, set before anything happens.
     @exclusivity(unchecked) var now: Time = 0
-    /// Nothing has been wrong for so long that everybody agrees.
+    /// The last fault is old enough for all nodes to agree.
     @exclusivity(unchecked) var isCalm = false
-    /// Nothing is wrong just now.
+    /// No fault is active.
     @exclusivity(unchecked) var isQuiet = false
-    /// Some operator said that nobody is missing.
+    /// An operator has reset the cluster size.
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.
     @exclusivity(unchecked) var isClosing = false
-    /// Some wall clock is set, or far from the truth.
+    /// Some wall clock jumps or is far off.
     let hasJumps: Bool
-    /// Nobody stops any child.
     private let areChildrenKept: Bool
 
     @exclusivity(unchecked) private var residents: [HubResident?]
     @exclusivity(unchecked) private var lastLife = 0
-    /// What lives that ended lately knew at their end.
+    /// The final registries of recently ended hubs.
     @exclusivity(unchecked) private var remains: [(hub: HubID, at: Time, registry: HubRegistry)] = []
 
     /// Children that are started and not yet stopped, where each id is used once.
     @exclusivity(unchecked) var sessions: [HubID: [ChildID]] = [:]
-    /// Until when somebody could not be reached or stood still.
+    /// Until when some node was unreachable or paused.
     @exclusivity(unchecked) var roughUntil: Time = 0
 
-    /// When an instance of each child was last ordered to end, and how often that was a reason not to look at the child.
+    /// When each child was last ordered to end, and how many checks that excused.
     @exclusivity(unchecked) private var stirred: [HubChild: (at: Time, excuses: Int)] = [:]
 
     /// The last epoch that the slow authority granted for a child.
@@ -42,15 +41,15 @@ final class HubWorld {
     @exclusivity(unchecked) var wishes = DesiredBook()
     @exclusivity(unchecked) var disks = HubDisks()
     @exclusivity(unchecked) var calls = CallBook()
-    /// Until when something happened that may cost calls.
+    /// Until when faults may make calls fail.
     @exclusivity(unchecked) private var troubledUntil: Time = 0
-    /// The seats on which turns had their effects, since somebody looked.
+    /// The seats that executed turns since the last check.
     @exclusivity(unchecked) var executedOn: [Int] = []
-    /// Until when two processes of one child may be at odds, since nodes that live went on without each other.
+    /// Until when a partition may leave a child with conflicting instances.
     @exclusivity(unchecked) private var dividedUntil: [HubID: Time] = [:]
     @exclusivity(unchecked) var trace = Trace()
     @exclusivity(unchecked) var marks = MarkCounts()
-    /// Told each line of the trace as text.
+    /// Receives each line of the trace.
     @exclusivity(unchecked) var reporter: ((Int, String) -> Void)?
     @exclusivity(unchecked) private(set) var complaints: [(rule: Violation.Rule, seat: Int, text: String)] = []
     @exclusivity(unchecked) private(set) var handled: UInt64 = 0
@@ -69,16 +68,16 @@ final class HubWorld {
             || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
     }
 
-    /// Neither a crash nor a split excuses the loss of what was answered.
+    /// Whether answered calls must survive crashes and partitions.
     var losesNothing: Bool { plan.profile == .copies && plan.nodes > 2 }
 
-    /// Tombstones do not outlive every cut.
+    /// Whether tombstones may expire during a partition.
     var forgetsSoon: Bool {
         let settings = plan.climate.hubs.settings.registry
         return settings.tombstoneLife < .seconds(3_600) || settings.tombstones < 1_000
     }
 
-    /// Where tombstones live shortly, a horizon can pass a wish that is on its way, which is dropped then.
+    /// With short-lived tombstones, a horizon can overtake a start in flight, which is then dropped.
     func isOvertaken(_ child: ChildID, on hub: HostedHub) -> Bool {
         guard forgetsSoon else { return false }
         if hub.hooks.dropped.contains(child) { return true }
@@ -96,7 +95,7 @@ final class HubWorld {
         stirred[HubChild(hub: id, child: child), default: (now, 0)].at = now
     }
 
-    /// A child that waited its turn may move long after the view changed: while it does, it runs nowhere. Not for ever.
+    /// A queued child may move long after the view changed, and runs nowhere meanwhile. Excused up to five times.
     func isMoving(_ child: ChildID, of id: HubID) -> Bool {
         let key = HubChild(hub: id, child: child)
         guard let last = stirred[key], last.at > now - .seconds(2), last.excuses < 5 else { return false }
@@ -104,8 +103,7 @@ final class HubWorld {
         return true
     }
 
-    /// An activation that met another, which goes on, ended for it: a registry may have heard of the end alone, and that
-    /// its host forgot it.
+    /// Whether the activation lost a conflict. A registry may have seen only its end or its removal.
     func isSuperseded(_ child: ChildID, _ route: Route, on hub: HostedHub) -> Bool {
         let mayHaveEnded = hub.look { machine in
             guard let slot = machine.registry.peek(child) else { return false }
@@ -119,7 +117,7 @@ final class HubWorld {
         return running.contains { $0 > route.epoch } && !running.contains(route.epoch)
     }
 
-    /// Looks whether nodes that live, and served before, do not see each other: each may run what the other one does.
+    /// Detects live, previously serving nodes that do not see each other and so may run the same children.
     func lookForDivision(of id: HubID) {
         guard plan.climate.callers > 0 else { return }
         let serving = hubs(of: id).filter { $0.servesSince.map { $0 < now - .seconds(2) } ?? false }
@@ -127,7 +125,7 @@ final class HubWorld {
         if isDivided || areIslands(hubs(of: id)) { dividedUntil[id] = now + .seconds(20) }
     }
 
-    /// Whether two that just began run something, and neither knows of the other.
+    /// Whether two new hubs run children without knowing of each other.
     private func areIslands(_ hubs: [HostedHub]) -> Bool {
         let hosts = hubs.filter { !$0.open.isEmpty }
         return hosts.contains { one in hosts.contains { !one.sees($0) && !$0.sees(one) } }
@@ -140,19 +138,19 @@ final class HubWorld {
 
     func troubled(until time: Time) { troubledUntil = max(troubledUntil, time) }
 
-    /// Whether nothing has happened for long that may cost a call: nodes joined and left in good order, and children moved.
+    /// Whether only graceful joins, leaves and moves happened recently, so no call may fail.
     var isSmooth: Bool {
         areChildrenKept && !plan.climate.hubs.isAuthoritySlow && areExchangesQuick
             && max(troubledUntil, roughUntil) < now - .seconds(15)
     }
 
-    /// Whether the process of a seat knows what to do with the state of a child: for some it is of the wrong release.
+    /// Whether a seat can read a child's state. Some pairs simulate an incompatible release.
     func canRead(_ child: ChildID, on seat: Int) -> Bool {
         if !plan.requests.isEmpty || losesNothing { return true }
         return child.rawValue.utf8.reduce(UInt64(seat) &+ plan.seed) { $0 &* 31 &+ UInt64($1) } % 11 != 0
     }
 
-    /// A child that a caller asks to count; it may have been stopped.
+    /// Picks a child to call; it may have been stopped.
     func someChild(of id: HubID, _ chance: inout SeededGenerator) -> ChildID? {
         let climate = plan.climate.hubs
         if !plan.requests.isEmpty {
@@ -168,7 +166,7 @@ final class HubWorld {
         forgetsSoon && hubs(of: id).contains { $0.hooks.dropped.contains(child) }
     }
 
-    /// Members compare what they have in less time than they wait for each other.
+    /// Whether registry exchanges finish before members stop waiting for them.
     var areExchangesQuick: Bool {
         let climate = plan.climate
         return climate.lossPerMillion == 0 && climate.latePerMillion == 0 && climate.slowNode == nil
@@ -190,7 +188,7 @@ final class HubWorld {
 
     func resident(on seat: Int) -> HubResident? { residents[seat] }
 
-    /// The living lives of a hub, in the order of their seats.
+    /// The running hubs with this id, in seat order.
     func hubs(of id: HubID) -> [HostedHub] {
         var living: [HostedHub] = []
         living.reserveCapacity(residents.count)
@@ -209,7 +207,7 @@ final class HubWorld {
         residents[seat] = nil
     }
 
-    /// A life of a hub is over.
+    /// Records the end of a hub.
     func forget(_ hub: HostedHub) {
         for number in hub.operations.keys.sorted() {
             if let work = hub.operations[number] { wishes.forgotten(work, hub) }
@@ -221,7 +219,7 @@ final class HubWorld {
         remains.append((hub.id, now, registry))
     }
 
-    /// What everybody knows who runs the hub, or did until lately.
+    /// The registries of running and recently ended hubs.
     func registries(of id: HubID) -> [HubRegistry] {
         var all: [HubRegistry] = []
         all.reserveCapacity(residents.count + remains.count)
@@ -231,14 +229,14 @@ final class HubWorld {
                 hub.view?.members.count ?? 0, hub.smallerView.until > now ? hub.smallerView.count : .max)
             all.append(HubRegistry(life: hub.life, isLiving: true, members: members, holder: hub))
         }
-        // By their places: one is large to be copied.
+        // Iterate by index to avoid large copies.
         for place in remains.indices where remains[place].hub == id && remains[place].at + .seconds(15) >= now {
             all.append(remains[place].registry)
         }
         return all
     }
 
-    /// A caller of a scenario asks the first hub of its node.
+    /// Issues a scenario's request to the node's first hub.
     func request(_ number: Int, of hubs: [HostedHub]) {
         guard let hub = hubs.first else { return }
         let request = plan.requests[number]
@@ -252,7 +250,7 @@ final class HubWorld {
         }
     }
 
-    // MARK: - What is told
+    // MARK: - Reporting
 
     func complain(_ rule: Violation.Rule, _ seat: Int, _ text: String) { complaints.append((rule, seat, text)) }
 

@@ -2,14 +2,13 @@
 
 internal import HubCore
 
-/// Where the calls of one node go: what its hub's machine says, what its own instances show and what processes answered,
-/// by the rules of the shipped read table.
+/// A node's routes, merged from its hub's machine, local instances and replies by the production read table's rules.
 struct KnownRoutes {
     private struct Row {
         var isDesired = false
         var route: Route?
         var isComing = false
-        /// Of the instance of this node.
+        /// The local instance's epoch.
         var own: Epoch?
 
         mutating func set(_ route: Route?, isComing: Bool) {
@@ -19,7 +18,7 @@ struct KnownRoutes {
 
     private var rows: [ChildID: Row] = [:]
 
-    /// `nil` if nobody wishes for it.
+    /// `nil` if the child is not desired.
     subscript(child: ChildID) -> Routing? {
         guard let row = rows[child] else { return nil }
         guard let route = row.route else { return .noHost }
@@ -44,9 +43,9 @@ struct KnownRoutes {
         return told.epoch < known.epoch || (told.epoch == known.epoch && isComing && !row.isComing)
     }
 
-    /// A process told of a newer activation.
+    /// Records a newer activation from a reply.
     ///
-    /// - Returns: whether that is news.
+    /// - Returns: whether the route changed.
     mutating func raise(_ child: ChildID, to route: Route, isComing: Bool) -> Bool {
         guard let known = rows[child]?.route, known.epoch < route.epoch else { return false }
         rows[child]?.set(route, isComing: isComing)

@@ -10,27 +10,26 @@ struct SimulatedInstance {
     var phase = Phase.making
     /// When calls could first reach it.
     var openSince: Time = 0
-    /// A stop that came while it was made.
+    /// A stop that arrived during initialization.
     var stop: StopOrder?
-    /// Nobody reaches it until it is opened.
+    /// Receives no calls until it is opened.
     var isHidden = false
-    /// Whether the hub is told of its end: not if it heard that it was never made.
+    /// Whether to report the end to the hub; `false` after a reported start failure.
     var isReported = true
     /// Which calls run, wait or were executed before.
     var gate: Gate
-    /// What it holds.
     var state: CallBook.State = 0
-    /// What the gate of its predecessor knew.
+    /// The predecessor's gate state.
     var handed: GateCopy?
-    /// Who waits for the answers of the calls that run or wait.
+    /// The callers of running and queued turns.
     var waiters: [TurnID: CallWaiter] = [:]
-    /// Its state is to be taken as soon as no turn runs.
+    /// A pending order to capture the state once no turn runs.
     var sealing: SealOrder?
-    /// Whether the state that it begins with holds all that was answered.
+    /// Whether the initial state includes every answered call.
     var line = Continuation.newLine
     /// `nil` until it is in service, and where it has no copies.
     var flow: SimulatedFlow?
-    /// It ends, and nobody needs its copies for what it answers: it was stopped, or moved.
+    /// The instance was stopped or moved, so its answers need not wait for replicas.
     var isSafe = false
 
     init(_ order: StartOrder) {
@@ -65,30 +64,30 @@ struct SimulatedInstance {
     }
 }
 
-/// Who waits for the answer of a sending.
+/// The caller that awaits an attempt's answer.
 struct CallWaiter: Equatable {
-    /// The call in the book: its effect.
+    /// The index in the `CallBook`.
     let number: Int
-    /// `nil` for a caller on this node that never left it.
+    /// `nil` for a call that stayed local.
     var request: RequestID?
     let stream: UInt64
     let peer: NodeName
-    /// The connection that it came over; an answer goes nowhere else.
+    /// The incoming connection, which the answer must use.
     let link: UInt64
 }
 
-/// Something that happens on a node by itself.
+/// A scheduled local event.
 enum Errand {
     case made(UInt64)
     case failed(UInt64, StartFault)
     case gaveUp(UInt64)
     case ends(UInt64, ExitReason)
     case ended(UInt64, ExitReason)
-    /// The turns that ran when it was to be sealed, and its body, are over.
+    /// The running turns and the body of a sealed instance have ended.
     case sealed(UInt64, SealOrder)
-    /// Its copies may hold the state that it gives away, for which they have until then.
+    /// Polls, until the deadline, whether the replicas hold the outgoing state.
     case copied(UInt64, SealOrder, HandedState, Instant)
-    /// They had their time.
+    /// Sealing timed out.
     case sealingEnds(UInt64, SealOrder)
     /// A hidden instance takes its state in.
     case takes(UInt64, HandoverOrder)
@@ -96,24 +95,23 @@ enum Errand {
     case turnEnds(UInt64, TurnID, CallWaiter)
     /// The deadline of a call that arrived.
     case expires(UInt64, TurnID, RequestID?)
-    /// The reply to a request had its time.
+    /// A cached reply expires.
     case forgets(UInt64, RequestID)
-    /// A call of this node is to hear of time.
+    /// An outgoing call's timer fires.
     case wakes(UInt64)
-    /// The copies of an instance are to hear of time.
+    /// An instance's replication timer fires.
     case copiesDue(UInt64)
     case takesCopy(UInt64)
     case choosesHolders
     case answerExpires(UInt64, CallWaiter)
-    /// Members had their time to say what copies they have.
+    /// A replica search times out.
     case searchEnds(UInt64)
-    /// The slow authority speaks.
     case authorityAnswers
     case authorityRegained
     /// The strategy answers.
     case places(PlacementQuestion)
     case drains
-    /// The node is to be empty, and stays.
+    /// The node drains without leaving.
     case empties
     /// An operation should be over.
     case overdue(UInt64)

@@ -2,8 +2,8 @@
 
 package import HubCore
 
-// The cases of what hub machines hear, do and tell each other. `nil` for what no simulated node can bring about yet, each
-// with its reason: a new case does not compile until somebody has decided which it is.
+// Coverage kinds for hub events, effects and messages. Cases that the simulator cannot produce map to `nil`, with a
+// reason. The switches are exhaustive, so new cases must be classified.
 
 extension HubEvent {
     package enum Kind: UInt8, CaseIterable, Sendable {
@@ -77,7 +77,7 @@ extension HubEffect {
         }
     }
 
-    /// Marks what it contains.
+    /// Records coverage of the effect's contents.
     func mark(_ marks: inout MarkCounts) {
         switch self {
         case .send(let message, _): if let kind = message.kind { marks.reach(.hubMessage(kind)) }
@@ -98,7 +98,7 @@ extension HubMessage {
         case offered, accepted, declined, state, lacking, cluster
     }
 
-    /// `nil` for what only a newer version says: no simulated node does.
+    /// `nil` for messages without a coverage mark.
     package var kind: Kind? {
         switch self {
         case .registry(let message): message.body.kind
@@ -268,9 +268,9 @@ extension ChildFault {
         case .rolledBack: .rolledBack
         case .leaving: .leaving
         case .partitioned: .partitioned
-        // Nobody says them yet: an operation without an owner waits for its deadline.
+        // Not produced yet: an operation without an owner waits for its deadline.
         case .noOwner, .refused: nil
-        // It takes 65 536 operations of one node at a time.
+        // Needs 65 536 concurrent operations on one node.
         case .overloaded: nil
         }
     }

@@ -2,8 +2,8 @@
 
 package import HubCore
 
-// What an enum with payloads has for cases, without them. The switches are exhaustive: a case that is added does not
-// compile until it has a mark, and a campaign fails until it was reached.
+// Payload-free mirrors of enums. The switches are exhaustive, so a new case needs a mark to compile, and a campaign
+// fails until it reaches that mark.
 
 extension NodeEvent {
     package enum Kind: UInt8, CaseIterable, Sendable {
@@ -80,7 +80,7 @@ extension NodeMessage {
         case probe, answer, ask, reached, missed, news, greet, greeted, compare, table, leaving, noted, doubt, verdict
     }
 
-    /// `nil` for what only a newer version says: no simulated node does.
+    /// `nil` for messages that only a newer version sends.
     package var kind: Kind? {
         guard case .membership(let message) = self else { return nil }
         switch message.body {
@@ -144,7 +144,7 @@ extension Fault {
             twin, find, startHub, stopHub
     }
 
-    /// `nil` for what ends a fault.
+    /// `nil` for actions that end a fault.
     package var kind: Kind? {
         switch self {
         case .crash: .crash

@@ -2,7 +2,7 @@
 
 package import HubCore
 
-/// Something that a campaign has to have seen.
+/// A coverage point that a campaign must reach.
 package enum Mark: Hashable, Sendable {
     case event(NodeEvent.Kind)
     case effect(NodeEffect.Kind)
@@ -33,7 +33,7 @@ package enum Mark: Hashable, Sendable {
     case outcome(ChildOutcome.Kind)
 }
 
-/// What a judge looks at only when nothing stands in the way.
+/// Checks that run only when no fault interferes.
 package enum Check: UInt8, CaseIterable, Sendable {
     /// Of two processes with one name one was left.
     case oneOfTwins
@@ -62,7 +62,7 @@ package enum StandingStep: UInt8, CaseIterable, Sendable {
     }
 }
 
-/// How a node's belief about one life of another may change. Dead and left are final.
+/// Transitions of an incarnation's roster state. Dead and left are final.
 package enum StateStep: UInt8, CaseIterable, Sendable {
     case aliveToSuspected, aliveToDead, aliveToLeft, suspectedToAlive, suspectedToDead, suspectedToLeft
 
@@ -178,7 +178,7 @@ extension Mark: CaseIterable {
         }
     }
 
-    /// A small number of its own.
+    /// A small unique index.
     package var place: Int { group * 64 + Int(member) }
     static let places = 27 * 64
 }
@@ -231,7 +231,7 @@ package struct MarkCounts: Sendable {
         for place in counts.indices { counts[place] += other.counts[place] }
     }
 
-    /// One for each mark that was reached.
+    /// Adds one for each mark that `other` reached.
     package mutating func addOnce(_ other: MarkCounts) {
         for place in counts.indices where other.counts[place] > 0 { counts[place] += 1 }
     }

@@ -15,7 +15,7 @@ final class Barriers {
 
     func isCut(from one: Int, to other: Int, at time: Time) -> Bool { until[one * seats + other] > time }
 
-    /// - Returns: whether nothing stood there before.
+    /// - Returns: whether the path was open before.
     func cut(from one: Int, to other: Int, until end: Time, at time: Time) -> Bool {
         let place = one * seats + other
         let isNew = until[place] <= time

@@ -2,11 +2,11 @@
 
 internal import HubCore
 
-/// The admitted connection to each peer. Asked for with each message: as long as they are few, names are compared, and
-/// only more are hashed.
+/// The admitted connection to each peer. Looked up for every message, so small sets use a linear search instead of
+/// hashing.
 struct Connections {
     private var few: [(peer: NodeName, wire: WireRef)] = []
-    /// All, once they were more than a few.
+    /// Holds all connections once the set is large.
     private var many: [NodeName: WireRef] = [:]
 
     private static var most: Int { 8 }

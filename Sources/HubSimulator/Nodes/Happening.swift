@@ -2,40 +2,40 @@
 
 internal import HubCore
 
-/// What the world does at a time.
+/// A scheduled simulation event.
 enum Happening {
     /// A fault of the plan.
     case planned(Int)
-    /// Something that lasted may be over.
+    /// A temporary fault may have ended.
     case over(Over)
     /// The driver of a process gets its turn.
     case wake(Int)
-    /// A dial gets to the machine it is for, or is tried again.
+    /// A dial reaches its target or is retried.
     case reaches(WireRef)
-    /// A dialed connection stands, or the reason why not.
+    /// A dial succeeds or fails.
     indirect case dialed(WireRef, DialFault?)
     case arrives(WireRef, StreamItem)
     case message(WireRef, [UInt8])
-    /// An end looks whether it has heard anything.
+    /// An endpoint checks its silence timeout.
     case listens(WireRef)
-    /// The handshake has had its time.
+    /// The handshake times out.
     case late(WireRef)
     /// An end notices that the connection is broken.
     case noticed(WireRef)
     case starts(Int)
-    /// Somebody must have noticed something by now.
+    /// A failure detection deadline.
     case due(Int)
-    /// Of two processes with one name, since when there are two, one has given way by now.
+    /// The deadline for resolving a name clash that began at `since`.
     case twinDue(Int, Int, since: Time)
-    /// A second process with a node's name has had its time.
+    /// A process with a duplicate name is ended.
     case twinEnds(Int, Int)
     /// A caller of a scenario asks for something.
     case asked(Int)
     /// A scenario expects something.
     case expected(Int)
-    /// Everybody should agree by now, unless something happened since this disturbance.
+    /// All views must agree, unless another disturbance followed this one.
     case settled(UInt64)
-    /// And every child should run where it belongs.
+    /// Every child must also be placed correctly.
     case hubsSettled(UInt64)
 
     enum Over {

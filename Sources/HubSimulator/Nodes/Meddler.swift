@@ -2,14 +2,13 @@
 
 package import HubCore
 
-/// Stands between a simulated process and its machine. The tests plant their bugs with it; nothing that is shipped knows
-/// of it.
+/// Intercepts events between a simulated process and its machine, so that tests can plant bugs. Not used in production.
 package protocol Meddler: AnyObject {
-    /// Changes how membership judges before a machine is made.
+    /// Changes the membership settings before a machine is created.
     func change(_ settings: inout MembershipSettings)
     /// A machine begins or ends its life on a seat.
     func began(seat: Int, _ machine: inout NodeMachine)
-    /// Whether this process looks at its timers before what has arrived.
+    /// Whether the process fires timers before reading its input.
     var looksAtTimersFirst: Bool { get }
     /// Handles an event in place of the machine's own `handle`.
     func handle(
@@ -18,17 +17,17 @@ package protocol Meddler: AnyObject {
 
     /// Changes how hubs behave before a machine is made.
     func change(_ settings: inout HubSettings)
-    /// Whether the driver of a hub looks at its timers before what has arrived.
+    /// Whether a hub's driver fires timers before reading its input.
     var looksAtHubTimersFirst: Bool { get }
     /// Handles an event in place of the hub machine's own `handle`.
     func handle(
         _ event: HubEvent, at now: Instant, seat: Int, by machine: inout HubMachine, into effects: inout [HubEffect])
 
-    /// Changes what an instance gives away that moves.
+    /// Changes the state that a moving instance hands over.
     func change(_ state: inout HandedState)
     /// Whether calls go on reaching an instance once its state was taken.
     var servesAfterSealing: Bool { get }
-    /// Whether answers leave before copies hold what they tell.
+    /// Whether answers are sent before they are replicated.
     var answersBeforeCopies: Bool { get }
 }
 

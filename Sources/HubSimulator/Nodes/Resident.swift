@@ -2,19 +2,19 @@
 
 package import HubCore
 
-/// What runs in a simulated process beside the node's machine and is fed by it: hubs, their instances, and callers.
+/// The hubs, instances and callers of a simulated process, fed by the node's machine.
 ///
-/// It obeys the rule of a machine: the same events at the same instants give the same orders.
+/// Must be deterministic: the same events at the same instants produce the same orders.
 protocol Resident: AnyObject {
     func handle(_ event: ResidentEvent, at now: Instant, into orders: inout [ResidentOrder])
 
-    /// The node's machine has heard that time has passed, and what it thinks of that is done.
+    /// Called after the node's machine has ticked and its effects have run.
     func nodeLooked(at now: Instant, into orders: inout [ResidentOrder])
 
-    /// When time passing will be news to it.
+    /// When the next timer is due.
     var nextTick: Instant? { get }
 
-    /// A message for the machine of a hub arrived; nobody hears it if that hub does not run here.
+    /// Delivers a hub message, or drops it if that hub does not run here.
     func received(_ message: HubMessage, for hub: HubID, from peer: NodeName, _ life: Incarnation)
 }
 
@@ -34,18 +34,18 @@ package enum HubOrder {
     case stop(HubID)
     /// Move everything off, and own nothing new.
     case drain
-    /// Move everything off, and go on.
+    /// Move everything off, but stay a member.
     case empty
     /// Drain, stop what is left, and let the node leave.
     case leave
-    /// A caller asks for something: the number of it in the plan.
+    /// Issue the plan's request with this index.
     case request(Int)
 }
 
 package enum ResidentOrder {
-    /// Put it on the connection, in order; without a connection it goes nowhere.
+    /// Send in order, or drop if there is no connection.
     case send([UInt8], to: NodeName)
-    /// Send it ahead of calls, as machines do: it may be lost, doubled and late.
+    /// Send as a machine message, ahead of calls. It may be lost, duplicated or delayed.
     case tell([UInt8], to: NodeName)
     /// Everything that ran here has ended: the node may leave.
     case leave

@@ -2,12 +2,12 @@
 
 internal import HubCore
 
-/// A seat of the cluster and the process that has it: machines, what waits for them, and clocks.
+/// A cluster seat and its current process: machines, inboxes and clocks.
 ///
-/// A class, so that machines are changed where they lie.
+/// A class, so that machines are mutated in place.
 final class SimulatedNode {
     enum State: UInt8 {
-        /// Its address refuses. → `running`
+        /// Connections are refused. → `running`
         case stopped
         /// → `stopped`, `gone`
         case running
@@ -22,7 +22,7 @@ final class SimulatedNode {
     @exclusivity(unchecked) var state = State.stopped
     /// Counts the processes that had the seat.
     @exclusivity(unchecked) var life: UInt32 = 0
-    /// The end of what holds it up; the past if nothing does.
+    /// In the past unless the process is paused.
     @exclusivity(unchecked) var pausedUntil: Time = 0
     @exclusivity(unchecked) var pausedSince: Time = 0
     @exclusivity(unchecked) var slowUntil: Time = 0
@@ -31,16 +31,16 @@ final class SimulatedNode {
 
     @exclusivity(unchecked) var machine: NodeMachine { didSet { machineTick = nil } }
     @exclusivity(unchecked) var links: LinkMachine { didSet { linkTick = nil } }
-    /// When they want to hear of time, if they were asked since they changed: they are large to be asked.
+    /// Cached next ticks, which are expensive to compute; `nil` after a change.
     @exclusivity(unchecked) private var machineTick: Instant??
     @exclusivity(unchecked) private var linkTick: Instant??
     @exclusivity(unchecked) var incarnation: Incarnation
     /// The hubs, their instances, and who calls them.
     @exclusivity(unchecked) var hubs: (any Resident)?
 
-    /// What arrived and was not looked at, in order.
+    /// Unread input, in order.
     @exclusivity(unchecked) var inputs: [Input] = []
-    /// An array that was emptied, to be filled again: what a process needs at each turn takes no memory anew.
+    /// A reusable buffer that avoids an allocation per turn.
     @exclusivity(unchecked) var takenInputs: [Input] = []
     /// The machine's inbox.
     @exclusivity(unchecked) var inbox: [NodeEvent] = []
@@ -48,26 +48,25 @@ final class SimulatedNode {
     @exclusivity(unchecked) var orders: [ResidentOrder] = []
     /// When the driver gets its turn next; `never` if nothing is planned.
     @exclusivity(unchecked) var wakeAt: Time = SimulatedNode.never
-    /// Not before this time: a slow process is still busy.
+    /// Until when a slow process is busy.
     @exclusivity(unchecked) var busyUntil: Time = 0
 
     @exclusivity(unchecked) var lastAccepted: UInt64 = 0
     /// Its ends of connections, oldest first.
     @exclusivity(unchecked) private(set) var wires: [WireRef] = []
-    /// By what its links call them.
     @exclusivity(unchecked) private var wiresByLink: [LinkID: WireRef] = [:]
     /// The admitted connection to each peer.
     @exclusivity(unchecked) var connections = Connections()
-    /// Its machine said that it goes.
+    /// The machine has decided to exit.
     @exclusivity(unchecked) var isLeaving = false
     @exclusivity(unchecked) var hasLeft = false
-    /// It goes because its name is taken; a real process ends with a code of its own then.
+    /// The process exits because its name is taken. A real process has a distinct exit code for this.
     @exclusivity(unchecked) var gaveWay = false
-    /// Somebody asked it to leave, and may have to wait until it hears that.
+    /// A leave was requested, but may not have been delivered yet.
     @exclusivity(unchecked) var isAskedToLeave = false
-    /// Somebody wanted it to run again before it had left: it is started once it has.
+    /// A restart is pending until the process has left.
     @exclusivity(unchecked) var isAwaited = false
-    /// Whether this process is the newcomer of two with one name: decided by the shell of a node, not by its machine.
+    /// Decides whether this process is the newcomer in a name clash. This is the runtime's job, not the machine's.
     @exclusivity(unchecked) var contest: NameContest
 
     static let never = Time.max
@@ -96,7 +95,7 @@ final class SimulatedNode {
         wiresByLink[id] = nil
     }
 
-    /// - Returns: those that it had.
+    /// - Returns: the removed wires.
     func removeWires() -> [WireRef] {
         defer { (wires, wiresByLink) = ([], [:]) }
         return wires
@@ -104,7 +103,6 @@ final class SimulatedNode {
 
     func wire(of id: LinkID) -> WireRef? { wiresByLink[id] }
 
-    /// When its machine wants to hear of time.
     var nextMachineTick: Instant? {
         if let machineTick { return machineTick }
         let tick = machine.pulse()
@@ -112,7 +110,6 @@ final class SimulatedNode {
         return tick
     }
 
-    /// When its links want to.
     var nextLinkTick: Instant? {
         if let linkTick { return linkTick }
         let tick = links.pulse()
@@ -123,11 +120,11 @@ final class SimulatedNode {
     func isPaused(at time: Time) -> Bool { pausedUntil > time }
     func isSlow(at time: Time) -> Bool { slowUntil > time }
 
-    /// Something that a process finds when it gets its turn. Small, for what is frequent is.
+    /// Input for a process's next turn. Rare cases are indirect to keep the enum small.
     enum Input {
         indirect case event(NodeEvent)
         indirect case resident(ResidentEvent)
-        /// A dialed connection stands, or does not.
+        /// A dial succeeded or failed.
         indirect case dialed(WireRef, DialFault?)
         case accepted(WireRef)
         case arrived(WireRef, StreamItem)

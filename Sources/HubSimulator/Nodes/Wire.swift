@@ -4,7 +4,7 @@ internal import HubCore
 
 /// One connection between two processes: bytes in order each way, until each end has noticed that it is over.
 struct Wire {
-    /// Counts the connections that used this place, so that what is meant for an older one reaches nobody.
+    /// Incremented when the slot is reused, to invalidate stale references.
     var generation: UInt32
     /// The dialer's, then the listener's.
     var ends: [WireEnd]
@@ -36,7 +36,7 @@ struct WireEnd {
         case offered
         /// A listener whose hello is out. → `confirming`, `ended`
         case answered
-        /// The links are told that the dialer took it; nothing is read. → `up`, `ended`
+        /// The link machine is handling the dialer's confirmation; nothing is read. → `up`, `ended`
         case confirming
         case up
         case ended
@@ -50,17 +50,17 @@ struct WireEnd {
     var handshake: Handshake?
     var peer: NodeName?
     var peerIncarnation = Incarnation(rawValue: 0)
-    /// What arrived while nothing is read.
+    /// Items received while reading is paused.
     var held: [StreamItem] = []
-    /// What is on its way here and does not get through.
+    /// Inbound items blocked by a cut.
     var stalled: [StreamItem] = []
-    /// Machine messages that do not get through, and will when they can.
+    /// Machine messages held until the cut heals.
     var stalledMessages: [[UInt8]] = []
-    /// Nothing that is on its way here overtakes what arrives then.
+    /// The latest scheduled arrival, which later items must not overtake.
     var lastArrival: Time = 0
-    /// Since when nothing of the other end could be heard.
+    /// Since when the peer has been silent.
     var mutedSince: Time?
-    /// A ping asks whether the peer lives.
+    /// A liveness ping is outstanding.
     var isChallenged = false
 
     var isReading: Bool { phase != .offered && phase != .confirming }

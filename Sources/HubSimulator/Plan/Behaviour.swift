@@ -6,9 +6,9 @@ internal import HubCore
 enum Behaviour: String, CaseIterable {
     /// Made at once, and runs until it is stopped.
     case ok
-    /// Its initializer takes its time.
+    /// Slow to initialize.
     case slow
-    /// It takes its time to end.
+    /// Slow to terminate.
     case lazy
     /// Its initializer throws.
     case fail
@@ -16,7 +16,7 @@ enum Behaviour: String, CaseIterable {
     case flaky
     /// Its initializer never returns.
     case hang
-    /// It asks for its own end after a while.
+    /// Stops itself after a while.
     case exit
     /// It fails right after it began.
     case crash
@@ -29,7 +29,7 @@ enum Behaviour: String, CaseIterable {
 
     var kind: ProcessKind { ProcessKind(rawValue) }
 
-    /// Whether it runs for ever, once somebody began it.
+    /// Whether it keeps running once started.
     var isSteady: Bool {
         switch self {
         case .ok, .slow, .lazy, .rare: true

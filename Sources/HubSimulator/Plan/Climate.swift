@@ -2,33 +2,33 @@
 
 package import HubCore
 
-/// What is always so in a world: how far apart nodes are, what gets lost, how exact clocks are.
+/// A world's constant conditions: latency, message loss and clock accuracy.
 package struct Climate: Hashable, Sendable {
-    /// How long everything is under way at least.
+    /// The minimum latency.
     package var delay: Time = .milliseconds(1)
-    /// What is added, evenly spread; machine messages overtake each other by it.
+    /// Uniform extra latency, which reorders machine messages.
     package var jitter: Time = .milliseconds(1)
     package var lossPerMillion: UInt64 = 0
     package var doublePerMillion: UInt64 = 0
     /// Machine messages that come very late.
     package var latePerMillion: UInt64 = 0
     package var lateness: Time = .seconds(1)
-    /// The most that a process takes to get to what arrived.
+    /// The maximum delay before a process reads its input.
     package var driverPause: Time = 0
     /// How much a clock may be too fast or too slow.
     package var skewPerMillion: Int64 = 0
-    /// How far wall clocks are from the truth at most, in milliseconds.
+    /// The maximum wall clock error, in milliseconds.
     package var wallSpread: Int64 = 50
-    /// The most by which nodes start one after another.
+    /// The maximum spread of node start times.
     package var startSpread: Time = .milliseconds(500)
-    /// What a cut holds up arrives when it is healed, as a connection would; otherwise machine messages are lost.
+    /// Whether machine messages blocked by a cut arrive after it heals, as with TCP, instead of being lost.
     package var cutsHold = false
-    /// A broken connection is noticed, and readable until then, for this long at most.
+    /// The maximum time to notice a broken connection, which stays readable until then.
     package var noticing: Time = .milliseconds(200)
     package var seeds = Seeds.first
-    /// Nodes listen on every address of their machines: none is told where it is, connections show it.
+    /// Nodes listen on all interfaces and learn their addresses from connections.
     package var addressesAreShown = false
-    /// The node that has a twentieth of its time all along.
+    /// The node that gets 5% of a CPU throughout.
     package var slowNode: Int?
     package var membership = MembershipSettings()
     package var links = LinkLimits()
@@ -38,17 +38,17 @@ package struct Climate: Hashable, Sendable {
 
     package init() {}
 
-    /// Which addresses each node is given to begin with.
+    /// The seed addresses of each node.
     package enum Seeds: Hashable, Sendable, CaseIterable {
-        /// That of the first node, itself included.
+        /// The first node, even for itself.
         case first
-        /// Those of the first three.
+        /// The first three nodes.
         case three
-        /// All, its own among them.
+        /// All nodes, including itself.
         case all
-        /// That of the next one, in a ring.
+        /// The next node in a ring.
         case ring
-        /// Those of the first two, and one that nobody has.
+        /// The first two nodes and a non-member's address.
         case withStranger
     }
 }

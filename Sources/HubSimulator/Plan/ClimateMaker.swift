@@ -23,7 +23,7 @@ enum ClimateMaker {
             if chance.below(4) == 0 { drawLimits(&climate, &chance) }
         default: break
         }
-        // One clock far ahead, and all stamps are counted from there: nodes that count alone count the same.
+        // With one clock far ahead, all stamps count up from it, so isolated nodes produce equal times.
         if chance.below(5) == 0 { climate.wallSpread = 3_600_000 }
         climate.addressesAreShown = chance.below(3) == 0
         climate.hubs = HubClimateMaker.climate(seed: seed, nodes: nodes)
@@ -75,7 +75,7 @@ enum ClimateMaker {
         climate.lateness = .milliseconds(chance.pick([100, 800, 3_000]))
     }
 
-    /// Other settings than the usual ones.
+    /// Draws non-default settings.
     private static func drawLimits(_ climate: inout Climate, _ chance: inout SeededGenerator) {
         climate.membership.probeInterval = .milliseconds(chance.pick([250, 500, 1_000]))
         climate.membership.settleTime = .milliseconds(chance.pick([100, 500, 1_000]))

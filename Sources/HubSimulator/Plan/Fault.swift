@@ -1,22 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One thing that goes wrong, or that an operator does, at one time. Nodes are named by their seat: 0 is `a`.
+/// A failure or an operator action. Nodes are identified by seat: 0 is `a`.
 ///
-/// What lasts says for how long; `nil` is until something ends it.
+/// A `nil` duration lasts until another action ends the fault.
 package enum Fault: Hashable, Sendable {
-    /// The process ends; its address refuses until it is started again, as a new incarnation.
+    /// The process dies. Connections are refused until it restarts as a new incarnation.
     case crash(Int, backAfter: Time?)
     /// The machine is gone with its process: nothing answers at its address.
     case vanish(Int, backAfter: Time?)
-    /// The process stands still; its clock and its sockets go on.
+    /// The process is paused; its clock and sockets keep running.
     case pause(Int, for: Time?)
-    /// The process gets a twentieth of its time.
+    /// The process gets 5% of a CPU.
     case slow(Int, for: Time?)
     /// Nothing gets from one to the other; `both` ways or one.
     case cut(Int, Int, both: Bool, for: Time?)
     /// These on one side, everybody else on the other.
     case split([Int], for: Time?)
-    /// Somebody's firewall: the connections between two break, and each is refused where it dials the other.
+    /// A firewall breaks the connections between two nodes and refuses new ones.
     case reject(Int, Int, for: Time?)
     /// The connections between two break.
     case sever(Int, Int)
@@ -29,19 +29,19 @@ package enum Fault: Hashable, Sendable {
     /// The wall clock of a node is moved.
     case jump(Int, byMilliseconds: Int64)
     case drain(Int)
-    /// The node is emptied and takes nothing new, and stays.
+    /// The node drains and takes no new children, but stays a member.
     case empty(Int, for: Time?)
     /// The node is asked to leave, and started again afterwards, perhaps.
     case leave(Int, backAfter: Time?)
     /// The process of a seat is started, unless it runs.
     case start(Int)
-    /// Somebody starts another process with the name of this node.
+    /// A second process starts with this node's name.
     case twin(of: Int)
     /// Discovery finds the address of another node.
     case find(Int, address: Int)
     case startHub(Int, Int)
     case stopHub(Int, Int)
-    /// Ends what stands in the way of two, or of all.
+    /// Restores the network between two nodes, or all.
     case heal(Int, Int)
     case healAll
     case resume(Int)

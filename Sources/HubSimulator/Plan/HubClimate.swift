@@ -2,7 +2,7 @@
 
 package import HubCore
 
-/// What is always so for the hubs of a world: how many there are, who grants ownership, what callers ask for.
+/// A world's constant hub conditions: hub count, authority and workload.
 package struct HubClimate: Hashable, Sendable {
     /// Hubs that run on a node from its start; 0 for a world without hub machines.
     package var hubs = 0
@@ -12,15 +12,15 @@ package struct HubClimate: Hashable, Sendable {
     package var clients = 0
     /// The ids that callers choose from.
     package var children = 12
-    /// Whether each id is started once, and stopped at most once, as sessions are: nothing hides what becomes of it.
+    /// Whether ids are never reused, as with sessions, so later operations cannot mask a bug.
     package var isEachIDUsedOnce = false
     /// Whether children are started and never stopped, and their callers send them from node to node.
     package var areChildrenKept = false
-    /// The longest that a caller waits before it asks for something more.
+    /// The mean interval between a caller's operations.
     package var pace: Time = .seconds(1)
-    /// Children of one operation, mostly.
+    /// The usual limit on children per operation.
     package var batch = 6
-    /// Children of one operation in a hundred.
+    /// Children per large operation, which is one in a hundred.
     package var largeBatch = 400
     /// Whether ownership is granted late, in batches, and sometimes not.
     package var isAuthoritySlow = false
@@ -28,10 +28,10 @@ package struct HubClimate: Hashable, Sendable {
     package var isPlacementRecorded = false
     /// How long a node that leaves has for moving its children off.
     package var drainDeadline = Limits.drainDeadline
-    /// On how many nodes the state of a child is before a call is answered.
+    /// How many nodes must hold a child's state before a call is answered.
     package var copies = 1
     package var settings = HubSettings()
-    /// Whether every second node tells everybody what changes, whatever the settings say: as while a cluster is changed over.
+    /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.
     package var isHalfPubSub = false
 
     package init() {}
@@ -42,13 +42,12 @@ package struct HubClimate: Hashable, Sendable {
         return settings
     }
 
-    /// How long the longest deadline of an operation is.
     package static let longestDeadline: Time = .seconds(6)
 }
 
-/// Draws it from a seed, with chance of its own: worlds without hubs stay as they are.
+/// Draws a hub climate from a separate random stream, so worlds without hubs are unaffected.
 enum HubClimateMaker {
-    /// A hub compares what it has with every other node of its own: in larger worlds than this not all of them run it.
+    /// Each hub synchronizes with all its members, so in larger worlds only some nodes run it.
     private static let mostHosts = 50
     private static let hostsOfMany = 16
 
@@ -70,7 +69,7 @@ enum HubClimateMaker {
         return climate
     }
 
-    /// In half of all worlds other settings than the usual ones, small windows among them.
+    /// Gives half of all worlds non-default settings, including small windows.
     private static func drawSettings(_ climate: inout HubClimate, _ chance: inout SeededGenerator) {
         climate.settings.startDeadline = .seconds(2)
         climate.settings.restarts.longestWait = .seconds(8)
@@ -81,7 +80,7 @@ enum HubClimateMaker {
         }
         guard chance.below(2) == 0 else { return }
         climate.settings.parallelStarts = chance.pick([1, 4, 256])
-        // One after another, each granted late: many would take longer than anybody waits.
+        // With few parallel starts and slow grants, a large batch would time out.
         if climate.settings.parallelStarts < 256 { climate.largeBatch = 30 }
         climate.settings.parallelMoves = chance.pick([1, 4, 64])
         climate.settings.registry.antiEntropy = .milliseconds(chance.pick([800, 4_000, 15_000]))
@@ -104,7 +103,7 @@ extension HubClimate {
             .staticQuorum(hosts / 2 + 1, confirmAtStart: true), .dynamicQuorum(percent: 51, threshold: .seconds(5)),
         ]
         settings.partition = chance.pick(strategies)
-        // The second hub may be told to begin on few nodes.
+        // A second hub may be started on too few nodes for a minimum.
         if hubs == 1, chance.below(3) == 0 { settings.minimumMembers = chance.pick([2, hosts]) }
     }
 }
@@ -112,7 +111,6 @@ extension HubClimate {
 extension HubClimate {
     var hasGossip: Bool { settings.registry.passesOn }
 
-    /// Nodes tell a few others what changes.
     mutating func drawGossip(of seed: UInt64) {
         var chance = Chance.gossip.stream(of: seed)
         let fanout = chance.pick([1, 2, 3])
@@ -121,7 +119,7 @@ extension HubClimate {
     }
 }
 
-/// A strategy of a user's own, by the names of members: asked once and recorded in the wish, or by every node.
+/// A custom strategy based on member names, either decided once and recorded or evaluated by every node.
 struct FirstByName: DistributionStrategy {
     var decidedBy: DecidedBy
 

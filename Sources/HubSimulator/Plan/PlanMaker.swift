@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-/// Draws a plan from a seed: storms of faults, and calm between them in which everybody has to agree again.
+/// Draws a plan from a seed: bursts of faults, separated by calm periods in which the cluster must converge.
 package struct PlanMaker {
     private var plan: Plan
     private var chance: SeededGenerator
@@ -74,9 +74,9 @@ package struct PlanMaker {
         plan.faults.sort { $0.time < $1.time }
     }
 
-    /// Each trouble is over, and its node back, before the next one comes.
+    /// Each fault ends, and its node returns, before the next one starts.
     private mutating func drawOneAtATime() {
-        // The simulated authority has no leases: it does not stop a node that was away from going on.
+        // The simulated authority has no leases, so it cannot fence a returning node.
         if plan.climate.hubs.isAuthoritySlow { weights.removeAll { $0.trouble == .pause || $0.trouble == .isolation } }
         var time = within(10...14)
         while time < plan.duration {
@@ -126,7 +126,7 @@ package struct PlanMaker {
         chance.within(.seconds(seconds.lowerBound)...(.seconds(seconds.upperBound)))
     }
 
-    /// A span whose length is as likely to be short as long.
+    /// A roughly log-uniform duration.
     private mutating func anySpan(upTo seconds: Int64) -> Time {
         let longest = Time.seconds(seconds)
         return chance.within(.milliseconds(20)...max(.milliseconds(30), longest >> Int64(chance.below(8))))
@@ -181,7 +181,7 @@ extension PlanMaker {
         }
     }
 
-    /// Somebody asks some of these to leave while they stand still: they learn it when they go on, before anything else.
+    /// Asks some paused nodes to leave. They see the request first when they resume.
     private mutating func askToLeave(_ nodes: [Int], from time: Time, for span: Time) {
         plan.shapes.append(.askedInVain)
         for node in nodes where chance.below(2) == 0 {
@@ -189,7 +189,7 @@ extension PlanMaker {
         }
     }
 
-    /// Processes stand still one after another, each for less than anybody's patience, and no process twice.
+    /// Pauses processes in turn, each once and too briefly to be declared dead.
     private mutating func hiccups(at time: Time) {
         plan.shapes.append(.hiccups)
         var next = time
@@ -261,7 +261,7 @@ extension PlanMaker {
         }
     }
 
-    /// A process that ends and starts all the time, and another one that ends meanwhile.
+    /// One process crash-loops while another one dies.
     private mutating func flapQuickly(_ node: Int, at time: Time) {
         var next = time
         for _ in 0...(12 + chance.below(12)) {
@@ -301,7 +301,7 @@ extension PlanMaker {
 }
 
 extension PlanMaker {
-    /// A few worlds have one trouble more, by chance of its own: what all others go through is not touched by it.
+    /// Adds a fault to a few worlds, from a separate random stream so that other worlds are unaffected.
     private mutating func drawExtra() {
         var chance = Chance.extras.stream(of: plan.seed)
         let latest = plan.duration - .seconds(16)
@@ -314,8 +314,7 @@ extension PlanMaker {
         }
     }
 
-    /// Half of the nodes are cut off, and the others, to whom these are dead, take in a second process with the name of
-    /// one.
+    /// Cuts off half of the nodes. The others declare them dead and admit a new process with one of their names.
     private mutating func usurp(from times: ClosedRange<Time>, _ chance: inout SeededGenerator) {
         plan.shapes.append(.usurper)
         var side = Array(0..<plan.nodes)
@@ -326,7 +325,7 @@ extension PlanMaker {
         add(start + chance.within(0...(.seconds(2))), .twin(of: side[0]))
     }
 
-    /// A process that drains stands still for longer than everybody's patience, and then leaves.
+    /// Pauses a draining process past the failure timeout, then makes it leave.
     private mutating func pauseDraining(from times: ClosedRange<Time>, _ chance: inout SeededGenerator) {
         let node = chance.index(below: plan.nodes)
         let start = chance.within(times)
@@ -337,7 +336,7 @@ extension PlanMaker {
         add(pause + span + chance.within(.milliseconds(500)...(.seconds(2))), .leave(node, backAfter: .seconds(1)))
     }
 
-    /// Somebody stops the whole cluster in good order, and starts it again.
+    /// Stops the whole cluster gracefully and restarts it.
     private mutating func leaveTogether(from time: Time) {
         plan.shapes.append(.leaveTogether)
         let spread = anySpan(upTo: 4)
@@ -348,11 +347,11 @@ extension PlanMaker {
 }
 
 extension Plan {
-    /// Nobody is called dead for standing still for so long.
+    /// A pause this long must not get a node declared dead.
     static let shortPause: Time = .milliseconds(1_500)
-    /// Of two processes with one name one has given way by then.
+    /// The time allowed to resolve a name clash.
     static let twinDecided: Time = .seconds(8)
-    /// How long a process with the name of another is there, if it is not sent away.
+    /// How long a process with a duplicate name runs unless it is rejected.
     static let twinTime: Time = .seconds(12)
 }
 

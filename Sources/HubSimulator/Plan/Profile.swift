@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What sort of trouble a world is in for.
+/// The mix of faults in a world.
 package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// Nothing but nodes that start, drain, leave and run hubs.
     case calm
@@ -8,28 +8,28 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     case lossy
     /// Connections break, short cuts come and go.
     case flapping
-    /// Processes stand still, for up to much longer than everybody's patience.
+    /// Processes pause, sometimes far beyond the failure timeout.
     case pausing
     case partitions
-    /// The same, and processes that end, where only a side with quorum runs children.
+    /// Partitions and crashes, where only a side with quorum runs children.
     case quorums
     /// Processes end and start, by accident and on purpose.
     case churn
-    /// One process gets a twentieth of its time.
+    /// One process gets 5% of a CPU.
     case slow
-    /// Nodes join, leave and are emptied, now and then one ends or cannot be reached, and children that nobody stops are sent
-    /// from node to node while they are called.
+    /// Nodes join, leave and drain, with occasional crashes and cuts. Children are never stopped, and move while they
+    /// are called.
     case moves
-    /// Children have synchronous copies and a side needs a majority. One node at a time ends, stands still, leaves or is cut
-    /// off, and nothing that was answered may be lost.
+    /// Synchronous replicas with a majority quorum. One node at a time crashes, pauses, leaves or is cut off. No
+    /// answered call may be lost.
     case copies
 }
 
-/// A world to be: everything that a run depends on.
+/// All inputs of a run.
 package struct Plan: Hashable, Sendable {
     package var seed: UInt64
     package var nodes: Int
-    /// When the last fault is over; the run goes on until everybody agrees, or should.
+    /// When the last fault ends. The run continues for the time allowed to converge.
     package var duration: Time
     /// `nil` if the seed drew a mixture of its own.
     package var profile: Profile?
@@ -67,15 +67,15 @@ package enum Shape: UInt8, Hashable, Sendable, CaseIterable {
     case flaps
     /// Several processes end together.
     case crashTogether
-    /// Processes stand still one after another, shortly.
+    /// Processes pause briefly, one after another.
     case hiccups
-    /// Several processes stand still together.
+    /// Several processes pause together.
     case pauseTogether
-    /// Processes are asked to leave while they stand still.
+    /// Paused processes are asked to leave.
     case askedInVain
     /// All processes end and start again.
     case coldStart
-    /// All processes are asked to leave, and nobody is left to take what they run.
+    /// All processes leave, so none can take over the children.
     case leaveTogether
     /// The same process is restarted over and over.
     case restartStorm
@@ -101,16 +101,16 @@ package struct Expectation: Hashable, Sendable {
         case agreed([Int])
         /// The settled view of the first is exactly the others.
         case view(Int, [Int])
-        /// What the first believes about the second.
+        /// The second node's state in the first node's roster.
         case sees(Int, Int, RosterWord)
         case stands(Int, StandingWord)
         /// Its process ended by itself.
         case exited(Int)
-        /// Nobody took a living node for dead so far.
+        /// No live node has been declared dead.
         case nobodyDied
-        /// Each of these children runs once, there if a node is named, and all readers know.
+        /// Each child runs once, on the given node if any, and all lookups agree.
         case runs([String], on: Int?)
-        /// Nobody runs these children or wishes for them.
+        /// These children are neither running nor desired.
         case gone([String])
         /// Whether any child runs on the node.
         case hosts(Int, Bool)
@@ -131,7 +131,7 @@ package struct Request: Hashable, Sendable {
     package enum Asks: Hashable, Sendable {
         case launch(as: String)
         case end
-        /// Other tags, each child by an operation of its own.
+        /// Changes tags, with one operation per child.
         case retag
     }
 
@@ -143,7 +143,7 @@ package struct Request: Hashable, Sendable {
         self.deadline = deadline
     }
 
-    /// The request as a scenario says it.
+    /// The request in scenario syntax.
     package var words: String {
         let (verb, kind) =
             switch asks {

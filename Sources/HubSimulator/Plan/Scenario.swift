@@ -4,7 +4,7 @@ internal import HubCore
 
 /// A plan that people write and read; `Simulation/README.md` describes the language.
 package enum Scenario {
-    /// A line that is none of the language.
+    /// An invalid line.
     package struct Fault: Error, Hashable, CustomStringConvertible {
         package var line: Int
         package var text: String

@@ -3,7 +3,7 @@
 internal import HubCore
 
 extension Plan {
-    /// The plan as a scenario: what a shrinker leaves behind. Its climate is drawn again from the seed.
+    /// The plan in scenario syntax, as the shrinker reports it. The climate is redrawn from the seed.
     package var scenario: String {
         var lines = ["seed \(seed)", "nodes \(nodes)", "climate \(profile?.rawValue ?? "drawn")"]
         lines.append("seconds \(duration / .seconds(1))")
@@ -24,7 +24,7 @@ extension Plan {
 }
 
 extension Fault {
-    /// The fault as a scenario says it.
+    /// The fault in scenario syntax.
     package var words: String {
         switch self {
         case .crash(let seat, let span): "crash \(Plan.name(seat))" + Self.suffix(span)

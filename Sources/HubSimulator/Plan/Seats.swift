@@ -2,9 +2,9 @@
 
 package import HubCore
 
-/// The names and addresses of simulated nodes: `a` to `z`, then `z0026` and so on, so that their order is that of the seats.
+/// Names and addresses of simulated nodes. Names sort in seat order: `a` to `z`, then `z0026` and so on.
 package enum Seats {
-    /// The most nodes that a world has: who cannot reach whom is kept for each pair.
+    /// The node limit, because reachability is stored per pair.
     package static let most = 1_024
 
     package static func name(_ seat: Int) -> NodeName {
@@ -13,7 +13,7 @@ package enum Seats {
         return NodeName("z" + String(repeating: "0", count: max(0, 4 - digits.count)) + digits)
     }
 
-    /// The seat of a name as a scenario writes it; `nil` if it is none, or beyond the most.
+    /// The seat for a name in a scenario; `nil` if invalid or out of range.
     package static func seat(_ name: some StringProtocol) -> Int? {
         guard let first = name.utf8.first else { return nil }
         if name.utf8.count == 1, first >= 97, first <= 122 { return Int(first) - 97 }

@@ -2,10 +2,10 @@
 
 internal import HubCore
 
-// What hub machines hear and do, in canonical bytes.
+// Canonical encoding of hub events and effects.
 
 extension TraceBytes {
-    /// An event; of a message its sender has traced the bytes.
+    /// Traces an event. Message bytes are traced by the sender.
     func traced(_ event: HubEvent) {
         switch event {
         case .viewChanged(let view):
@@ -75,7 +75,7 @@ extension TraceBytes {
         }
     }
 
-    /// An effect; what is sent follows in its own bytes.
+    /// Traces an effect. Message bytes are traced separately.
     func traced(_ effect: HubEffect) {
         switch effect {
         case .send(_, let node): text(node.rawValue)
@@ -130,13 +130,13 @@ extension TraceBytes {
         }
     }
 
-    /// What has no order, in one. Mostly there is nothing.
+    /// Writes an unordered, usually empty collection in sorted order.
     private func sorted(_ texts: some Collection<String>) {
         if texts.isEmpty { return }
         for text in texts.sorted() { self.text(text) }
     }
 
-    /// In words, the frequent ones without a text that holds them.
+    /// Traces a note as text. Frequent notes avoid building a string.
     private func traced(_ note: HubNote) {
         switch note {
         case .activated(let instance, _, let cause): prefixed { $0.words("activated ", instance, cause.word) }

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// What hub machines hear and do, as people read it.
+// Readable descriptions of hub events and effects.
 
 extension HubEvent {
     var words: String {
@@ -223,7 +223,7 @@ extension AuthorityAnswer {
 }
 
 extension ActivationCause {
-    /// The name of the case, which the runtime would look up at length: notes are traced by their words.
+    /// The case name for traces, without slow reflection.
     var word: String {
         switch self {
         case .start: "start"

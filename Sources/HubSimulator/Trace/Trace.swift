@@ -10,7 +10,6 @@ struct Trace {
 
     private static let blockBytes = 32 << 10
 
-    /// What sort of thing a record is about.
     enum Tag: UInt8 {
         case event = 1
         case effect = 2
@@ -65,7 +64,7 @@ extension TraceBytes {
         }
     }
 
-    /// An effect; what is sent follows in its own bytes.
+    /// Traces an effect. Message bytes are traced separately.
     func traced(_ effect: NodeEffect) {
         switch effect {
         case .send(_, let node): text(node.rawValue)

@@ -2,8 +2,8 @@
 
 internal import HubCore
 
-/// What a trace is made of, as `ByteWriter` of the wire writes it, in memory that is its own: a trace is written with each
-/// event, and an array would be asked each time whether somebody else holds it.
+/// A trace buffer in the format of `ByteWriter`. It uses raw memory to avoid an array's uniqueness check on every
+/// write.
 final class TraceBytes {
     @exclusivity(unchecked) private var memory: UnsafeMutableRawBufferPointer
     @exclusivity(unchecked) private(set) var count = 0
@@ -18,7 +18,6 @@ final class TraceBytes {
 
     func removeAll() { count = 0 }
 
-    /// Makes sure that so many bytes more fit.
     @inline(__always)
     private func reserve(_ more: Int) { if memory.count - count < more { grow(more) } }
 
@@ -61,7 +60,7 @@ final class TraceBytes {
         count = Self.put(value, memory, count)
     }
 
-    /// The beginning of a record, at once: every event and every effect has one.
+    /// Writes the header of an event or effect record in one step.
     func record(_ tag: UInt8, _ kind: UInt8, _ time: UInt64, _ seat: UInt64) {
         reserve(22)
         let memory = memory
@@ -72,7 +71,7 @@ final class TraceBytes {
         count = Self.put(seat, memory, place)
     }
 
-    /// - Returns: the place after the number, for which there is room.
+    /// - Returns: the offset after the number. The caller must reserve the space.
     @inline(__always)
     private static func put(_ value: UInt64, _ memory: UnsafeMutableRawBufferPointer, _ start: Int) -> Int {
         var (left, place) = (value, start)
@@ -95,7 +94,7 @@ final class TraceBytes {
 
     func raw(_ source: [UInt8]) { source.withUnsafeBytes { raw($0) } }
 
-    /// The letters of a text, or the digits of a number, alone.
+    /// Writes text without a length prefix.
     func letters(_ source: String) {
         var source = source
         source.withUTF8 { raw(UnsafeRawBufferPointer($0)) }
@@ -114,7 +113,7 @@ final class TraceBytes {
         }
     }
 
-    /// What `body` writes after its length.
+    /// Writes the output of `body` with a length prefix.
     func prefixed(_ body: (TraceBytes) -> Void) {
         let mark = count
         u8(0)

@@ -10,7 +10,7 @@ struct HubExpectation {
         hubs = world.hubs?.hubs(of: HubWorld.name(0)).filter { !world.nodes[$0.seat].isPaused(at: world.now) } ?? []
     }
 
-    /// Why it is not so.
+    /// Why the condition fails, or `nil` if it holds.
     func fault(in condition: Expectation.Condition) -> String? {
         switch condition {
         case .runs(let children, let seat):

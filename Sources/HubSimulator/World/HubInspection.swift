@@ -2,13 +2,13 @@
 
 internal import HubCore
 
-/// One hub of a cluster in which all has been well for a while: who runs what, and what everybody knows of it.
+/// Checks one hub's instances and registries after a period without faults.
 struct HubInspection {
     private let id: HubID
     private let world: World
     private let bounds: Bounds
     private let hubs: HubWorld
-    /// Every life of it.
+    /// The hub on every node that runs it.
     private let all: [HostedHub]
     /// Those that serve, in the order of their seats.
     private let serving: [HostedHub]
@@ -28,7 +28,7 @@ struct HubInspection {
         }
     }
 
-    /// Children of which nothing was asked for so long that nothing of it goes on.
+    /// Whether the child's last operation is old enough to have settled.
     private func isQuiet(_ child: ChildID) -> Bool {
         guard let record = hubs.wishes[HubChild(hub: id, child: child)] else { return true }
         return record.pending == 0 && record.touched <= world.now - bounds.hubs
@@ -60,12 +60,12 @@ struct HubInspection {
         return true
     }
 
-    /// All that anybody knows or runs, in a fixed order.
+    /// All known or running children, sorted.
     private func children() -> [ChildID] {
         var known: Set<ChildID> = []
         for hub in serving {
             for child in hub.open.keys { known.insert(child) }
-            // A walk counts as work, which is none of the machine's.
+            // Iterate over a copy, so that this does not count as the machine's work.
             var registry = hub.machine.registry
             var (index, steps) = (UInt32(0), Int.max)
             while let slot = registry.nextSlot(from: &index, steps: &steps) { known.insert(registry.id(of: slot)) }
@@ -80,7 +80,7 @@ struct HubInspection {
         var behaviour: Behaviour
     }
 
-    /// What is wished, if everybody says the same.
+    /// The child's desired state, if all hubs agree on it.
     private func checkWish(_ child: ChildID) -> Known?? {
         var first: (hub: HostedHub, known: Known?)?
         for hub in serving {
@@ -90,7 +90,7 @@ struct HubInspection {
                 first = (hub, known)
                 continue
             }
-            // A tombstone that somebody has collected and another one not yet are one thing.
+            // Collected and uncollected tombstones are equivalent.
             if other.known == known || (other.known?.desired != .running && known?.desired != .running) { continue }
             hub.complain(
                 .placement,
@@ -110,7 +110,7 @@ struct HubInspection {
             behaviour: Behaviour(kind))
     }
 
-    /// S8 and S9: what callers were told.
+    /// S8 and S9: acknowledged starts and stops still hold.
     private func checkPromises(_ child: ChildID, _ known: Known?, _ hub: HostedHub) {
         guard let record = hubs.wishes[HubChild(hub: id, child: child)] else { return }
         if let running = record.running, survives(running), known?.desired != .running {
@@ -151,7 +151,7 @@ struct HubInspection {
         }
         checkPlace(child, host.hub)
         checkState(child, host.hub)
-        // What a damped node hosts stays.
+        // A damped node keeps its children.
         let canGo = takers.contains { wish.behaviour.canRun(on: $0.seat) && hubs.canRead(child, on: $0.seat) }
         if canGo, host.hub.view?[host.hub.name]?.service == .draining {
             host.hub.complain(.orphan, "\(child) runs on a node that drains (S11)")
@@ -159,16 +159,16 @@ struct HubInspection {
         checkRows(child, [Route(node: host.hub.name, epoch: host.epoch)])
     }
 
-    /// S3: what callers were told stands in the state that is left.
+    /// S3: the surviving state includes all acknowledged calls.
     private func checkState(_ child: ChildID, _ host: HostedHub) {
         guard let number = host.open[child], let instance = host.instances[number] else { return }
         hubs.calls.goesOn(child, with: instance.state, on: host)
         hubs.calls.checkKept(instance.state, of: child, on: host)
-        // L3: it has its copies again.
+        // L3: the replica count is restored.
         guard instance.flow != nil, max(instance.openSince, host.viewChangedAt) < world.now - .seconds(15) else {
             return
         }
-        // A real authority ends an instance whose child it granted to another one since; the simulated one does not.
+        // A real authority ends an instance once its child is granted elsewhere; the simulated one does not.
         if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
         let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
         let holders = all.count { $0 !== host && $0.copies?.vault[child]?.epoch == instance.id.epoch }
@@ -177,8 +177,8 @@ struct HubInspection {
         }
     }
 
-    /// S11: it runs where its host itself thinks that it belongs. What a damped node owns once it is damped no more begins
-    /// to move then, long after the last trouble.
+    /// S11: the child runs where its host thinks it belongs. The end of damping can start moves long after the last
+    /// fault.
     private func checkPlace(_ child: ChildID, _ host: HostedHub) {
         guard host.settings.parallelMoves >= 64,
             host.viewChangedAt <= world.now - (bounds.hubs - bounds.agreement)
@@ -187,7 +187,7 @@ struct HubInspection {
         host.complain(.orphan, "\(child) runs here and belongs to \(owner) (S11)")
     }
 
-    /// S12: what readers find.
+    /// S12: lookups return the actual hosts.
     private func checkRows(_ child: ChildID, _ hosts: [Route]) {
         for hub in serving {
             switch hub.rows[child] {

@@ -2,10 +2,10 @@
 
 internal import HubCore
 
-// What is checked over the whole cluster.
+// Cluster-wide checks.
 
 extension Judge {
-    /// Everything has been well for as long as agreement may take.
+    /// Checks agreement once the cluster has had time to converge.
     func settle(_ world: World) {
         guard calmSince <= world.now - bounds.agreement else { return }
         checkAgreement(world)
@@ -61,7 +61,7 @@ extension Judge {
 
     // MARK: - Duties
 
-    /// Whether every running process takes this life for alive.
+    /// Whether every running process considers this incarnation alive.
     func isKnownToAll(_ incarnation: Incarnation, except seat: Int) -> Bool {
         witnesses.indices.allSatisfy { other in
             guard other != seat, witnesses[other].isRunning else { return true }
@@ -70,7 +70,7 @@ extension Judge {
         }
     }
 
-    /// After a process ended or fell silent in a calm cluster.
+    /// Checks that a crashed or silent process was detected in a calm cluster.
     func duty(_ number: Int, _ world: World) {
         let duty = duties[number]
         guard duty.disturbance == world.disturbances else { return }
@@ -86,8 +86,8 @@ extension Judge {
         }
     }
 
-    /// Two processes had one name, and nothing else went wrong for as long as agreement may take: one of them runs, and
-    /// the other one has given way by itself.
+    /// Checks that a name clash, given enough time without faults, leaves one process running and the other has
+    /// yielded.
     func namesakes(of seat: Int, _ twin: Int, since start: Time, _ world: World) {
         let processes = world.nodes.filter { $0.name == world.nodes[seat].name }
         // There may be a third one.

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// What is checked over all hubs of the cluster, once all has been well for a while.
+// Cluster-wide hub checks that run after a period without faults.
 
 extension Judge {
     func settleHubs(_ world: World) {
@@ -10,7 +10,7 @@ extension Judge {
         checkHubs(world)
     }
 
-    /// Every hub by itself: it knows nothing of the others.
+    /// Checks each hub independently.
     func checkHubs(_ world: World) {
         guard let hubs = world.hubs, violation == nil else { return }
         hubs.now = world.now

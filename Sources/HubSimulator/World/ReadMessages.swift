@@ -3,11 +3,10 @@
 internal import HubCore
 internal import HubWire
 
-/// Messages of hubs that were read lately. What goes to several peers is encoded once, so each of them is given the very
-/// same memory: the first reads it, the others take what the first read.
+/// A cache of decoded hub messages. Recipients of a broadcast share one buffer, so only the first decodes it.
 struct ReadMessages {
     struct Entry {
-        /// Kept, so that nothing else comes to lie where it lies.
+        /// Retained so that the address is not reused.
         fileprivate let bytes: [UInt8]
         let hub: HubID
         let message: HubMessage
@@ -21,7 +20,7 @@ struct ReadMessages {
         return (Int(truncatingIfNeeded: (address >> 4 &* 0x9E37_79B9) >> 12) & (entries.count - 1), address)
     }
 
-    /// What was read from this very memory, if it was.
+    /// The cached message for this exact buffer.
     subscript(bytes: [UInt8]) -> Entry? {
         let (place, address) = place(of: bytes)
         guard let entry = entries[place],
@@ -30,7 +29,7 @@ struct ReadMessages {
         return entry
     }
 
-    /// Takes note of what others may be given too.
+    /// Caches a message that other peers may also receive.
     mutating func note(_ message: HubMessage, of hub: HubID, in bytes: [UInt8]) {
         guard case .registry(let registry) = message, case .delta = registry.body else { return }
         entries[place(of: bytes).place] = Entry(bytes: bytes, hub: hub, message: message)

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// What a process does for its node's machine, in the order the machine said it.
+// Runs the effects of a node's machine, in order.
 
 extension World {
     func performEffects(of node: SimulatedNode, at instant: Instant) {
@@ -30,7 +30,7 @@ extension World {
         case .renew(let incarnation): renew(incarnation, node)
         case .viewChanged(let view): tell(.viewChanged(view), to: node)
         case .rosterChanged: break
-        // What else the machine said in the same breath is done first.
+        // The remaining effects of this batch run first.
         case .nameTaken:
             node.gaveWay = true
             node.isLeaving = true
@@ -75,7 +75,7 @@ extension World {
         for wire in node.wires where self[wire]?.phase == .up { announce(from: old, to: incarnation, over: wire) }
     }
 
-    /// The process says goodbye and ends by itself.
+    /// The process exits gracefully.
     func exit(_ node: SimulatedNode) {
         report(node.seat, "process: leaves")
         node.isLeaving = false

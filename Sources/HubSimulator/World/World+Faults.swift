@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// What goes wrong, and how it ends.
+// Fault injection and healing.
 
 extension World {
     func apply(_ fault: Fault) {
@@ -54,7 +54,7 @@ extension World {
         }
     }
 
-    /// What somebody asks of a process.
+    /// Applies an operator action.
     private func order(_ fault: Fault) {
         switch fault {
         case .drain(let seat):
@@ -77,7 +77,7 @@ extension World {
         }
     }
 
-    /// A node that runs hubs drains them first, as the shipped shell does.
+    /// As in the runtime, a node drains its hubs first.
     private func leave(_ node: SimulatedNode) {
         node.isAskedToLeave = node.isRunning
         guard hubs != nil else { return offer(.event(.leaveAsked), to: node) }
@@ -85,7 +85,7 @@ extension World {
         offer(.resident(.hubOrder(.leave)), to: node)
     }
 
-    /// Somebody starts a process with the name of a node; later it is ended, and the node started again if it gave way.
+    /// Starts a process with a duplicate name. It is ended later, and the original restarts if it yielded.
     private func bringTwin(of seat: Int) {
         let twin = plan.firstTwin + twins
         twins += 1
@@ -102,7 +102,7 @@ extension World {
         if plan.nodes > seat, nodes[seat].hasLeft { start(seat) }
     }
 
-    /// In a calm cluster, who ends or falls silent has to be noticed in time.
+    /// In a calm cluster, a crashed or silent node must be detected in time.
     private func oweDetection(of fault: Fault) {
         guard judge.bounds.areStrict else { return }
         let bounds = judge.bounds
@@ -139,7 +139,7 @@ extension World {
     }
 }
 
-// MARK: - Processes that stand still
+// MARK: - Pauses
 
 extension World {
     private func pause(_ node: SimulatedNode, for span: Time?) {
@@ -163,7 +163,7 @@ extension World {
         for wire in node.wires {
             unmute(wire.other)
             guard let end = self[wire], end.mutedSince != nil else { continue }
-            // The time that it stood still itself does not count.
+            // The node's own pause does not count as silence.
             self[wire]?.mutedSince = now
             listenLater(wire)
         }
@@ -208,11 +208,11 @@ extension World {
         weather = Weather()
         troubledUntil = now
         judge.healed(at: now)
-        // Who was slow still does what it began.
+        // Slow processes still finish their current work.
         disturb(until: nodes.map(\.busyUntil).max() ?? now)
     }
 
-    /// Both ends of what connects the two break, and learn it in their own time.
+    /// Breaks the connections between two nodes. Each end notices independently.
     private func sever(_ one: Int, _ other: Int) {
         for wire in nodes[one].wires where self[wire.other]?.seat == other && self[wire]?.phase != .connecting {
             breakUp(wire)
@@ -228,7 +228,7 @@ extension World {
     }
 }
 
-// MARK: - Who hears whom
+// MARK: - Silence
 
 extension World {
     func isMute(_ one: Int, to other: Int) -> Bool {
@@ -263,7 +263,7 @@ extension World {
         if !isMute(far.seat, to: end.seat) { self[wire]?.mutedSince = nil }
     }
 
-    /// An end looks whether anything came.
+    /// Checks an endpoint's silence timeout.
     func listen(_ wire: WireRef) {
         guard let end = self[wire], end.phase == .up, let since = end.mutedSince else { return }
         let node = nodes[end.seat]
@@ -271,7 +271,7 @@ extension World {
         deliver(.ended(wire, .silent), over: wire)
     }
 
-    /// The way is free again: what was held up goes on.
+    /// Delivers the traffic that a cut held up.
     private func reopen(from one: Int, to other: Int) {
         for wire in nodes[other].wires where self[wire.other]?.seat == one {
             unmute(wire)
@@ -281,7 +281,7 @@ extension World {
 }
 
 extension Fault {
-    /// Whether an operator asks for it, and no call is to suffer from it.
+    /// Whether this is an operator action, which must not fail any call.
     fileprivate var isOrderly: Bool {
         switch self {
         case .start, .drain, .empty, .leave, .find: true
@@ -289,7 +289,7 @@ extension Fault {
         }
     }
 
-    /// Whether it keeps processes from hearing each other that do not end.
+    /// Whether the fault disrupts communication between processes.
     fileprivate var isRough: Bool {
         switch self {
         case .vanish, .pause, .slow, .cut, .split, .reject, .sever, .lose, .double, .delay: true

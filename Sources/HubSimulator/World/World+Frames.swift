@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// What a process does about what it finds: the transport's part.
+// The simulated transport's handling of input.
 
 extension World {
     func take(_ input: SimulatedNode.Input, by node: SimulatedNode, at instant: Instant) {
@@ -44,7 +44,7 @@ extension World {
         hand(item, wire, node)
     }
 
-    /// Goes on with what was held back while the links decided.
+    /// Handles the items that were held while the link machine decided.
     private func resume(_ wire: WireRef, _ node: SimulatedNode) {
         while let end = self[wire], end.phase != .ended, end.isReading, let item = end.held.first {
             self[wire]?.held.removeFirst()
@@ -159,7 +159,7 @@ extension World {
         if case .verdict(_, let verdict) = membership.body { marks.reach(.verdict(verdict)) }
     }
 
-    // MARK: - What the links order
+    // MARK: - Link actions
 
     func perform(_ actions: [LinkAction], by node: SimulatedNode) {
         for action in actions where node.isRunning { perform(action, by: node) }
@@ -198,7 +198,7 @@ extension World {
         judge.admitted(greeting, by: node, at: now)
         node.contest.admitted()
         node.connections[greeting.node] = wire
-        // The dialer's first frame is how the listener learns of it.
+        // The listener learns from the dialer's first frame that the link is up.
         if wire.end == 0 { send(.ping, wire) { (writer) throws(WireFault) in writer.raw([]) } }
         if told != node.incarnation { announce(from: told, to: node.incarnation, over: wire) }
         if plan.climate.addressesAreShown { node.inbox.append(.addressShown(node.address)) }
@@ -262,6 +262,6 @@ extension LinkAction {
 }
 
 extension ByteWriter {
-    /// What was written, in memory of its own and no more of it than that takes: the writer writes on in its own.
+    /// An exact-size copy of the bytes, so that the writer can reuse its buffer.
     var copy: [UInt8] { bytes.withUnsafeBufferPointer { Array($0) } }
 }

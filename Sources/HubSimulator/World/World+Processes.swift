@@ -3,11 +3,10 @@
 internal import HubCore
 internal import HubWire
 
-// Processes: how they begin, get their turns and end.
+// Process startup, scheduling and exit.
 
 extension World {
-    /// Starts the process of a seat, unless it runs. One that was asked to leave is waited for, as whoever starts
-    /// processes does.
+    /// Starts a seat's process unless it runs. Like a supervisor, waits for a leaving process to exit first.
     func start(_ seat: Int) {
         let node = nodes[seat]
         guard !node.isRunning else {
@@ -59,7 +58,7 @@ extension World {
         node.hubs = hubs?.resident(of: node)
     }
 
-    /// As a real node draws it: at random, so that nothing can be concluded from its size.
+    /// Random, as on a real node, so that its order means nothing.
     private func newIncarnation(of seat: Int) -> Incarnation {
         while true {
             let incarnation = Incarnation(rawValue: machineSeeds.next() | 1)
@@ -80,7 +79,7 @@ extension World {
         }
     }
 
-    /// The process ends at once. Its system closes its connections, unless it is gone too.
+    /// Kills the process. The OS closes its connections, unless the host is gone too.
     func crash(_ node: SimulatedNode, _ state: SimulatedNode.State, backAfter span: Time?) {
         guard node.isRunning else { return }
         report(node.seat, "process: \(state == .gone ? "is gone" : "ends")")
@@ -96,7 +95,7 @@ extension World {
         if let span = span ?? (node.isAwaited ? 0 : nil) { queue.add(.starts(node.seat), at: now + span) }
     }
 
-    /// What lived in the process ends with it.
+    /// Discards the process's hubs.
     func dismiss(of node: SimulatedNode) {
         node.hubs = nil
         hubs?.now = now
@@ -114,7 +113,7 @@ extension World {
         }
     }
 
-    /// A machine that comes back knows nothing of the connections of the time before: it resets what it is asked about.
+    /// A rebooted host resets its earlier connections.
     private func resetConnections(to node: SimulatedNode) {
         for other in nodes where other !== node {
             for wire in other.wires where self[wire.other]?.seat == node.seat { breakUp(wire) }
@@ -123,7 +122,7 @@ extension World {
 
     // MARK: - Turns
 
-    /// Puts something into a process, which sees it when it gets its turn.
+    /// Queues input for a process's next turn.
     func offer(_ input: SimulatedNode.Input, to node: SimulatedNode) {
         guard node.isRunning else { return }
         node.inputs.append(input)
@@ -131,7 +130,7 @@ extension World {
         wake(node, at: max(node.busyUntil, now + hesitation(of: node)))
     }
 
-    /// How long it takes a process to get to what arrived. A slow one waits for its twentieth of every tenth of a second.
+    /// The scheduling delay. A slow process runs for 5 ms in every 100 ms.
     private func hesitation(of node: SimulatedNode) -> Time {
         if node.isSlow(at: now) { return drivers.within(0...(.milliseconds(95))) }
         return air.driverPause > 0 ? drivers.within(0...air.driverPause) : 0
@@ -143,7 +142,7 @@ extension World {
         queue.add(.wake(node.seat), at: time)
     }
 
-    /// A process runs: what arrived first, then what the machine finds in its inbox, then timers.
+    /// Runs one turn: input, then the machine's inbox, then timers.
     func turn(of node: SimulatedNode) {
         guard node.wakeAt == now else { return }
         node.wakeAt = SimulatedNode.never
@@ -163,7 +162,6 @@ extension World {
         planWake(of: node)
     }
 
-    /// Everything that arrived up to now.
     private func takeInputs(of node: SimulatedNode, at instant: Instant) -> Int {
         var inputs = node.takenInputs
         node.takenInputs = []
@@ -234,7 +232,7 @@ extension World {
 
     // MARK: - Residents
 
-    /// Tells the hubs of a process something, and does what they say.
+    /// Passes an event to a process's hubs and runs their orders.
     func tell(_ event: ResidentEvent, to node: SimulatedNode) {
         if case .frame(let bytes, _, _) = event {
             coreEvents += 1
@@ -257,7 +255,7 @@ extension World {
         collectComplaints()
     }
 
-    /// What is wrong with hubs.
+    /// Passes hub violations to the judge.
     func collectComplaints() {
         guard let hubs else { return }
         coreEvents += hubs.takeHandled()

@@ -3,10 +3,10 @@
 internal import HubCore
 internal import HubWire
 
-// What has arrived at a process and was not handed to its machine.
+// Input that a process has not yet passed to its machine.
 
 extension World {
-    /// The messages of other machines among it, in order.
+    /// The unread machine messages, in order.
     func unreadMessages(of node: SimulatedNode) -> [NodeEvent] {
         var events = node.inbox.filter { if case .received = $0 { true } else { false } }
         for input in node.inputs {

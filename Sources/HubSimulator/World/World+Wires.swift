@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// Connections: how they come to be, what they carry, how they end.
+// Connection setup, delivery and teardown.
 
 extension World {
     /// An end of a connection; `nil` once the connection is no more.
@@ -23,14 +23,14 @@ extension World {
         }
     }
 
-    /// The same for who asks for a little of it: an end is large to be copied.
+    /// Reads an endpoint in place, to avoid a large copy.
     func look<Result>(at wire: WireRef, _ body: (borrowing WireEnd) -> Result) -> Result? {
         let place = Int(wire.place)
         guard wires[place].generation == wire.generation else { return nil }
         return body(wires[place].ends[Int(wire.end)])
     }
 
-    /// How long something is under way.
+    /// Draws a network latency.
     func travel() -> Time {
         let extra = weather.delayUntil > now ? weather.delay : 0
         return air.delay + extra + (air.jitter > 0 ? delays.within(0...air.jitter) : 0)
@@ -69,8 +69,7 @@ extension World {
         return identity
     }
 
-    /// A dial gets to the machine of its address, unless something stands in between: then it is tried again, as long
-    /// as a dialer waits.
+    /// Delivers a dial to its target. If the path is blocked, retries until the dial times out.
     func reach(_ wire: WireRef) {
         guard let end = self[wire], end.phase == .connecting else { return }
         let address = wires[Int(wire.place)].target
@@ -122,15 +121,15 @@ extension World {
         queue.add(.late(far), at: patience)
     }
 
-    /// The handshake has had its time.
+    /// Times out the handshake.
     func expire(_ wire: WireRef) {
         guard let end = self[wire], end.phase != .up, end.phase != .ended else { return }
         deliver(.ended(wire, .late), over: wire)
     }
 
-    // MARK: - What they carry
+    // MARK: - Delivery
 
-    /// Something came for the process that holds an end.
+    /// Delivers input to the process that owns an endpoint.
     func deliver(_ input: SimulatedNode.Input, over wire: WireRef) {
         guard let end = look(at: wire, { (seat: $0.seat, life: $0.life, phase: $0.phase) }), end.phase != .ended
         else {
@@ -161,13 +160,13 @@ extension World {
         queue.add(.arrives(far, item), at: arrival)
     }
 
-    /// What was held up on its way to an end goes on.
+    /// Delivers an endpoint's stalled traffic.
     func release(_ wire: WireRef) {
         guard let end = self[wire], !end.stalled.isEmpty || !end.stalledMessages.isEmpty else { return }
         self[wire]?.stalled = []
         self[wire]?.stalledMessages = []
         if wires[Int(wire.place)].isBroken { return }
-        // What sends again does so in its own time.
+        // The retransmission delay.
         let again = now + delays.within(0...(.milliseconds(400)))
         for bytes in end.stalledMessages { queue.add(.message(wire, bytes), at: again + travel()) }
         for item in end.stalled {
@@ -177,7 +176,7 @@ extension World {
         }
     }
 
-    /// Sends as machines do: it may be lost, doubled, late and overtaken.
+    /// Sends a machine message, which may be lost, duplicated, delayed or reordered.
     func message(_ bytes: [UInt8], from wire: WireRef) {
         let far = wire.other
         guard let own = look(at: wire, { $0.seat }), let end = look(at: far, { (seat: $0.seat, phase: $0.phase) }),
@@ -204,9 +203,9 @@ extension World {
         queue.add(.message(far, bytes), at: now + travel())
     }
 
-    // MARK: - How they end
+    // MARK: - Closing
 
-    /// An end is over. The other one learns it after all that was sent before.
+    /// Closes an endpoint. The peer sees the close after all earlier data.
     func close(_ wire: WireRef, _ loss: LinkLoss) {
         guard let end = self[wire], end.phase != .ended else { return }
         let node = nodes[end.seat]
@@ -238,7 +237,7 @@ extension World {
         tell(.linkDown(peer, end.peerIncarnation), to: node)
     }
 
-    /// A dialed connection that never was up says something about the address.
+    /// Reports a dialed connection that never came up as a failed dial.
     private func failed(_ end: WireEnd, _ node: SimulatedNode, _ loss: LinkLoss, _ wire: WireRef) {
         guard wire.end == 0, let fault = DialFault(loss), let (address, meant) = node.links.dialed(end.id) else {
             return

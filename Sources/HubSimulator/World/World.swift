@@ -3,12 +3,12 @@
 internal import HubCore
 internal import HubWire
 
-/// A simulated cluster: real machines and real bytes, everything between them made up.
+/// A simulated cluster: real state machines and wire bytes in a simulated environment.
 ///
-/// One seed, one history: all chance comes from the seed, and what happens at one time happens in a fixed order.
+/// Runs are deterministic: all randomness comes from the seed, and simultaneous events have a fixed order.
 ///
-/// Whether two pieces of code use a variable at a time is not looked at while a world runs: a world has one thread, and what
-/// it calls never calls back while it changes something. To look would take a tenth of the time.
+/// Exclusivity checks are off, because they would take a tenth of the run time. A world is single-threaded and is never
+/// re-entered during a mutation.
 package final class World {
     package let plan: Plan
     let air: Air
@@ -22,7 +22,7 @@ package final class World {
     @exclusivity(unchecked) var trace = Trace()
     @exclusivity(unchecked) package var marks = MarkCounts()
     @exclusivity(unchecked) var judge: Judge
-    /// Told each line of the trace as text.
+    /// Receives each line of the trace.
     @exclusivity(unchecked) var reporter: ((String) -> Void)?
     let meddler: (any Meddler)?
     let hubs: HubWorld?
@@ -35,10 +35,9 @@ package final class World {
     @exclusivity(unchecked) package internal(set) var coreEvents: UInt64 = 0
     @exclusivity(unchecked) package internal(set) var messagesSent: UInt64 = 0
     @exclusivity(unchecked) package internal(set) var bytesSent: UInt64 = 0
-    /// Counts what disturbed the cluster.
     @exclusivity(unchecked) var disturbances: UInt64 = 0
     @exclusivity(unchecked) var twins = 0
-    /// When all faults are over but second processes with the name of a node.
+    /// When all faults except name clashes end.
     @exclusivity(unchecked) var troubledUntil: Time = 0
     @exclusivity(unchecked) var isHealing = false
     @exclusivity(unchecked) var scratch = ByteWriter(capacity: 4_096)
@@ -83,7 +82,7 @@ package final class World {
         disturb(until: max(plan.climate.startSpread, plan.introduction))
     }
 
-    /// Beyond the seats of the plan are those of twins, which have the name of another.
+    /// Seats beyond the plan's nodes belong to twins, which reuse another node's name.
     private func name(of seat: Int) -> NodeName {
         let names = plan.twinNames
         let place = seat - plan.firstTwin
@@ -92,7 +91,6 @@ package final class World {
 
     // MARK: - Running
 
-    /// What went wrong, if anything did.
     package var violation: Violation? { judge.violation }
     package var traceHash: UInt64 {
         guard let hubs else { return trace.hash }
@@ -110,7 +108,7 @@ package final class World {
         run(until: end)
         healAll()
         hubs?.isClosing = true
-        // Who stood still and was asked to leave does so now, and somebody waits to start it again.
+        // A paused node that was asked to leave does so now, and may then restart.
         var quiet = now
         repeat {
             quiet = judge.calmSince
@@ -119,7 +117,7 @@ package final class World {
         judge.finish(self)
     }
 
-    /// Goes on until a time, or until something goes wrong.
+    /// Runs until `end` or the first violation.
     package func run(until end: Time) {
         while judge.violation == nil, let next = queue.nextTime, next <= end, let event = queue.popFirst() {
             now = event.time
@@ -151,7 +149,7 @@ package final class World {
         }
     }
 
-    /// Something goes wrong from now on until a time; agreement can be asked for only later.
+    /// Records a fault that lasts until `time`, and schedules the convergence checks.
     func disturb(until time: Time) {
         disturbances += 1
         judge.disturbed(at: now, until: max(now, time))
@@ -172,7 +170,7 @@ package final class World {
 }
 
 extension Plan {
-    /// When the one node starts whose address is all that the others are given: before that nobody finds anybody.
+    /// When the only seed node starts. No cluster can form before that.
     fileprivate var introduction: Time {
         guard climate.seeds == .first, absent.contains(0) else { return 0 }
         return faults.first { if case .start(0) = $0.fault { true } else { false } }?.time ?? 0
@@ -228,7 +226,7 @@ extension Expectation.Condition {
     }
 }
 
-/// What of a climate concerns each message: the whole of it is large to be copied.
+/// The climate's per-message settings, extracted to avoid copying all of it.
 struct Air {
     let delay: Time
     let jitter: Time
@@ -251,7 +249,7 @@ struct Air {
     }
 }
 
-/// What gets lost on top of the climate, for a while.
+/// Temporary network faults on top of the climate.
 struct Weather {
     var lossPerMillion: UInt64 = 0
     var lossUntil: Time = 0

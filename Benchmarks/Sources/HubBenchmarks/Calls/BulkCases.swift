@@ -6,11 +6,10 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// Calls through the transport alone, without and beside transfers of 64 MiB to the same peer: frames on the lane of
-/// calls, answered by another process of the operating system, and chunks on the bulk lane.
+/// Transport-only calls to another OS process, with and without concurrent 64 MiB transfers on the bulk lane.
 struct BulkCases: Sendable {
     private static let chunk = [UInt8](repeating: 3, count: 256 << 10)
-    /// Of one transfer.
+    /// Chunks per transfer.
     private static let chunks = 256
     private let peer: OtherProcess
 
@@ -53,7 +52,7 @@ struct BulkCases: Sendable {
         try await Callers(1, timesEach: true).run(for: time) { _ in try await caller.call() }
     }
 
-    /// Sends transfers, each once the peer has the whole of the one before, and returns how many.
+    /// Sends transfers one at a time and returns their count.
     private static func transfers(_ caller: BulkCaller, until isOver: Flag) async throws -> Int {
         var count = 0
         while !isOver.isRaised {
@@ -66,7 +65,6 @@ struct BulkCases: Sendable {
         return count
     }
 
-    /// The other end.
     static func serve() async throws {
         let (switchboard, address) = try await Switchboard.started("b", BulkServer(), seeds: [])
         try await ServingRole.ready(["\(address)"]) { _ in ["\(switchboard.connections.count)"] }

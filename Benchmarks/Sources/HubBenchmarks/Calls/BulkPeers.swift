@@ -7,7 +7,7 @@ internal import HubTransport
 internal import HubWire
 internal import Synchronization
 
-/// Sends calls, one at a time, and chunks, and waits for what the peer says of them.
+/// Sends chunks and sequential calls, and awaits the peer's replies.
 final class BulkCaller: TransportReceiver {
     private struct State {
         var connection: PeerConnection?
@@ -38,7 +38,7 @@ final class BulkCaller: TransportReceiver {
         }
     }
 
-    /// Waits until the peer has so many bytes more.
+    /// Waits until the peer has received `bytes` more bytes.
     func arrival(ofBytes bytes: Int) async throws {
         try await withUnsafeThrowingContinuation { continuation in
             let isThere = state.withLock { state in
@@ -74,7 +74,7 @@ final class BulkCaller: TransportReceiver {
     }
 }
 
-/// Answers calls and probes, and says how much of each chunk has arrived. It is slow to read large calls.
+/// Answers calls and probes, and acknowledges chunks. Reads large calls slowly.
 final class BulkServer: TransportReceiver {
     static let largeCall = 512 << 10
 
@@ -83,7 +83,7 @@ final class BulkServer: TransportReceiver {
     ) {
         switch type {
         case .call:
-            // On the event loop: nothing else of this connection is read meanwhile. 512 KiB each 5 ms are 100 MB/s.
+            // Blocks the event loop to throttle reads: 512 KiB per 5 ms is 100 MB/s.
             if payload.count >= Self.largeCall { Thread.sleep(forTimeInterval: 0.005) }
             connection.send(.calls, .reply, stream: stream, [])
         case .machine: connection.send(.control, .machine, stream: stream, [])

@@ -6,7 +6,7 @@ internal import ProcessHub
 
 /// Calls to processes of the caller's own node.
 enum LocalCases {
-    /// - Parameter hub: of a node that runs.
+    /// - Parameter hub: a hub on a running node.
     static func cases(_ hub: Hub) async throws -> [Case] {
         _ = try await hub.start((0..<256).map { Child(Adder.self, id: "local-\($0)", .init()) }).result.get()
         let adders = try (0..<256).map { try hub.process("local-\($0)", as: Adder.self) }

@@ -7,8 +7,8 @@ internal import HubTransport
 internal import HubWire
 internal import Synchronization
 
-/// How long a probe takes to a peer that reads slowly, while callers send it large arguments on the same connection: a
-/// control frame overtakes the calls that wait here, but not what the kernel holds already.
+/// Probe latency to a slow reader while large calls share the connection. A control frame overtakes queued calls, but
+/// not data already in the kernel's buffers.
 struct ProbeCases: Sendable {
     private static let callers = 32
     private static let argument = [UInt8](repeating: 5, count: BulkServer.largeCall)
@@ -34,7 +34,7 @@ struct ProbeCases: Sendable {
         ]
     }
 
-    /// What comes later than this is taken for no answer, and others are asked.
+    /// A slower reply counts as a timeout and triggers indirect probes.
     static let bars = [Bar("probe 1, 32 send 512 KiB to a slow reader", .p99, .atMost(200_000_000))]
 
     private func loaded(for time: Duration) async throws -> (probes: Sample, calls: Sample) {

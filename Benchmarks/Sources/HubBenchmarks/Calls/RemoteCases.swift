@@ -14,7 +14,7 @@ struct RemoteCases: Sendable {
     private let hub: Hub
     private let host: OtherProcess
 
-    /// Starts the hosting node and prepares, not runs, the calling one.
+    /// Starts the hosting node. Creates the calling node without running it.
     init(certificates: String?) throws {
         self.certificates = certificates
         host = try OtherProcess(role: ["host"] + (certificates.map { [$0] } ?? []))
@@ -27,7 +27,7 @@ struct RemoteCases: Sendable {
     /// Call when ``node`` runs.
     func cases() async throws -> [Case] {
         let adder = try hub.process("remote", as: Adder.self)
-        // The registry of the other node has to arrive.
+        // Wait for the other node's registry.
         while hub.lookup("remote")?.host == nil { try await Task.sleep(for: .milliseconds(5)) }
         let kilobyte = [UInt8](repeating: 7, count: 1024)
         _ = try await adder.increment(by: 1)
@@ -58,7 +58,7 @@ struct RemoteCases: Sendable {
         Bar("remote tls 1k 32", .rate, .atLeast(0.5), of: "remote int 32"),
     ]
 
-    /// The hosting node: says its address.
+    /// Runs the hosting node and prints its address.
     static func host(certificates: String?) async throws {
         let node = Node(name: "b", tls: tls(certificates, "b"), logger: .quiet)
         let hub = try Hub("bench", on: node) { $0.processes = [Adder.self] }
@@ -77,7 +77,7 @@ struct RemoteCases: Sendable {
 }
 
 extension Logger {
-    /// The table is all that a run says.
+    /// Keeps log messages out of the results.
     static let quiet: Logger = {
         var logger = Logger(label: "benchmarks") { StreamLogHandler.standardError(label: $0) }
         logger.logLevel = .critical

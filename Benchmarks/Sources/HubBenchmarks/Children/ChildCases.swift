@@ -4,13 +4,13 @@ internal import Floors
 internal import Harness
 internal import ProcessHub
 
-/// What it costs to start a child on one node, to find it among many and to list them.
+/// Single-node cost of starting, looking up and listing children.
 enum ChildCases {
     private static let many = Crowd(round: 0, count: 100_000)
 
     /// - Parameters:
-    ///   - hub: of a node that runs, with few children.
-    ///   - full: another one, which is filled.
+    ///   - hub: a running hub with few children.
+    ///   - full: a second hub, which this method fills.
     static func cases(_ hub: Hub, full: Hub) async throws -> [Case] {
         let (skeleton, drivenByCaller) = (Skeleton(), DrivenByCaller())
         // One child of a hundred is tagged.
@@ -57,13 +57,13 @@ enum ChildCases {
     ]
 }
 
-/// Lookups of children in an order that no cache foresees.
+/// Looks up children in a cache-unfriendly order.
 struct Lookups: Sendable {
     let hub: Hub
     let ids: [ChildID]
 
     func run(_ threads: Int, for time: Duration) async throws -> Sample {
-        // A hundred a time, so that the harness's own loop does not count.
+        // Batches of 100 amortize the harness's overhead.
         var sample = try await Callers(threads).run(for: time) { [hub, ids] caller in
             var place = (caller &* 7_919 &+ Int(truncatingIfNeeded: Clocks.elapsed())) % ids.count
             for _ in 0..<100 {

@@ -5,7 +5,7 @@ internal import Harness
 internal import ProcessHub
 internal import Synchronization
 
-/// What it costs on nodes that are processes of their own.
+/// Benchmarks in which each node is a separate OS process.
 enum ClusterCases {
     private static let rounds = Atomic(0)
     private static func crowd(_ count: Int) -> Crowd {
@@ -19,7 +19,7 @@ enum ClusterCases {
                 let group = try Group(3)
                 group.warmUp(crowd(1_000))
                 let milliseconds = Int(time / .milliseconds(1))
-                // Without it the others would end here: nothing else speaks to them any more.
+                // Keep the group alive, or the other nodes would exit here.
                 let answer = withExtendedLifetime(group) { group.first.ask("single", "\(milliseconds)") }
                 return [.p50: Group.figure(answer), .p99: Group.figure(answer, 1)]
             },
@@ -30,7 +30,7 @@ enum ClusterCases {
         ]
     }
 
-    /// Takes minutes and gigabytes: only where it is asked for by its name.
+    /// Takes minutes and gigabytes, so it runs only when selected by name.
     static let large = [100_000, 1_000_000].flatMap { count in
         let last = Mutex<Large?>(nil)
         let name = "\(count) on three nodes"
@@ -49,20 +49,20 @@ enum ClusterCases {
     private struct Large {
         var agreed: UInt64
         var cpu: Double
-        /// Of all three nodes together, a child.
+        /// Bytes per child, summed over all three nodes.
         var bytes: Double
         var lookups: Double
         var killed: UInt64
     }
 
-    /// In one request on one node, while its processes are called from there and from another node.
+    /// Starts children in one request on one node, during local and remote calls.
     private static func many(_ count: Int) throws -> Sample {
         let group = try Group(2, caller: true)
         _ = group.first.ask("serve")
         let crowd = crowd(count)
         group.members[1].tell(["calls", "2500"])
         let answer = group.first.ask("many", "\(crowd.round)", "\(count)")
-        // The called node is to live until the last call is answered.
+        // Keep the called node alive until the last reply.
         let remote = withExtendedLifetime(group) { Group.figure(group.members[1].answer()) }
         return [
             .rate: Double(count) * 1e9 / Group.figure(answer), .p99: max(Group.figure(answer, 1), remote),
@@ -90,7 +90,7 @@ enum ClusterCases {
         return [.p50: Double(group.kill(crowd))]
     }
 
-    /// The memory of a child on the node that runs it, and what a second with all of them idle costs.
+    /// Memory per child on its host, and CPU time per idle second.
     private static func idle(_ count: Int) throws -> Sample {
         let group = try Group(1)
         let bytes = growth(of: group.first, by: count) { _ = group.first.ask("trickle", "\($0.round)", "\(count)") }
@@ -108,7 +108,7 @@ enum ClusterCases {
     }
 
     private static func growth(of node: OtherProcess, by count: Int, _ fill: (Crowd) -> Void) -> Double {
-        // What the first children need once and for all is not theirs.
+        // Exclude one-time allocations.
         let few = crowd(1_000)
         _ = node.ask("fill", "\(few.round)", "\(few.count)")
         let before = node.residentBytes()

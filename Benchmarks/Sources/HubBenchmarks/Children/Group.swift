@@ -4,7 +4,7 @@ internal import Foundation
 internal import Harness
 internal import ProcessHub
 
-/// Nodes that were made for one measurement, each a process of its own.
+/// A cluster for one measurement, with one OS process per node.
 struct Group: Sendable {
     let members: [OtherProcess]
     private let cluster: String
@@ -30,14 +30,13 @@ struct Group: Sendable {
 
     var first: OtherProcess { members[0] }
 
-    /// One more node comes.
     func join(_ name: String) throws -> OtherProcess {
         try OtherProcess(role: ["member", name, first.words[0], cluster, "1", "host"])
     }
 
-    /// Asks some and waits for all.
+    /// Sends a command to these nodes and waits for all replies.
     ///
-    /// - Returns: when the last of them was done.
+    /// - Returns: when the last one finished.
     @discardableResult
     func ask(_ asked: some Sequence<OtherProcess>, _ words: [String]) -> UInt64 {
         for member in asked { member.tell(words) }
@@ -49,7 +48,7 @@ struct Group: Sendable {
         answer.count > place + 1 ? Double(answer[place + 1]) ?? 0 : 0
     }
 
-    /// Starts and stops some, so that nothing is done for the first time while it is measured.
+    /// Starts and stops children to keep first-use costs out of the measurement.
     func warmUp(_ crowd: Crowd) {
         _ = start(crowd)
         _ = first.ask("stop", "\(crowd.round)", "\(crowd.count)")
@@ -68,9 +67,9 @@ struct Group: Sendable {
         return (results - start, agreed - start)
     }
 
-    /// Ends the last node without a word to anybody.
+    /// Kills the last node.
     ///
-    /// - Returns: the nanoseconds until all others knew each child on a node that is left.
+    /// - Returns: the nanoseconds until all other nodes see every child on a surviving node.
     func kill(_ crowd: Crowd) -> UInt64 {
         let start = Clocks.elapsed()
         members[members.count - 1].kill()

@@ -4,7 +4,7 @@ internal import Harness
 internal import ProcessHub
 internal import Synchronization
 
-/// A node that is a process of its own, made for one measurement: does what it is asked and says when it was done.
+/// A node in its own OS process that runs commands and reports when they finish.
 final class Member: Sendable {
     private let hub: Hub
     /// For calls that are made while the other hub is busy.
@@ -104,5 +104,5 @@ final class Member: Sendable {
     }
 }
 
-/// Not as many came back as were asked for.
+/// The number of results does not match the request.
 struct WrongCount: Error {}

@@ -6,11 +6,11 @@ internal import Harness
 internal import ProcessHub
 internal import Synchronization
 
-/// Counts, and takes its count along.
+/// A counter that hands over its state.
 distributed actor Cart: Handover {
     struct State: Codable {
         var count = 0
-        /// When it last gave its state away, and when it went on with it: all nodes share the machine's clock.
+        /// When the state was last handed over and restored. All nodes share the machine's clock.
         var sealed: UInt64 = 0
         var resumed: UInt64 = 0
     }
@@ -30,7 +30,7 @@ distributed actor Cart: Handover {
     func run() { state.resumed = Clocks.elapsed() }
 }
 
-/// Sixteen callers that add to carts, one call after the other, and what became of it.
+/// Sixteen callers that add to carts sequentially and record the results.
 final class Shoppers: Sendable {
     private static let callers = 16
 
@@ -44,7 +44,7 @@ final class Shoppers: Sendable {
     private let isOver = Atomic(false)
     private let books = Mutex<[Task<Book, Never>]>([])
 
-    /// Begins to call.
+    /// Starts the callers.
     init(_ crowd: Crowd, on hub: Hub) {
         self.hub = hub
         self.crowd = crowd
@@ -68,9 +68,9 @@ final class Shoppers: Sendable {
         return book
     }
 
-    /// Ends the calls and looks into the carts.
+    /// Stops the callers and checks the carts.
     ///
-    /// - Returns: the pause below which 99 of 100 moves stayed, moves a second, the calls that failed and those that are missing.
+    /// - Returns: the p99 move pause, moves per second, failed calls and lost calls.
     func close() async throws -> [Double] {
         isOver.store(true, ordering: .relaxed)
         var all = Book()
@@ -95,9 +95,9 @@ final class Shoppers: Sendable {
 }
 
 extension Hub {
-    /// Waits until no more children come to a node, or go from it.
+    /// Waits until children stop moving to or from a node.
     ///
-    /// - Returns: when the last of them did.
+    /// - Returns: the time of the last move.
     func settled(on node: NodeName, count: Int) async throws -> Double {
         var (last, since) = (-1, Clocks.elapsed())
         while true {
@@ -110,7 +110,7 @@ extension Hub {
     }
 }
 
-/// Nodes that come and go, while the processes that move are called.
+/// Nodes join and leave while the moving processes are called.
 enum MoveCases {
     private static let count = 10_000
 
@@ -137,7 +137,7 @@ enum MoveCases {
 
     /// - Parameters:
     ///   - left: 0 if the node is to be empty.
-    ///   - change: makes the node come or go, and gives what keeps it alive.
+    ///   - change: adds or removes the node, and returns a closure that keeps it alive.
     private static func measure(
         _ group: Group, _ node: String, left: Int = 1, _ change: () throws -> () -> Void
     ) throws -> Sample {

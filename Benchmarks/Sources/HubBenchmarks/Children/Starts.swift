@@ -5,7 +5,7 @@ internal import Harness
 internal import ProcessHub
 internal import Synchronization
 
-/// Children of one round of a measurement: ids of twelve bytes that no other round has, arguments of eight.
+/// The children of one round, with unique 12-byte ids and 8-byte arguments.
 struct Crowd: Sendable {
     let round: Int
     let count: Int
@@ -16,7 +16,7 @@ struct Crowd: Sendable {
         range.map { Child(Adder.self, id: id($0), .init(start: $0)) }
     }
 
-    /// Starts them, at most so many in one request.
+    /// Starts the children, at most `atOnce` per request.
     func start(on hub: Hub, atOnce: Int = .max) async throws {
         var next = 0
         while next < count {
@@ -27,8 +27,8 @@ struct Crowd: Sendable {
         }
     }
 
-    /// Waits until the hub's node knows of each where it runs, and that this is not a certain node. Each child is looked
-    /// up about once, so that waiting costs little.
+    /// Waits until the hub sees every child on a host other than `node`. Looks up each child about once, to keep the
+    /// overhead low.
     func untilKnown(to hub: Hub, without node: NodeName? = nil) async throws {
         for index in 0..<count {
             let id = id(index)
@@ -46,7 +46,7 @@ struct Crowd: Sendable {
 enum Single {
     private static let number = Atomic(0)
 
-    /// One after the other; each is stopped again, which is not counted.
+    /// Starts children sequentially. Stopping them is not timed.
     static func starts(on hub: Hub, for time: Duration) async throws -> Sample {
         var times: [UInt64] = []
         let end = ContinuousClock.now + time
@@ -64,7 +64,7 @@ enum Single {
 
 /// Calls one process every millisecond until it is told to end.
 struct Probe: Sendable {
-    /// Not a cancellation, which a call under way would end with.
+    /// Used instead of cancellation, which would fail a call in flight.
     private final class Ending: Sendable {
         let isAsked = Atomic(false)
     }

@@ -32,7 +32,7 @@ enum CodecCases {
 
 /// One value and what it costs each coder.
 private struct Shape: Sendable {
-    /// CPU nanoseconds of one encoding and decoding, from as many as fit into a time.
+    /// Mean CPU nanoseconds per round trip, measured over `time`.
     typealias Cost = @Sendable (_ time: Duration) throws -> Double
 
     let name: String
