@@ -9,8 +9,7 @@
 #   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; exits with 1 on failure
 #   dev/etcd.sh costs [CHILDREN]     times starts and failover, compared with a hub without an authority
 #
-# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary tests on etcd. Expect failures in tests that add
-# a node without the authority, or whose lost node only closes its connections and so keeps its lease.
+# TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary cluster tests with etcd as their authority, as CI does.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -96,7 +96,7 @@ enum Documented {
         // Doc: StateHandoff.swift
         let handoff = StateHandoff<Rooms>(on: node)
 
-        for await item in handoff.available {  // what others left, until this service is to end
+        for await item in handoff.available {  // ends when this service shuts down
             rooms.merge(item.data)
             try await item.complete()
         }

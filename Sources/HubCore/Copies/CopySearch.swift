@@ -39,10 +39,19 @@ package struct CopySearch: Hashable, Sendable {
         unheard.formIntersection(members)
     }
 
-    /// Whether the newest state may be on silent members alone, so that starting the child could overwrite it.
+    /// Whether the newest state of a sleeping child may be only on disks that cannot be read now.
     ///
-    /// - Parameter isReplicated: every stored state is believed to be on two current members.
-    package func isInconclusive(isReplicated: Bool) -> Bool { silent > (isReplicated || latest != nil ? 1 : 0) }
+    /// - Parameters:
+    ///   - isOwnDiskSilent: this node's store failed.
+    ///   - lost: how many members were lost so recently that their states have no new copies yet.
+    ///   - isReplicated: every stored state is believed to be on two current members.
+    package func mayMissSleeper(isOwnDiskSilent: Bool, lost: Int, isReplicated: Bool) -> Bool {
+        let disks = silent + (isOwnDiskSilent ? 1 : 0)
+        return disks + lost > 1 || (disks == 1 && !isReplicated)
+    }
+
+    /// The same for a child that was running, whose copies were kept up to date.
+    package var mayMissState: Bool { silent > (latest == nil ? 0 : 1) }
 
     /// Stops waiting for all remaining members.
     package mutating func giveUp() {

@@ -58,7 +58,7 @@ extension Hosting {
         let slot = child.slot.slot
         hub.registry.removeCopy(of: slot)
         hub.registry.unpin(slot)
-        release(hub.registry.id(of: slot), under: child.epoch, &hub)
+        release(hub.registry.id(of: slot), under: max(child.epoch, child.claimed), &hub)
     }
 
     /// - Parameter sleeps: whether the instance ended because it was idle.

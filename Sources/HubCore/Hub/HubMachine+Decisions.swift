@@ -299,9 +299,7 @@ extension HubMachine {
             return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-        var name = request.work.isUndo ? undone : request.operation
-        // The start may have woken the child, and a stop would erase its state.
-        if request.work.isUndo, hub.registry.child(of: slot)?.idle != nil { name = DesiredChild.sleep }
+        let name = request.work.isUndo ? undone : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
         let wished = hub.registry.wish(
             .stopped, since: since, for: item.child, origin: name, at: hub.now, into: &hub.step.actions)

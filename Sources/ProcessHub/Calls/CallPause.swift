@@ -23,6 +23,7 @@ final class CallPause: Sendable {
         var isOn = false
         /// A call started the hold, and the node has not confirmed the pause yet.
         var isPresumed = false
+        var isResting = false
         /// Calls from the wire, in the order they arrived.
         var calls: [ObjectIdentifier: Kept] = [:]
         /// Callers of this node, each in its own task.
@@ -71,15 +72,23 @@ final class CallPause: Sendable {
     ///
     /// - Returns: whether an unconfirmed hold should be released.
     func pulse() -> Bool {
-        lastPulse.store(Clock.coarseNanoseconds(), ordering: .relaxed)
-        return flag.load(ordering: .relaxed) && state.withLock { $0.isPresumed }
+        state.withLock { state in
+            // A last tick may still be running when the node stops.
+            if !state.isResting { lastPulse.store(Clock.coarseNanoseconds(), ordering: .relaxed) }
+            return flag.load(ordering: .relaxed) && state.isPresumed
+        }
     }
 
     /// Simulates a node that has not ticked since boot.
     func forgetPulse() { lastPulse.store(0, ordering: .relaxed) }
 
     /// Disables pause detection when ticks stop.
-    func rest() { lastPulse.store(.max, ordering: .relaxed) }
+    func rest() {
+        state.withLock { state in
+            state.isResting = true
+            lastPulse.store(.max, ordering: .relaxed)
+        }
+    }
 
     /// Like `isOn`, but never starts a hold.
     var hasBegun: Bool { flag.load(ordering: .relaxed) }

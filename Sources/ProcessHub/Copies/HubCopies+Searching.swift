@@ -20,7 +20,8 @@ extension HubCopies {
         }
         if let plan {
             // Each wake is a new start, so an on-demand child accepts states from earlier starts.
-            let found = await search(child, since: order.child.idle == nil ? order.since : .zero)
+            let found = await search(
+                child, since: order.child.idle == nil ? order.since : .zero, isWaking: order.cause == .start)
             left.copy = found.best
             left.isUnbroken = found.isComplete && plan.isSynchronous
             if let epoch = found.best?.state.gate.epoch, epoch > order.epoch {
@@ -52,7 +53,9 @@ extension HubCopies {
     /// Looks for the newest state of a child.
     ///
     /// - Returns: `fault` says why the child must not start with what was found.
-    func search(_ child: ChildID, since: Stamp) async -> (best: FoundCopy?, isComplete: Bool, fault: String?) {
+    func search(
+        _ child: ChildID, since: Stamp, isWaking: Bool
+    ) async -> (best: FoundCopy?, isComplete: Bool, fault: String?) {
         var stored: FoundCopy?
         var fault: String?
         do {
@@ -61,8 +64,12 @@ extension HubCopies {
             fault = "its store cannot be read: \(error)"
         }
         let found = await search(child, since: since, stored: stored)
-        if let repair, found.isInconclusive(isReplicated: repair.isSettled) {
-            return (nil, false, "members that may have its state do not answer")
+        if let repair {
+            let mayMissSleeper = found.mayMissSleeper(
+                isOwnDiskSilent: fault != nil, lost: repair.recentlyLost, isReplicated: repair.isSettled)
+            if isWaking ? mayMissSleeper && storage?.hasSleepers == true : found.mayMissState {
+                return (nil, false, fault ?? "members that may have its state are not responding")
+            }
         }
         return (found.best, found.isComplete && fault == nil, found.best == nil ? fault : nil)
     }

@@ -68,7 +68,7 @@ extension HubCopies {
     /// - Throws: ``HubError`` if the store cannot be read or members do not respond.
     func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
         guard storage != nil else { return nil }
-        let found = await search(child, since: .zero)
+        let found = await search(child, since: .zero, isWaking: true)
         if let fault = found.fault { throw HubError(.notStored, "\(child): \(fault)", outcome: .notExecuted) }
         return found.best?.child
     }

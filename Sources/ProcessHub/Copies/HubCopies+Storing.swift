@@ -51,8 +51,8 @@ extension HubCopies {
             guard kind != nil || storage.hasSleepers,
                 kind.flatMap(calls.kinds.plan(of:)).map({ $0.handover != nil }) ?? true
             else { continue }
-            // A shared store needs only one writer.
-            if !storage.isShared || stamp.incarnation == calls.incarnation || isAsked() {
+            // One node is enough for a shared store, unless a call on this node could wake the child before that write.
+            if !storage.isShared || storage.hasSleepers || stamp.incarnation == calls.incarnation || isAsked() {
                 storage.erase(row.child, at: stamp)
             }
         }

@@ -142,8 +142,8 @@ extension HubCopies {
         }
         // A new incarnation has none of the copies that its predecessor held.
         for node in strangers { linked(node, isNew: true) }
+        repair?.see(view)
         for search in over { search.open() }
-        repair?.see(view.members)
         if view[own]?.service == .inService { storage?.remember(members: view.members.map(\.name)) }
         for change in changes where tellsMembers {
             let later = change.advanced(by: .milliseconds(10))

@@ -324,7 +324,9 @@ extension HubRuntime {
             return start(children, options, as: record)
         }
         return prepare(record, within: options.deadline) {
-            try await self.sleepers(among: record.children)
+            // A rollback stops what this operation started, so another one must wake the children that it keeps.
+            if options.onFailure == .rollBack, options.existing == .keep { try await self.wake(record.children) }
+            return try await self.sleepers(among: record.children)
         } then: { sleepers, time in
             var (children, options, taken) = (children, options, [Int: ChildFailure]())
             options.deadline = time

@@ -50,7 +50,7 @@ extension Instances {
         guard let copies = instance.copies, instance.isQuiet, let state = try? await restingState(of: instance) else {
             return false
         }
-        copies.took(state)
+        copies.took(state, isLast: true)
         let isHeld = Promise<Bool>()
         copies.afterHeld { loss in isHeld.fulfill(loss == nil) }
         let isLate: @Sendable () -> Void = { isHeld.fulfill(false) }

@@ -23,6 +23,8 @@ final class StoreRepair: Sendable {
 
     private struct State {
         var members: [Member] = []
+        /// When members disappeared without handing over their states.
+        var lost: [NodeName: Instant] = [:]
         var requests: [UInt64: Request] = [:]
         /// Random, so that a reply to an earlier hub of this node matches nothing.
         var lastRequest = UInt64.random(in: 0..<(1 << 62))
@@ -58,9 +60,21 @@ final class StoreRepair: Sendable {
     /// Whether a pass has been completed since the members last changed.
     var isSettled: Bool { state.withLock { $0.isSettled } }
 
-    func see(_ members: [Member]) {
+    /// How many members disappeared without draining and may still come back.
+    var recentlyLost: Int {
+        let now = Clock.elapsed()
+        return state.withLock { $0.lost.values.count { $0.duration(to: now) < delay } }
+    }
+
+    func see(_ view: MemberView) {
+        let members = view.members
+        let (now, present) = (Clock.elapsed(), Set(members.map(\.name)))
         let (outdated, lost) = state.withLock { state -> (Task<Void, Never>?, [Request]) in
             let before = state.staying.map(\.incarnation)
+            for member in state.staying where view.departure(of: member.name, member.incarnation) != .left {
+                state.lost[member.name] = now
+            }
+            state.lost = state.lost.filter { !present.contains($0.key) && $0.value.duration(to: now) < delay }
             state.members = members
             guard state.staying.map(\.incarnation) != before, !state.isOver else { return (nil, []) }
             state.isSettled = false

@@ -110,7 +110,7 @@ final class StoreWriter: Sendable {
     /// Calls `done` once all records queued so far are written, or with the reason if a write fails.
     func afterWrites(_ done: @escaping @Sendable (String?) -> Void) {
         let isIdle = state.withLock { state in
-            if !state.isWriting { return true }
+            if state.unsaved == 0 { return true }
             state.flushes.append(Flush(number: state.last, done: done))
             return false
         }

@@ -112,8 +112,10 @@ final class CopyFlow: Sendable {
         update { $0.turnEnded(version) }
     }
 
-    /// - Parameter handed: the snapshot; `nil` if the process could not be paused.
-    func took(_ handed: HandedState?) {
+    /// - Parameters:
+    ///   - handed: `nil` if no snapshot could be taken.
+    ///   - isLast: the instance is ending. Earlier snapshots stop counting as held: `run()` changes state without a turn.
+    func took(_ handed: HandedState?, isLast: Bool = false) {
         let now = Clock.elapsed()
         state.withLock { state in
             guard let handed else {
@@ -122,6 +124,7 @@ final class CopyFlow: Sendable {
             }
             let last = state.latest?.state
             let isNews = handed.bytes != last?.bytes || handed.gate.epoch != last?.gate.epoch
+            if isLast, !kind.hasNoBody { state.source?.renewed() }
             guard let number = state.source?.took(handed.gate.version, isNews: isNews, at: now) else { return }
             state.latest = FoundCopy(state: handed, number: number, child: state.sleeper)
         }

@@ -26,7 +26,7 @@ struct SleeperTests {
     /// Leaves a meter asleep at 7 under each id.
     private func putToSleep(_ ids: [ChildID], in hub: Hub) async throws {
         for id in ids {
-            _ = try await hub.process(id, as: Meter.self, orStart: .init(), idle: .milliseconds(300)).add(7)
+            _ = try await hub.process(id, as: Meter.self, orStart: .init(), idle: .seconds(1)).add(7)
         }
         try await eventually { !ids.contains(where: hub.runtime.isKnown) }
     }
