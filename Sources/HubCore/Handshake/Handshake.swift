@@ -56,6 +56,11 @@ package struct Handshake: Hashable, Sendable {
     /// The port advertised to the peer, or 0 if this node does not listen.
     package var ownPort: UInt16 { identity.port }
 
+    /// Updates the incarnation before the dialer's hello is sent. The node may have renewed while the dial was pending.
+    package mutating func become(_ incarnation: Incarnation) {
+        if state == .silent { identity.incarnation = incarnation }
+    }
+
     /// Call when the connection, including any TLS, is established. `certificateNames` are the peer's.
     ///
     /// - Returns: a reason to reject the connection, if any. The dialer sends nothing to the wrong listener.

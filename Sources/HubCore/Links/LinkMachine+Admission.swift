@@ -68,6 +68,7 @@ extension LinkMachine {
         guard let link = links[id], link.isUp, let peer = link.node else { return }
         for other in peers[peer]?.links ?? [] where links[other]?.incarnation == link.incarnation {
             links[other]?.incarnation = incarnation
+            links[other]?.formerIncarnation = link.incarnation
         }
     }
 }
@@ -111,7 +112,7 @@ extension LinkMachine {
         let others = mainLinks(of: peer).filter { $0.id != id }
         if others.contains(where: { $0.state == .closing && $0.wasUp }) { return [] }
         if let rival = others.first(where: { $0.isUp && $0.incarnation != link.incarnation }) {
-            return challenge(rival.id, at: now)
+            return rival.formerIncarnation == link.incarnation ? [refuse(id, .duplicate)] : challenge(rival.id, at: now)
         }
         return id.isDialed ? decideDialed(link, peer, others, at: now) : decideAccepted(link, peer, others)
     }

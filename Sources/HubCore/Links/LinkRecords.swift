@@ -24,6 +24,8 @@ struct LinkRecord: Hashable {
     var node: NodeName?
     /// Known once there was a hello.
     var incarnation: Incarnation?
+    /// The peer's incarnation before its last announcement. A hello that was already in transit still carries it.
+    var formerIncarnation: Incarnation?
     /// The generation that the dialer claimed. All connections of a lower generation are dead.
     var claimed: UInt64 = 0
     /// The agreed generation, once the listener has answered.

@@ -33,6 +33,8 @@ struct MemberRecord: Hashable {
     /// What the view will show once this was unchanged for the settle time.
     var target: Member?
     var unsettledSince: Instant?
+    /// How long the view may keep a dead incarnation while the node, still connected, rejoins under a new one.
+    var renewalDeadline: Instant?
     /// How many lives of it were members, and when it lately came back under another incarnation.
     var admissions = 0
     var returns: [Instant] = []
@@ -72,6 +74,11 @@ struct MemberRecord: Hashable {
 
     var isGone: Bool {
         if case .gone = stage { true } else { false }
+    }
+
+    /// Whether only other nodes lost contact with this member, as the other side of a healed partition did.
+    func seemsAlive(despite epitaph: Rumour) -> Bool {
+        isLinked && !isSuspected && (epitaph == .dead(life, .silence) || epitaph == .dead(life, .restarted))
     }
 
     struct EndedLink: Hashable {

@@ -38,6 +38,10 @@ extension Membership {
         records[name]?.stage = .gone(state)
         records[name]?.claim = nil
         records[name]?.dialed = nil
+        if record.isPresent {
+            let isRenewing = isSucceeded || record.seemsAlive(despite: epitaph)
+            records[name]?.renewalDeadline = isRenewing ? now.advanced(by: settings.renewalTime) : nil
+        }
         isRosterDirty = true
         if record.isPresent {
             ring.remove(name)

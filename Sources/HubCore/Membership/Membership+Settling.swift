@@ -42,8 +42,21 @@ extension Membership {
             settling.removeFirst()
             guard let since = records[first.name]?.unsettledSince, since.advanced(by: settings.settleTime) <= now
             else { continue }
-            settle(first.name)
+            if isRenewing(first.name) {
+                settling.append(Settling(due: now.advanced(by: settings.settleTime), name: first.name))
+            } else {
+                settle(first.name)
+            }
         }
+    }
+
+    /// Whether to wait for a member's next incarnation, so that the view replaces the old one in a single step.
+    ///
+    /// When a partition heals, each side has declared the other dead, so all nodes renew at once (S15). A gap between
+    /// the two incarnations would cost the majority its quorum.
+    private func isRenewing(_ name: NodeName) -> Bool {
+        guard let record = records[name], let deadline = record.renewalDeadline else { return false }
+        return record.target == nil && record.link != nil && now < deadline
     }
 
     private mutating func settle(_ name: NodeName) {

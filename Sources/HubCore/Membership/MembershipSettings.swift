@@ -59,4 +59,7 @@ package struct MembershipSettings: Hashable, Sendable {
 
     /// A gap between two ticks that is longer means that this node was stopped: others may have declared it dead.
     package var pauseTime: Duration { suspicionMinimum }
+
+    /// How long the view waits for the next incarnation of a member that was declared dead but is still connected.
+    var renewalTime: Duration { settleTime * 3 }
 }

@@ -174,6 +174,7 @@ extension World {
         switch action {
         case .dial, .missed: break
         case .greet(_, let generation):
+            self[wire]?.handshake?.become(node.incarnation)
             guard let hello = self[wire]?.handshake?.greet(generation: generation) else { return }
             send(.hello, wire) { (writer) throws(WireFault) in try hello.encode(into: &writer) }
         case .answer(_, let generation):

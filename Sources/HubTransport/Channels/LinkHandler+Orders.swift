@@ -18,7 +18,8 @@ extension LinkHandler {
     }
 
     /// Dialer: sends the hello.
-    func greet(generation: UInt64) {
+    func greet(as incarnation: Incarnation, generation: UInt64) {
+        handshake.become(incarnation)
         guard phase == .greeting, let hello = handshake.greet(generation: generation) else { return }
         write(hello)
     }

@@ -96,7 +96,8 @@ final class LinkDriver: Sendable {
     private func perform(_ action: LinkAction) {
         switch action {
         case .dial(let id, let address, let expected, let lane): dial(id, address, expecting: expected, lane)
-        case .greet(let id, let generation): order(id) { $0.greet(generation: generation) }
+        case .greet(let id, let generation):
+            order(id) { $0.greet(as: self.identity.withLock { $0.incarnation }, generation: generation) }
         case .answer(let id, let generation): order(id) { $0.answer(generation: generation) }
         case .admit(let id): order(id) { $0.admit() }
         case .refuse(let id, let reason): order(id) { $0.end(.refused(reason), telling: reason) }
@@ -169,6 +170,7 @@ extension LinkDriver: LinkHost {
     }
 
     func closed(_ id: LinkID, _ remote: RemoteEnd, _ loss: LinkLoss, wasUp: Bool) {
+        let loss = isNameHeldByThisNode(loss) ? .duplicate : loss
         loop.execute {
             self.state.value.handles[id] = nil
             // Both the dial attempt and its channel report the close.
@@ -178,6 +180,12 @@ extension LinkDriver: LinkHost {
             self.handle { machine, now in machine.closed(id, at: now) }
             if let dialed { self.receiver.dialFailed(dialed.address, expecting: dialed.node, loss) }
         }
+    }
+
+    /// Whether a peer that is connected to this node says that the name is taken. Then the hello raced with a renewal.
+    private func isNameHeldByThisNode(_ loss: LinkLoss) -> Bool {
+        guard case .refusedByPeer(let refusal) = loss, refusal.reason == .nameTaken else { return false }
+        return refusal.node.flatMap(table.connection(to:)) != nil
     }
 
     private func tell(_ event: TransportEvent, of remote: RemoteEnd) {

@@ -13,6 +13,7 @@ internal import Synchronization
 final class CallDriver: Sendable {
     let name: NodeName
     private let life: Atomic<UInt64>
+    private let renewedAt = Mutex<Instant?>(nil)
     let kinds: Kinds
     let table = ReadTable()
     let codec: Codec
@@ -83,6 +84,12 @@ final class CallDriver: Sendable {
     func become(_ incarnation: Incarnation) {
         life.store(incarnation.rawValue, ordering: .relaxed)
         clock.withLock { $0.become(incarnation) }
+        renewedAt.withLock { $0 = Clock.elapsed() }
+    }
+
+    /// Whether the node has just taken a new incarnation, as it does when a partition heals.
+    func isRejoining(at now: Instant) -> Bool {
+        renewedAt.withLock { $0.map { now < $0.advanced(by: Limits.rejoinTime) } ?? false }
     }
 
     func mintEpoch() -> Epoch {

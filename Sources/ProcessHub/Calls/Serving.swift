@@ -108,6 +108,9 @@ extension CallDriver {
             reply(call, Answer(stored), epoch)
         case .redirectHere:
             answer(call, .refusal(.redirect(Route(node: name, epoch: epoch))), epoch)
+        case .refuse(.partitioned) where call.instance.owner.tenure == nil && isRejoining(at: now):
+            // The process is about to resume under a new epoch, here or elsewhere. Make the caller wait for that.
+            refuse(call, .notHere, epoch)
         case .refuse(let refusal):
             // The read table decides whether the process will run again.
             refuse(call, refusal == .stopped ? .notHere : refusal, epoch)

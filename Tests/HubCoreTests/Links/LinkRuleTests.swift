@@ -216,6 +216,16 @@ struct LinkRuleTests {
         #expect(machine.closed(old, at: later).first == .answer(new, generation: 2))
     }
 
+    @Test("a hello that arrives after its sender announced a new incarnation is a duplicate, not a name clash")
+    func staleHello() {
+        var machine = machine()
+        let old = accept(&machine, 1, greeting("b", incarnation: 2))
+        machine.announced(old, Incarnation(rawValue: 3))
+        let new = LinkID(isDialed: false, number: 2)
+        _ = machine.accepted(new)
+        #expect(machine.offered(new, greeting("b", incarnation: 2), from: nil, at: start) == [.refuse(new, .duplicate)])
+    }
+
     @Test("a peer that announced its new incarnation is no newcomer")
     func announced() {
         var machine = machine()

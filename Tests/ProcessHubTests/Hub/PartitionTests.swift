@@ -89,6 +89,34 @@ struct PartitionTests {
         }
     }
 
+    @Test("a call to a suspended process waits while its node rejoins after a partition")
+    func rejoining() async throws {
+        let cut = Switched.Cut()
+        try await Cluster.run(2) {
+            $0.processes = [Ticking.self]
+            $0.partition = Switched(cut: cut)
+        } body: { cluster in
+            let (hub, caller, host) = (cluster.hubs[0], cluster.nodes[0], cluster.nodes[1])
+            let ticking = try await hub.start(Ticking.self, id: "t")
+            try await hub.move("t", to: "b")
+            cut.members.withLock { $0 = ["b"] }
+            hub.resetClusterSize()
+            try await eventually { await failure { _ = try await ticking.call() }?.code == .partitioned }
+
+            let old = host.calls.incarnation
+            let news = MembershipMessage(
+                sender: .init(refutation: 0, standing: .serving, digest: 0), body: .news,
+                rumours: [.dead(Life("b", old), .silence)])
+            host.membership.withLock { $0 }?.post(.received(.membership(news), from: "a", caller.calls.incarnation))
+            try await eventually { host.calls.isRejoining(at: Clock.elapsed()) }
+            async let answer = withDeadline(.seconds(30)) { try await ticking.call() }
+            try await eventually { caller.calls.waiting.hasCallersOfProcesses }
+            cut.members.withLock { $0 = [] }
+            cluster.hubs[1].resetClusterSize()
+            _ = try await answer
+        }
+    }
+
     @Test("the state of a rival is merged, whatever its size", arguments: [10, 100_000])
     func rival(length: Int) async throws {
         try await Cluster.run(2) {
