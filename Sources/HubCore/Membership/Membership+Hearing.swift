@@ -42,7 +42,7 @@ extension Membership {
         switch body {
         case .news, .unknown: break
         case .probe(let number): send(.answer(number: number), to: name)
-        case .answer(let number): answered(number, by: life)
+        case .answer(let number): answered(number, by: life, clock: message.sender.wallMilliseconds)
         case .ask(let number, let subject): relay(number, subject, for: name)
         case .reached(let number): reached(number)
         case .missed(let number): missed(number)

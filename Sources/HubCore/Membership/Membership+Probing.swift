@@ -111,14 +111,23 @@ extension Membership {
         send(.probe(number: pending.number), to: subject.name)
     }
 
-    mutating func answered(_ number: UInt64, by life: Life) {
+    mutating func answered(_ number: UInt64, by life: Life, clock: UInt64?) {
         guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.life == life }) else { return }
         let pending = pendingProbes.remove(at: index)
+        // A delayed reply would look like a clock that is behind.
+        if let clock, let timeout = pending.directUntil, now <= timeout { checkClock(clock, of: life.name) }
         if case .relay(let origin, let number) = pending.purpose {
             send(.reached(number: number), to: origin)
         } else {
             succeeded(pending)
         }
+    }
+
+    private mutating func checkClock(_ wallMilliseconds: UInt64, of peer: NodeName) {
+        let skew = Duration.milliseconds(Int64(clamping: wallMilliseconds) - Int64(clamping: now.wallMilliseconds))
+        guard max(skew, .zero - skew) > Limits.clockSkewWarning, nextClockWarning <= now else { return }
+        nextClockWarning = now.advanced(by: Limits.clockWarningInterval)
+        actions.append(.note(.clockSkew(peer, skew)))
     }
 
     mutating func reached(_ number: UInt64) {

@@ -5,7 +5,10 @@
 
 extension Membership {
     mutating func send(_ body: MembershipMessage.Body, to name: NodeName) {
-        let sender = MembershipMessage.Sender(refutation: own.refutation, standing: standing, digest: digest)
+        var sender = MembershipMessage.Sender(refutation: own.refutation, standing: standing, digest: digest)
+        if case .answer(let number) = body, number.isMultiple(of: Limits.probesPerClockCheck) {
+            sender.wallMilliseconds = now.wallMilliseconds
+        }
         actions.append(.send(MembershipMessage(sender: sender, body: body, rumours: rumours(for: name)), to: name))
     }
 

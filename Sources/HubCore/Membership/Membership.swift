@@ -42,6 +42,7 @@ package struct Membership: Hashable, Sendable {
     var nextProbe = Instant.distantFuture
     /// How slow this node finds itself, from 0: it takes this many times longer, plus one, before it accuses.
     var localHealth = 0
+    var nextClockWarning = Instant.zero
 
     // Who needs attention; looked through in each sweep.
     var suspects: [NodeName] = []

@@ -20,6 +20,8 @@ package struct MembershipMessage: Hashable, Sendable {
         package var standing: Standing
         /// Over all members that the sender knows; equal when two nodes know the same.
         package var digest: UInt64
+        /// The sender's wall clock. Only some probe replies carry it, and older versions never send it.
+        package var wallMilliseconds: UInt64?
 
         package init(refutation: UInt64, standing: Standing, digest: UInt64) {
             self.refutation = refutation

@@ -51,6 +51,8 @@ package enum MembershipNote: Hashable, Sendable {
     /// Two living nodes claim one name.
     case nameClash(NodeName, Incarnation, Incarnation)
     case alone
+    /// The peer's wall clock is ahead of this node's by this much, or behind if it is negative.
+    case clockSkew(NodeName, Duration)
 
     package enum DeathCause: UInt8, Hashable, Sendable, CaseIterable {
         case silence = 0

@@ -352,6 +352,11 @@ package enum Limits {
     package static let flapsPerMinute = 3
     package static let dampingMinimum: Duration = .seconds(5)
     package static let dampingMaximum: Duration = .seconds(300)
+    /// One probe reply in this many carries the wall clock. A prime, so that the check rotates among the probed peers.
+    package static let probesPerClockCheck: UInt64 = 17
+    /// A node warns when a peer's wall clock differs from its own by more than this.
+    package static let clockSkewWarning: Duration = .seconds(5)
+    package static let clockWarningInterval: Duration = .seconds(60)
     /// Dead incarnations that are remembered, so that a late rumour cannot revive them.
     package static let deadRemembered = 4_096
     /// Previous incarnations of itself that a node remembers.

@@ -55,7 +55,7 @@ extension NodeEffect {
 
 extension MembershipNote {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case joined, suspected, cleared, died, wentAway, draining, damped, paused, renewed, nameClash, alone
+        case joined, suspected, cleared, died, wentAway, draining, damped, paused, renewed, nameClash, alone, clockSkew
     }
 
     package var kind: Kind {
@@ -71,6 +71,7 @@ extension MembershipNote {
         case .renewed: .renewed
         case .nameClash: .nameClash
         case .alone: .alone
+        case .clockSkew: .clockSkew
         }
     }
 }

@@ -117,7 +117,7 @@ extension TraceBytes {
             traced(node, incarnation)
             u8(cause.rawValue)
         case .draining(let node): text(node.rawValue)
-        case .damped(let node, let span):
+        case .damped(let node, let span), .clockSkew(let node, let span):
             text(node.rawValue)
             u64(UInt64(bitPattern: span.wholeNanoseconds))
         case .paused(let span): u64(UInt64(bitPattern: span.wholeNanoseconds))

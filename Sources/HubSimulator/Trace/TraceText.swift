@@ -121,6 +121,7 @@ extension MembershipNote {
         case .damped(let node, let span): "damped \(node) for \(span.wholeNanoseconds) ns"
         case .paused(let span): "paused for \(span.wholeNanoseconds) ns"
         case .renewed(let old, let new): "renewed from \(old) to \(new)"
+        case .clockSkew(let node, let skew): "clock skew: \(node) \(skew)"
         case .nameClash(let node, let one, let other): "name clash: \(node) \(one) \(other)"
         case .alone: "alone"
         }

@@ -3,6 +3,8 @@
 package import HubCore
 
 extension MembershipMessage {
+    private static var wallClockTag: UInt64 { 2 }
+
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
             writer.varint(sender.refutation)
@@ -13,6 +15,10 @@ extension MembershipMessage {
             for rumour in rumours {
                 try writer.fields { writer throws(WireFault) in try rumour.encode(into: &writer) }
             }
+            if let clock = sender.wallMilliseconds {
+                writer.varint(Self.wallClockTag)
+                try writer.fields { $0.varint(clock) }
+            }
         }
     }
 
@@ -21,7 +27,7 @@ extension MembershipMessage {
         let refutation = try fields.varint()
         // Treat an unknown standing from a newer version as not serving.
         let standing = Standing(rawValue: try fields.u8()) ?? .joining
-        let sender = Sender(refutation: refutation, standing: standing, digest: try fields.u64())
+        var sender = Sender(refutation: refutation, standing: standing, digest: try fields.u64())
         var inner = try fields.fields()
         let body = try Body(from: &inner)
         var rumours: [Rumour] = []
@@ -29,7 +35,11 @@ extension MembershipMessage {
             var inner = try fields.fields()
             if let rumour = try Rumour.read(from: &inner) { rumours.append(rumour) }
         }
-        try fields.skipExtensionFields()
+        while !fields.isAtEnd {
+            let tag = try fields.varint()
+            var field = try fields.fields()
+            if tag == Self.wallClockTag { sender.wallMilliseconds = try field.varint() }
+        }
         self.init(sender: sender, body: body, rumours: rumours)
     }
 }

@@ -89,4 +89,5 @@ private final class WordCounters: Sendable {
 enum MembershipWord: String, CaseIterable {
     case joined, suspected, cleared, died, left, draining, damped, paused, renewed, alone
     case nameClash = "name-clash"
+    case clockSkew = "clock-skew"
 }

@@ -36,6 +36,7 @@ extension MembershipNote: CustomStringConvertible {
         case .renewed: .renewed
         case .nameClash: .nameClash
         case .alone: .alone
+        case .clockSkew: .clockSkew
         }
     }
 
@@ -43,7 +44,7 @@ extension MembershipNote: CustomStringConvertible {
     var isGrave: Bool {
         switch self {
         case .joined, .cleared, .wentAway, .draining, .alone: false
-        case .suspected, .died, .damped, .paused, .renewed, .nameClash: true
+        case .suspected, .died, .damped, .paused, .renewed, .nameClash, .clockSkew: true
         }
     }
 
@@ -63,6 +64,9 @@ extension MembershipNote: CustomStringConvertible {
         case .nameClash(let node, let one, let other):
             "two living nodes claim the name \(Escaped(node.rawValue)): incarnations \(one) and \(other)"
         case .alone: "no other node serves yet: this one begins"
+        case .clockSkew(let node, let skew):
+            "the wall clock of \(Escaped(node.rawValue)) is about \(skew.components.seconds.magnitude) s "
+                + "\(skew < .zero ? "behind" : "ahead of") this node's; check time synchronization on both"
         }
     }
 }

@@ -12,6 +12,7 @@ struct Town {
         var stoppedUntil = Instant.zero
         /// Each event is handled this much later.
         var delay: Duration = .zero
+        var wallMillisecondsAhead: UInt64 = 0
         var view: MemberView?
         var views: [MemberView] = []
         var roster: Roster?
@@ -225,6 +226,8 @@ extension Town {
 
     private mutating func handle(_ event: NodeEvent, at name: NodeName) {
         var effects: [NodeEffect] = []
+        var now = now
+        now.wallMilliseconds += houses[name]?.wallMillisecondsAhead ?? 0
         houses[name]?.machine.handle(event, at: now, into: &effects)
         for effect in effects { perform(effect, of: name) }
         plan(name)

@@ -43,6 +43,16 @@ import Testing
         #expect(try greet.isDecoded(from: Self.prefixed([0] + Self.prefixed(longer))))
     }
 
+    @Test("the wall clock is an extension field, which older versions skip (S18)")
+    func wallClock() throws {
+        var message = MembershipMessage(sender: .init(refutation: 0, standing: .serving, digest: 0), body: .news)
+        let plain = try Self.content(Self.content(NodeMessage.membership(message).encoded, dropping: 1))
+        message.sender.wallMilliseconds = 300
+        let bytes = try NodeMessage.membership(message).encoded
+        #expect(bytes == Self.prefixed([0] + Self.prefixed(plain + [2, 2, 0xAC, 0x02])))
+        #expect(try NodeMessage.membership(message).isDecoded(from: bytes))
+    }
+
     @Test("flags of a statement that only a newer version knows are skipped (S18)")
     func unknownFlags() throws {
         let statement = NodeMessageSample.bare
