@@ -1,30 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How a connection ended, as far as it says something about the peer.
+/// How a connection ended, as evidence about the peer.
 package enum LinkEnd: UInt8, Hashable, Sendable, CaseIterable {
-    /// The peer's end closed it without a word: its process most likely ended.
+    /// The peer closed it without a goodbye, so its OS process probably exited.
     case closed = 0
     /// The peer said goodbye.
     case goodbye = 1
-    /// Nothing was heard for too long.
+    /// The heartbeat timed out.
     case silent = 2
-    /// This node closed it, or it was replaced; nothing follows for the peer.
+    /// This node closed or replaced it, which implies nothing about the peer.
     case ours = 3
-    /// It broke.
+    /// An I/O error occurred.
     case broken = 4
 }
 
-/// Why dialing an address led to nobody.
+/// Why a dial failed.
 package enum DialFault: Hashable, Sendable {
     /// Nothing listens there.
     case refused
-    /// No answer, or no way there.
+    /// The dial timed out or found no route.
     case unreachable
-    /// It is this very node.
+    /// The address is this node's own.
     case ownAddress
-    /// Somebody is there and does not admit this node: another cluster, not trusted, no common version, another name than
-    /// was meant, or this node's own.
+    /// The handshake failed: wrong cluster, untrusted certificate, incompatible version, or the peer has an unexpected
+    /// name or this node's name.
     case turnedAway
-    /// Somebody there says that another node has this node's name, and is connected.
+    /// The peer is connected to another node with this node's name.
     case nameTaken
 }

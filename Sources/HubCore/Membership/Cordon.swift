@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node that stays a member takes, and keeps.
+/// Whether a member accepts and keeps children.
 package enum Cordon: UInt8, Hashable, Sendable, CaseIterable {
     case open = 0
-    /// It takes nothing new.
+    /// The node accepts no new children.
     case closed = 1
-    /// What it has moves off too.
+    /// The node also moves its children away.
     case emptied = 2
 }

@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// The lives that ended, so that no late rumour brings one back (S15). Bounded: the oldest are forgotten first.
+/// Tombstones of ended incarnations, so that stale gossip cannot revive one (S15). The oldest are evicted first.
 struct EndedLives: Hashable {
     private var epitaphs: [Life: Rumour] = [:]
     private var order: Deque<Life> = []
@@ -12,10 +12,10 @@ struct EndedLives: Hashable {
 
     var count: Int { order.count }
 
-    /// What is said about a life that ended: that it is dead, was outranked, or left.
+    /// The rumour that ended the incarnation: `dead`, `outranked` or `left`.
     subscript(life: Life) -> Rumour? { epitaphs[life] }
 
-    /// - Returns: whether it was news.
+    /// - Returns: Whether the incarnation had no tombstone yet.
     mutating func add(_ epitaph: Rumour) -> Bool {
         guard epitaphs.updateValue(epitaph, forKey: epitaph.life) == nil else { return false }
         order.append(epitaph.life)

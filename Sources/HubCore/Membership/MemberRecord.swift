@@ -1,41 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node knows of another one, under its name.
+/// The member table's entry for one node name.
 struct MemberRecord: Hashable {
     enum Stage: Hashable {
-        /// Heard of, and not yet in two-way contact with, directly or through another. → alive, gone
+        /// Known, but without direct or indirect two-way contact yet. → alive, gone
         case candidate(Candidacy)
         /// → suspected, gone
         case alive
         /// → alive, gone
         case suspected(Suspicion)
-        /// Dead or left, and shown for a while. → candidate, under another incarnation
+        /// Dead or left, and kept in the roster for a while. → candidate, under another incarnation
         case gone(Roster.State)
     }
 
     var statement: Statement
     var stage: Stage
-    /// The life that the open connection leads to.
+    /// The incarnation at the other end of the open connection.
     var link: Incarnation?
     /// How the last connection ended.
     var lastEnd: EndedLink?
-    /// What the node last said of itself.
+    /// The standing in the node's last message.
     var standing = Standing.joining
-    /// Who saw that its process ended.
+    /// The members that saw its OS process exit.
     var witnesses: [NodeName] = []
-    /// Another life under this name, while this one is not known to have ended.
+    /// Another incarnation that claims this name while this one may be alive.
     var claim: Claim?
     var sight: Sight?
-    /// Where it is being dialed.
+    /// The address being dialed.
     var dialed: PeerAddress?
-    /// What the view shows.
+    /// The entry in the current view.
     var settled: Member?
-    /// What the view will show once this was unchanged for the settle time.
+    /// The entry to publish once it has been stable for the settle time.
     var target: Member?
     var unsettledSince: Instant?
     /// How long the view may keep a dead incarnation while the node, still connected, rejoins under a new one.
     var renewalDeadline: Instant?
-    /// How many lives of it were members, and when it lately came back under another incarnation.
+    /// The number of incarnations admitted, and the times of recent rejoins.
     var admissions = 0
     var returns: [Instant] = []
     var damping: Damping?
@@ -45,9 +45,9 @@ struct MemberRecord: Hashable {
         self.stage = stage
     }
 
-    /// What a life says about itself with each message. Where the record lies: it is large to be copied.
+    /// Applies a message header in place, because the record is expensive to copy.
     ///
-    /// - Returns: whether its refutation count is higher than what was known.
+    /// - Returns: Whether the header has a higher refutation count than the record.
     mutating func take(_ sender: MembershipMessage.Sender, of life: Life) -> Bool {
         guard statement.life == life else { return false }
         standing = sender.standing
@@ -85,7 +85,7 @@ struct MemberRecord: Hashable {
         var incarnation: Incarnation
         var end: LinkEnd
 
-        /// Whether the peer's process may have ended with it.
+        /// Whether an exit of the peer could have caused it.
         var isHard: Bool {
             switch end {
             case .closed, .goodbye, .broken: true
@@ -95,40 +95,40 @@ struct MemberRecord: Hashable {
     }
 }
 
-/// A node that is to be contacted before it counts.
+/// The state of a node that must respond before it is admitted.
 struct Candidacy: Hashable {
     var since: Instant
-    /// Members that said it lives, of which each can ask it.
+    /// Members that reported it alive and can relay probes to it.
     var tellers: [NodeName]
     var nextTry: Instant
-    /// Answers to greetings of a lower number are of an earlier contact.
+    /// Greeting replies with a lower sequence number predate this candidacy.
     var firstGreeting: UInt64
 }
 
-/// A life whose name another life holds.
+/// An incarnation that claims a member's name.
 struct Claim: Hashable {
     var statement: Statement
     var teller: NodeName?
     var since: Instant
     var nextTry: Instant
-    /// It answered since it was first heard of.
+    /// The claimant has responded.
     var answered = false
-    /// The life that holds the name answered a question that was asked since then: so both live at once.
+    /// The member answered a probe sent after the claim, so both are alive.
     var incumbentAnswered = false
 }
 
-/// A member that does not answer, as far as is known.
+/// The state of a member that failed a probe.
 struct Suspicion: Hashable {
-    /// It is answered by a higher refutation count.
+    /// A higher refutation count clears the suspicion.
     var refutation: UInt64
     var since: Instant
-    /// Who got no answer, each on its own.
+    /// The members whose probes failed independently.
     var confirmers: [NodeName]
-    /// When this node asks for itself, unless it has.
+    /// When this node probes the suspect itself, if it has not yet.
     var checkAt: Instant
 }
 
-/// A member that came and went too often.
+/// A flapping member's exclusion from placement.
 struct Damping: Hashable {
     var until: Instant
     var lasted: Duration

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Where nodes can be dialed. One that listens on every address of its machine cannot say which of them others reach, but
-// connections show it: to the node itself by their near end, to its peers by where they come from. Each dials what its own
-// connection showed, and tells others what is known; what a node was told to say counts before all that.
+// Address discovery. A node that listens on all interfaces does not know which address peers can reach. It learns one
+// from the local end of a connection, and its peers learn one from the remote end. Each node dials the address that it
+// observed and gossips the best one known. A configured address overrides all observed ones.
 
-/// Where the last connection showed a node to be.
+/// A peer's address as observed on its latest connection.
 struct Sight: Hashable {
     var incarnation: Incarnation
     var address: PeerAddress
-    /// Whether a process that ended refuses there: the address led to the node, or is the one it sees at its own end, so that
-    /// nothing in between translates it.
+    /// Whether a refused dial to this address indicates an exit. True if a dial reached the node there, or if the node
+    /// reports the same address, which rules out NAT.
     var isCertain: Bool
 }
 
 extension Membership {
-    /// A connection of this node shows where it can be dialed.
+    /// Records this node's own address as observed on a connection.
     package mutating func shown(at address: PeerAddress, at now: Instant) {
         self.now = now
         var changed = own
@@ -22,7 +22,7 @@ extension Membership {
         restate { $0 = changed }
     }
 
-    /// A connection to a node of which a record exists shows where that one can be dialed.
+    /// Records a known peer's address as observed on a connection.
     mutating func see(_ life: Life, at address: PeerAddress?, isDialed: Bool) {
         guard let address, var record = records[life.name] else { return }
         record.sight = Sight(incarnation: life.incarnation, address: address, isCertain: isDialed)
@@ -32,7 +32,7 @@ extension Membership {
         dial(life.name)
     }
 
-    /// Somebody says where a node is that did not say so itself: passed on if it was not known so well.
+    /// Adopts and gossips an observed address if it improves on the known one.
     mutating func learn(_ address: PeerAddress?, of name: NodeName) {
         guard let address, records[name]?.statement.learn(address) == true, let record = records[name] else { return }
         dial(name)
@@ -42,7 +42,7 @@ extension Membership {
         touch(name)
     }
 
-    /// What is said of a node, with the address that was seen or told before, if it was told none to say.
+    /// Returns the statement with the best observed address, unless it has a configured one.
     func located(_ statement: Statement) -> Statement {
         guard let record = records[statement.life.name] else { return statement }
         var located = statement
@@ -51,7 +51,7 @@ extension Membership {
         return located
     }
 
-    /// What a node says of itself, on its own connection: the same as that connection shows, if nothing is in between.
+    /// Marks the observed address as certain if the peer itself reports the same one.
     mutating func compareSight(with statement: Statement) {
         guard let sight = records[statement.life.name]?.sight(of: statement.life), sight.address == statement.address
         else { return }
@@ -60,13 +60,13 @@ extension Membership {
 }
 
 extension MemberRecord {
-    /// Where this node dials it.
+    /// The address that this node dials.
     var place: PeerAddress? {
         guard statement.isAddressShown || statement.address == nil else { return statement.address }
         return sight(of: life)?.address ?? statement.address
     }
 
-    /// Whether its process ended if nothing listens there.
+    /// Whether a refused dial to `address` indicates that the OS process exited.
     func ends(with address: PeerAddress) -> Bool {
         guard statement.isAddressShown || statement.address == nil else { return true }
         guard let sight = sight(of: life) else { return false }
@@ -77,10 +77,10 @@ extension MemberRecord {
 }
 
 extension Statement {
-    /// Takes an address that a connection showed, if the node was told none to say and this one is of more use to others
-    /// than what is known: one of loopback leads nowhere from other machines.
+    /// Adopts an observed address if none is known, or if it replaces an observed loopback address with one that other
+    /// machines can reach.
     ///
-    /// - Returns: whether it did.
+    /// - Returns: Whether the address changed.
     mutating func learn(_ shown: PeerAddress) -> Bool {
         if let address {
             guard isAddressShown, address.isLoopback, !shown.isLoopback else { return false }

@@ -2,9 +2,8 @@
 
 internal import DequeModule
 
-// How a node becomes a member: after two-way contact, over a connection or through a member that was asked. A rumour
-// alone makes nobody a member, or late rumours would bring back the dead and one-way cuts would make members that nobody
-// can reach.
+// A node is admitted only after two-way contact, direct or through a relay. Admitting on a rumour alone would let stale
+// gossip revive dead nodes, and one-way partitions create unreachable members.
 
 extension Membership {
     mutating func makeCandidate(_ statement: Statement, _ teller: NodeName?) {
@@ -40,7 +39,7 @@ extension Membership {
         records[name] = record
     }
 
-    /// Asks for a connection to where the node says it is.
+    /// Requests a connection to the node, unless its address is already being dialed.
     mutating func dial(_ name: NodeName) {
         guard let record = records[name], let address = record.place, record.dialed != address else { return }
         records[name]?.dialed = address
@@ -67,7 +66,7 @@ extension Membership {
         candidates.removeAll { records[$0]?.isCandidate != true }
     }
 
-    /// Longer than a few questions take.
+    /// Long enough for several contact attempts.
     static var candidacyTime: Duration { .seconds(10) }
 
     private mutating func dropCandidate(_ name: NodeName, _ record: MemberRecord) {
@@ -184,14 +183,14 @@ extension Membership {
         if record.link == nil {
             witness(record.life, record.statement.refutation, by: name)
         } else if address == record.place, record.claim?.statement.address?.host == address.host {
-            // The answer came late: another life on that host is connected already.
+            // The refusal arrived late: a new incarnation on that host is already connected.
             bury(.dead(record.life, .restarted))
         }
     }
 
-    /// A member's connection ended, and another life has its name now. If that one listens where the member did, the
-    /// member's process is gone: an address has one owner. So it is if the same host answers, and nothing listens at the
-    /// member's address there. Neither needs a second witness; anything else makes this node one of two.
+    /// Handles a new incarnation that connects after a member's connection ended. The member has certainly exited if
+    /// the new one has its address, or runs on its host while the old address refuses connections. Otherwise this node
+    /// counts as one witness.
     private mutating func replaced(_ record: MemberRecord, at address: PeerAddress?) {
         guard let last = record.lastEnd, last.isHard, last.incarnation == record.life.incarnation else { return }
         let refused = record.witnesses.contains(name)

@@ -2,17 +2,17 @@
 
 internal import DequeModule
 
-// Anti-entropy: every message carries a digest of all that its sender knows; where two differ for longer than rumours
-// take, one asks the other for what differs. So a lost rumour is repaired within seconds, and equal tables cost eight bytes.
+// Anti-entropy. Every message carries an eight-byte digest of the sender's member table. If digests still differ after
+// gossip has had time to spread, the receiver requests the differences. This repairs a lost rumour within seconds.
 
-/// When tables were compared last, and changed last.
+/// The times of the last table comparison and the last table change.
 struct Comparing: Hashable {
     var last: Instant?
     var changedAt = Instant.zero
 
     mutating func changed(at now: Instant) { changedAt = now }
 
-    /// Whether it is time to compare: rumours had time to arrive, or there was no quiet for a whole interval.
+    /// Whether to compare now: the table has been stable for `quiet`, or the last comparison is `interval` old.
     func isDue(at now: Instant, quiet: Duration, interval: Duration) -> Bool {
         guard let last else { return true }
         if last.advanced(by: interval) <= now { return true }
@@ -31,7 +31,7 @@ extension Membership {
         sendComparison(to: name)
     }
 
-    /// - Returns: the number of the question.
+    /// - Returns: The request's sequence number.
     @discardableResult
     mutating func sendComparison(to name: NodeName) -> UInt64 {
         var known = [MembershipMessage.Known(own.life, version: own.version)]
@@ -44,7 +44,7 @@ extension Membership {
         return number
     }
 
-    /// Everything that the asker lacks, has in an older version, or takes for living though it ended.
+    /// Sends the statements that the requester lacks or has outdated, and the deaths that it missed.
     mutating func sendTable(_ number: UInt64, _ known: [MembershipMessage.Known], to name: NodeName) {
         var versions: [Life: UInt64] = [:]
         var rumours: [Rumour] = []
@@ -61,7 +61,7 @@ extension Membership {
     }
 
     private mutating func sendParts(_ number: UInt64, _ rumours: [Rumour], to name: NodeName) {
-        // Two parts that follow each other are longer than one may be, so there are never more than allowed.
+        // Any two consecutive parts together exceed `most`, which keeps the count within `Limits.tableParts`.
         let total = rumours.reduce(0) { $0 + $1.roughBytes }
         let most = max(Limits.tablePartBytes, total / (Limits.tableParts / 2 - 1))
         var parts: [[Rumour]] = [[]]

@@ -1,19 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A node that was stopped for longer than others wait does not know whether they took over. It serves nothing until a
-// member says that it is still in its view. Members that were stopped together confirm each other, once nobody is left
-// who could know better.
+// After a long pause, other nodes may have taken over this node's children. It serves nothing until a member confirms
+// that it is still in the view. If all remaining members were paused, they confirm each other.
 
 struct Doubt: Hashable {
     var nextAsk: Instant
-    /// Who was stopped too, and has this node in its view.
+    /// Members that were also paused and have this node in their view.
     var companions: [NodeName] = []
-    /// Answers to questions of a lower number are from before the pause.
+    /// Replies with a lower sequence number predate the pause.
     var firstNumber: UInt64
 }
 
 extension Membership {
-    /// A gap between two ticks: comes before anything that was queued is handled, so that no answer from before counts.
+    /// Detects a pause from the gap since the last tick. Call it before handling queued events, which may be stale.
     package mutating func notePause(at now: Instant) {
         guard let lastTick, isRunning else { return }
         let gap = lastTick.duration(to: now)
@@ -33,13 +32,13 @@ extension Membership {
         }
     }
 
-    /// The node goes on under a new incarnation: nobody can have that one in its view yet.
+    /// Restarts confirmation after a renewal, because no view contains the new incarnation yet.
     mutating func doubtAnew() {
         phase = .unsure(Doubt(nextAsk: now, firstNumber: lastNumber + 1))
         armSweep()
     }
 
-    /// Nobody is blamed for what this node did not hear while it was stopped.
+    /// Resets timers so that this node's pause does not count against its peers.
     private mutating func forgive(_ gap: Duration) {
         pendingProbes.removeAll()
         nextProbe = now.advanced(by: fraction(of: settings.probeInterval))
@@ -99,7 +98,7 @@ extension Membership {
         }
     }
 
-    /// Connected nodes that are about to become members: they may know better, but they are not waited for for ever.
+    /// Connected candidates. They may know of this node's death, so confirmation waits a limited time for them.
     private var comers: [NodeName] {
         candidates.filter { name in
             guard let record = records[name], case .candidate(let candidacy) = record.stage else { return false }

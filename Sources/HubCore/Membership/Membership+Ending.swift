@@ -2,11 +2,11 @@
 
 internal import DequeModule
 
-// How a life ends: by silence, by the word of those who saw its process end, by another one of its name, or by its own.
+// An incarnation ends by a timeout, an observed process exit, a name clash or a graceful leave.
 
 extension Membership {
-    /// A member saw that the process of this life ended. Two of them are enough, or the only other one there is; one whose
-    /// successor listens in its place needs none.
+    /// Records that a member saw this incarnation's OS process exit. Death takes two witnesses, or one in a cluster of
+    /// two.
     mutating func witness(_ life: Life, _ refutation: UInt64, by witness: NodeName) {
         guard var record = records[life.name], record.life == life, record.isPresent, witness != life.name,
             refutation >= record.statement.refutation, witness == name || records[witness]?.isPresent == true,
@@ -22,12 +22,12 @@ extension Membership {
         confirm(life, refutation, by: witness)
     }
 
-    /// Whether so many saw it end that it did. A node that is joining cannot tell whether it knows the only other one.
+    /// Whether there are enough witnesses. A joining node does not know the cluster size, so it always needs two.
     private func isProof(_ witnesses: [NodeName]) -> Bool {
         witnesses.count >= 2 || (ring.count == 1 && !isJoining)
     }
 
-    /// A life ended. Whatever was known of it, it never comes back.
+    /// Marks an incarnation as permanently ended.
     mutating func bury(_ epitaph: Rumour, isSucceeded: Bool = false) {
         let life = epitaph.life
         guard endedLives.add(epitaph) else { return }
@@ -67,7 +67,7 @@ extension Membership {
         }
     }
 
-    /// Tells a life that ended so, if it is connected all the same, and closes its connection after a while.
+    /// Notifies an ended incarnation that is still connected, and schedules the disconnect.
     private mutating func depart(_ record: MemberRecord, isSucceeded: Bool) {
         departed.removeAll { $0 == record.life.name }
         departed.append(record.life.name)
@@ -79,7 +79,7 @@ extension Membership {
         farewells.append(Farewell(due: due, life: record.life))
     }
 
-    /// The word may have been lost: a few of those who are connected are told again.
+    /// Resends the death notice to a few dead nodes that are still connected, in case it was lost.
     mutating func remindDead() {
         var told = 0
         for farewell in farewells where told < Limits.lostDials {
@@ -98,20 +98,20 @@ extension Membership {
             let (life, record) = (farewell.life, records[farewell.life.name])
             guard record == nil || record?.life == life || record?.link == life.incarnation else { continue }
             disconnect(life)
-            if let record, !record.isGone { dial(life.name) }  // The life that came after it.
+            if let record, !record.isGone { dial(life.name) }  // Its successor.
         }
-        // When all is closed: else what is dialed here would be dialed no more with the next farewell.
+        // Dial after all disconnects, because a disconnect cancels the dial to that name.
         dialLost()
     }
 
-    /// Closes what is open to a life, and dials its name no more; whoever wants to goes on by dialing anew.
+    /// Closes the connections to an incarnation and stops dialing its name until the next `dial`.
     mutating func disconnect(_ life: Life) {
         actions.append(.disconnect(life))
         records[life.name]?.dialed = nil
         lostDials.removeAll { $0 == life.name }
     }
 
-    /// Dead nodes may live on the other side of a split: some of their addresses are dialed, in turn, for ever.
+    /// Redials dead nodes indefinitely, a few at a time, because they may be alive behind a partition.
     mutating func dialLost() {
         let lost = departed.filter { name in
             guard let record = records[name], case .gone(.dead) = record.stage else { return false }
@@ -152,11 +152,11 @@ extension Membership {
     }
 }
 
-// MARK: - Two lives of one name
+// MARK: - Name clashes
 
 extension Membership {
-    /// Another life claims the name of a member. One of two that both answer goes: the one born later, wherever it is
-    /// decided (S14). A member that does not answer is found dead, and then the other one comes in.
+    /// Handles another incarnation that claims a member's name. If both respond, the younger one loses (S14). If the
+    /// member does not respond, it is declared dead and the claimant joins.
     mutating func claim(_ statement: Statement, _ teller: NodeName?) {
         let name = statement.life.name
         guard var record = records[name], record.life != statement.life else { return }
@@ -200,9 +200,8 @@ extension Membership {
         }
     }
 
-    /// A node that was a member once says that another life has this node's name. As long as anybody is connected, the
-    /// members decide between the two. Connected to nobody, this node cannot answer for itself, is found dead, and the
-    /// other one comes in: it goes.
+    /// Handles a known peer's rejection of this node's name. While any peer is connected, the members resolve the
+    /// clash. Without connections this node will be declared dead and replaced, so it exits if the rejections persist.
     mutating func isDisowned() {
         guard !isLeaving, !records.values.contains(where: { $0.link != nil }) else { return }
         let former = disowned.flatMap { $0.last.advanced(by: Self.disownedMemory) >= now ? $0 : nil }
@@ -214,7 +213,7 @@ extension Membership {
         isViewDirty = true
     }
 
-    /// Longer than the other one takes to go, and this node then to be admitted, if that one is the newcomer.
+    /// Long enough for a younger duplicate to exit and for this node to be admitted.
     static var disownedPatience: Duration { .seconds(5) }
     /// Longer than the back-off between two dials.
     private static var disownedMemory: Duration { .seconds(20) }

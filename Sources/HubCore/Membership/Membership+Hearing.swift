@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What a message says, and what rumours say.
+// Handling of incoming messages and rumours.
 
 extension Membership {
     package mutating func receive(
@@ -17,8 +17,8 @@ extension Membership {
         if isRunning { compareIfDifferent(message, with: name) }
     }
 
-    /// A living node that is taken for dead has to learn it. Nothing else that it says counts, but that it takes this node
-    /// for dead as well: so it is after a split.
+    /// Tells a sender that it was declared dead. Only its rumours about this node are processed, because after a
+    /// partition each side considers the other dead.
     private mutating func answerDead(_ message: MembershipMessage, _ epitaph: Rumour, _ name: NodeName) {
         switch message.body {
         case .probe, .greet, .compare, .doubt, .ask: send(.news, [epitaph], to: name)
@@ -28,7 +28,7 @@ extension Membership {
         for rumour in message.rumours where rumour.isAcceptable && rumour.life == own.life { hearOfOneself(rumour) }
     }
 
-    /// What the sender says about itself with each message.
+    /// Applies the sender's header.
     private mutating func take(_ sender: MembershipMessage.Sender, of life: Life) {
         guard let place = records.index(forKey: life.name) else { return }
         let isHigher = records.values[place].take(sender, of: life)
@@ -68,7 +68,7 @@ extension Membership {
         }
     }
 
-    /// What others say about this node.
+    /// Handles a rumour about this node's name.
     private mutating func hearOfOneself(_ rumour: Rumour) {
         let life = rumour.life
         guard life.incarnation == own.life.incarnation else { return hearOfNamesake(rumour) }
@@ -90,7 +90,7 @@ extension Membership {
         }
     }
 
-    /// Another life of this node's name: an earlier one of its own, or of another node.
+    /// Handles a rumour about another incarnation of this name: a predecessor or a duplicate.
     private mutating func hearOfNamesake(_ rumour: Rumour) {
         guard !formerLives.contains(rumour.life.incarnation) else { return }
         switch rumour {
@@ -103,7 +103,7 @@ extension Membership {
         }
     }
 
-    /// A node speaks of another, or of itself.
+    /// Merges a statement, received from its author or through gossip.
     mutating func hear(_ statement: Statement, from teller: NodeName) {
         guard endedLives[statement.life] == nil, statement.life.name != name else { return }
         if teller == statement.life.name { compareSight(with: statement) }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// From start to serving: a full exchange with a member, or the insight that nobody is there.
+// A node starts serving once it has a member's full table or concludes that it is alone.
 
-/// A node that serves nothing yet.
+/// The state of a node that is not serving yet.
 struct Joining: Hashable {
     let since: Instant
-    /// The members whose tables were asked for.
+    /// Outstanding table requests.
     var pulls: [Pull] = []
     var nextPull = Instant.zero
-    /// A table came in full: the node serves once those it named are in the view, or then at the latest.
+    /// Set once a full table has arrived. The node serves when those members have settled, or at this deadline.
     var opensBy: Instant?
 
     init(since: Instant) { self.since = since }
@@ -16,7 +16,7 @@ struct Joining: Hashable {
     struct Pull: Hashable {
         var member: NodeName
         var number: UInt64
-        /// The parts that came.
+        /// The parts received.
         var parts: Set<UInt64> = []
     }
 }
@@ -26,9 +26,9 @@ struct Seed: Hashable {
     let address: PeerAddress
     var isOwn = false
     var refusals = 0
-    /// Whom it led to.
+    /// The node that answered at this address.
     var node: NodeName?
-    /// When discovery found it last; `nil` for one that was given, which is never forgotten.
+    /// When discovery last returned it; `nil` for a configured seed, which never expires.
     var foundAt: Instant?
 
     init(address: PeerAddress, foundAt: Instant? = nil) {
@@ -40,8 +40,8 @@ struct Seed: Hashable {
 }
 
 extension Membership {
-    /// Discovery looked, and this is what it found. What it has not found for long, and leads to no member, is forgotten:
-    /// where addresses come and go, those of long ago are nobody's any more, or another's.
+    /// Adds discovered addresses. Those that discovery stopped returning expire unless they lead to a member, because
+    /// addresses are released and reused.
     package mutating func add(candidates: [PeerAddress], at now: Instant) {
         self.now = now
         guard isRunning else { return }
@@ -56,7 +56,7 @@ extension Membership {
         for seed in seeds where isForgettable(seed) && seed.foundAt ?? now < oldest { forget(seed) }
     }
 
-    /// If there is no room, the address that was not found for longest gives way.
+    /// Adds a seed, evicting the least recently discovered one if the list is full.
     mutating func add(_ seed: Seed) {
         guard !seeds.contains(where: { $0.address == seed.address }) else { return }
         if seeds.count >= Limits.seeds {
@@ -111,7 +111,7 @@ extension Membership {
         }
     }
 
-    /// A connected member that serves, another one than was asked last if there is one.
+    /// Picks a connected, serving member, preferably not `last`.
     private mutating func chooseServing(except last: NodeName?) -> NodeName? {
         let serving = (0..<ring.count).map { ring[$0] }.filter { name in
             guard let record = records[name], record.isLinked else { return false }
@@ -121,8 +121,8 @@ extension Membership {
         return (others.isEmpty ? serving : others).randomElement(using: &generator)
     }
 
-    /// No seeds; or each of them is this node, or refused twice, or leads to a node that is joining too and waits for
-    /// this one, which has the smaller name; or none that serves was found for long.
+    /// Whether to serve without a table: the search timed out, or every seed is this node, refused twice or is also
+    /// joining. Among joining nodes, the smallest name goes first.
     private func isAlone(_ joining: Joining) -> Bool {
         let others = records.keys.sorted().filter { records[$0]?.link != nil && records[$0]?.isGone != true }
         let isLate = joining.since.advanced(by: settings.aloneAfter) <= now

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A graceful leave: everyone who can be reached is told, and says that it knows.
+// Graceful leave. The node notifies every connected member and waits for acknowledgements.
 
 struct Leave: Hashable {
     let number: UInt64
@@ -25,7 +25,7 @@ extension Membership {
             phase = .leaving(
                 Leave(
                     number: nextNumber(), until: now.advanced(by: settings.leaveTime), nextTry: now, waiting: others))
-            // Also if there is nobody to wait for: that it leaves is seen before that it left.
+            // Publish `leaving` before `left`, even if there is no member to wait for.
             showView()
             showRoster()
             sweepLeaving()
@@ -35,7 +35,7 @@ extension Membership {
 
     mutating func sweepLeaving() {
         guard case .leaving(var leave) = phase else { return }
-        // Who left, too, or is taken for dead, need not know.
+        // Stop waiting for members that disconnected, left or died.
         leave.waiting.removeAll { records[$0]?.isLinked != true || records[$0]?.isGone == true }
         guard !leave.waiting.isEmpty, now < leave.until else { return finishLeaving() }
         if leave.nextTry <= now {
@@ -45,7 +45,7 @@ extension Membership {
         phase = .leaving(leave)
     }
 
-    /// Who comes while this node leaves is told, too.
+    /// Notifies a member that is admitted while this node is leaving.
     mutating func alsoTell(_ name: NodeName) {
         guard case .leaving(var leave) = phase, !leave.waiting.contains(name) else { return }
         leave.waiting.append(name)
@@ -67,7 +67,7 @@ extension Membership {
         isLeaveDone = true
     }
 
-    /// A member says that it leaves.
+    /// Handles a member's leave announcement.
     mutating func left(_ life: Life, _ number: UInt64) {
         bury(.left(life))
         send(.noted(number: number), to: life.name)

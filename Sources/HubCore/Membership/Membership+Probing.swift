@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Who answers: directly, or when others ask.
+// Direct and indirect probes.
 
 extension Membership {
-    /// One interval: those this node watches, and the next of its round.
+    /// Runs one probe interval: probes the ring predecessors and the next member of the round.
     mutating func probeInTurn() {
         let pause = settings.probeInterval * (1 + localHealth)
         nextProbe = now.advanced(by: pause * 0.95 + fraction(of: pause) * 0.1)
@@ -13,7 +13,7 @@ extension Membership {
         remindDead()
     }
 
-    /// The members before this node on the ring: two that are not suspected, and the suspected ones between.
+    /// The two nearest unsuspected predecessors on the ring, and any suspects in between.
     private func watched() -> [NodeName] {
         var watched: [NodeName] = []
         var sound = 0
@@ -30,7 +30,7 @@ extension Membership {
     private static var watchedMembers: Int { 2 }
     private static var watchedSteps: Int { 8 }
 
-    /// Each member once in each round, in random order; a newcomer comes in at a random place.
+    /// Returns each member once per round, in random order. New members are inserted at a random position.
     private mutating func nextOfRound() -> NodeName? {
         while true {
             while nextInRound < rounds.count {
@@ -45,7 +45,7 @@ extension Membership {
         }
     }
 
-    /// Asks a member, unless that is under way.
+    /// Probes a member unless a probe is already pending.
     mutating func probe(_ name: NodeName) {
         guard let record = records[name], record.isPresent else { return }
         guard !pendingProbes.contains(where: { $0.life == record.life && $0.purpose == .health }) else { return }
@@ -80,7 +80,7 @@ extension Membership {
         for other in others { send(.ask(number: pending.number, pending.life), to: other) }
     }
 
-    /// Asks certain members about a life.
+    /// Probes an incarnation indirectly through the given members.
     mutating func ask(_ tellers: [NodeName], for life: Life, _ purpose: PendingProbe.Purpose) {
         let linked = tellers.filter { records[$0]?.isLinked == true }
         guard !linked.isEmpty, pendingProbes.count < Limits.probesUnderWay,
@@ -135,12 +135,12 @@ extension Membership {
         succeeded(pendingProbes.remove(at: index))
     }
 
-    /// The third one is there, and got no answer either: so it is not this node that is slow.
+    /// Handles a relay's negative acknowledgement, which shows that this node is not the slow one.
     mutating func missed(_ number: UInt64) {
         guard let index = pendingProbes.firstIndex(where: { $0.number == number }) else { return }
         pendingProbes[index].missed += 1
         let pending = pendingProbes[index]
-        // Whoever can only be asked through others that cannot reach it either is not waited for.
+        // A probe that is only indirect ends as soon as all relays have failed.
         guard pending.missed >= pending.asked, pending.purpose == .vouch || pending.purpose == .claimant else { return }
         pendingProbes.remove(at: index)
     }
@@ -162,7 +162,7 @@ extension Membership {
         }
     }
 
-    /// Asks others where the member itself did not answer in time, and judges where nobody did.
+    /// Falls back to indirect probes after a direct timeout, and fails expired probes.
     mutating func sweepProbes() {
         var over: [PendingProbe] = []
         var index = 0
@@ -186,11 +186,11 @@ extension Membership {
         case .relay(let origin, let number): send(.missed(number: number), to: origin)
         case .vouch, .claimant, .incumbent: break
         case .health:
-            // Lifeguard counts each one that was asked and did not say so in time. Here one such word is enough: this
-            // node is not slow then, and in a split, where half of those asked are out of reach, it must not think so.
+            // Lifeguard penalizes every missing negative acknowledgement. Here one that arrives is enough, so that a
+            // node does not consider itself slow when a partition hides half of its relays.
             if pending.missed == 0 { localHealth = min(Limits.localHealth, localHealth + 1) }
             accuse(pending.life)
-            // It may be cut off, and has to know before others take its children over: a few a round would take too long.
+            // This node may be isolated. Probe all members now, to find out before they take over its children.
             if pending.missed == 0, localHealth == 1 {
                 for place in 0..<ring.count where ring[place] != pending.life.name { probe(ring[place]) }
             }

@@ -2,11 +2,11 @@
 
 internal import DequeModule
 
-// Nothing acts on the first sign: what is known of one member enters the view once that member was unchanged for the
-// settle time. Changes of others do not restart its wait.
+// Changes are debounced per member: a change enters the view once that member has been stable for the settle time.
+// Changes to other members do not restart the timer.
 
 extension Membership {
-    /// What is known of a member changed, or may have.
+    /// Schedules a view update if the member's record has changed.
     mutating func touch(_ name: NodeName, isAtOnce: Bool = false) {
         guard var record = records[name] else { return }
         let target = target(of: record)
@@ -23,7 +23,7 @@ extension Membership {
         }
     }
 
-    /// Whether a settled member takes children no more, or again, and says so itself.
+    /// Whether the member itself announced that it stops or resumes accepting children.
     private func isOfItsOwnAccord(_ old: Member?, _ new: Member?) -> Bool {
         guard let old, let new, old.incarnation == new.incarnation else { return false }
         return new.isClosed != old.isClosed || new.endingHubs != old.endingHubs || new.service == .draining
@@ -71,7 +71,7 @@ extension Membership {
         if isJoining { sweepJoining() }
     }
 
-    /// Says how a life went that is in the view no longer.
+    /// Records why an incarnation left the view.
     private mutating func noteDeparture(of member: Member) {
         let way: Departure.Way =
             switch endedLives[Life(member.name, member.incarnation)] {
@@ -98,11 +98,11 @@ extension Membership {
     }
 }
 
-// MARK: - Members that come and go
+// MARK: - Flap damping
 
 extension Membership {
-    /// A member is back under another incarnation. Too often within a minute, and it is kept out of placement for a time
-    /// that doubles; it is counted anew once it was in placement for as long as the longest such time.
+    /// Counts a rejoin. Too many in a minute exclude the member from placement, with exponential backoff. The backoff
+    /// resets after `dampingMaximum` without damping.
     mutating func noteReturn(_ record: inout MemberRecord) {
         record.admissions += 1
         guard record.admissions > 1 else { return }

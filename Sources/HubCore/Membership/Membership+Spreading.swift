@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// How what one node knows becomes known to all: rumours ride on every message, and on messages of their own while there
-// are any.
+// Gossip. Rumours are piggybacked on other messages, and also sent periodically until the queue is empty.
 
 extension Membership {
     mutating func send(_ body: MembershipMessage.Body, to name: NodeName) {
@@ -12,7 +11,7 @@ extension Membership {
         actions.append(.send(MembershipMessage(sender: sender, body: body, rumours: rumours(for: name)), to: name))
     }
 
-    /// Sends rumours that are this message's own matter; nothing rides along.
+    /// Sends exactly these rumours, without piggybacking any from the queue.
     mutating func send(_ body: MembershipMessage.Body, _ rumours: [Rumour], to name: NodeName) {
         let sender = MembershipMessage.Sender(refutation: own.refutation, standing: standing, digest: digest)
         actions.append(.send(MembershipMessage(sender: sender, body: body, rumours: rumours), to: name))
@@ -24,7 +23,7 @@ extension Membership {
         if nextGossip == nil { nextGossip = now.advanced(by: settings.gossipInterval / 5) }
     }
 
-    /// A suspected node hears of it with every message, so that it can answer.
+    /// The rumours to piggyback. A suspect always receives its own suspicion, so that it can refute it.
     private mutating func rumours(for name: NodeName) -> [Rumour] {
         var rumours: [Rumour] = []
         if let record = records[name], case .suspected(let suspicion) = record.stage, record.isLinked {
@@ -39,7 +38,7 @@ extension Membership {
         return rumours
     }
 
-    /// A rumour reaches everyone, most likely, after this many tellings by each who knows it.
+    /// How often each node retransmits a rumour so that it reaches all members with high probability.
     private var repeats: Int {
         settings.gossipRepeats * (Int.bitWidth - (ring.count + 1).leadingZeroBitCount)
     }

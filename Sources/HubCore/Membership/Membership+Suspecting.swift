@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// From silence to death.
+// Suspicion and refutation.
 
 extension Membership {
-    /// This node got no answer, in any way.
+    /// Suspects a member after direct and indirect probes failed.
     mutating func accuse(_ life: Life) {
         guard let record = records[life.name], record.life == life, record.isPresent else { return }
         confirm(life, record.statement.refutation, by: name)
     }
 
-    /// Somebody got no answer: each on its own, so more of them make it more certain.
+    /// Records an accuser's failed probe. Each independent accuser shortens the suspicion timeout.
     mutating func confirm(_ life: Life, _ refutation: UInt64, by accuser: NodeName) {
         guard var record = records[life.name], record.life == life, record.isPresent, accuser != life.name,
             refutation >= record.statement.refutation, accuser == name || records[accuser]?.isPresent == true
@@ -42,17 +42,17 @@ extension Membership {
         armSweep()
     }
 
-    /// How long a suspicion lasts: the shorter, the more members confirm it.
+    /// The suspicion timeout, which shrinks with each confirmation.
     func patience(_ suspicion: Suspicion) -> Duration {
         let most = min(settings.confirmations, max(0, ring.count - 1))
-        // With nobody who could confirm, one observer has to be careful alone.
+        // No other member can confirm, so wait somewhat longer than the minimum.
         guard most > 0 else { return settings.suspicionMinimum * 3 / 2 }
         let confirmed = min(most, suspicion.confirmers.count - 1)
         let span = settings.suspicionMaximum - settings.suspicionMinimum
         return settings.suspicionMaximum - span * confirmed / most
     }
 
-    /// It answered: with a count that is higher than that of the suspicion.
+    /// Records a higher refutation count, which clears any suspicion.
     mutating func refuted(_ name: NodeName, _ refutation: UInt64) {
         guard var record = records[name], refutation > record.statement.refutation else { return }
         record.statement.refutation = refutation
@@ -67,7 +67,7 @@ extension Membership {
         if record.isPresent { spread(.alive(record.statement)) }
     }
 
-    /// Nobody declares a death without having asked for itself: whoever missed the refutation hears it then.
+    /// Declares expired suspects dead, but only after this node's own probe failed: it may have missed a refutation.
     mutating func sweepSuspects() {
         for name in suspects {
             guard let record = records[name], case .suspected(let suspicion) = record.stage else { continue }

@@ -2,11 +2,11 @@
 
 internal import DequeModule
 
-// Time passing, and what is shown at the end of each event.
+// Timers, and publishing the view and roster after each event.
 
 extension Membership {
-    /// When ``tick(at:)`` has something to do next. Never far ahead while the node runs: the gap between two ticks tells
-    /// whether it was stopped.
+    /// When ``tick(at:)`` is due. At most one probe interval ahead, because pauses are detected from the gap between
+    /// ticks.
     package var nextTick: Instant? {
         guard isRunning else { return nil }
         var next = min(nextProbe, lastTick?.advanced(by: settings.probeInterval) ?? nextProbe)
@@ -31,7 +31,7 @@ extension Membership {
         if let due = nextGossip, due <= now { gossip() }
     }
 
-    /// Looks after everything that needs attention for a while only.
+    /// Advances transient states, such as suspicions and candidacies.
     private mutating func sweep() {
         nextSweep = nil
         sweepSuspects()
@@ -61,14 +61,14 @@ extension Membership {
     }
 }
 
-// MARK: - What is shown
+// MARK: - Publishing
 
 extension Membership {
-    /// Ends the handling of one event: what changed is shown, and everything to be done is handed out.
+    /// Publishes the changes that an event caused and returns the accumulated actions.
     package mutating func finish() -> [MembershipAction] {
         if isViewDirty { showView() }
         if isRosterDirty, nextRoster <= now || standing != shownStanding { showRoster() }
-        // Last, because whoever hears it may look at nothing more.
+        // This comes last because the driver may ignore any later action.
         if isLeaveDone { actions.append(.left) }
         isLeaveDone = false
         guard !actions.isEmpty else { return [] }

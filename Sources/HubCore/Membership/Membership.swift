@@ -4,62 +4,62 @@ internal import DequeModule
 
 /// Decides who is in the cluster.
 ///
-/// SWIM (Das, Gupta and Motivala, 2002) with the additions of Lifeguard (Dadgar, Phillips and Currey, 2017): each member
-/// probes a few others in turn, asks third ones before it suspects, and a suspicion becomes a death only if nobody answers
-/// it in time. What is different here: two of the members that a node probes are fixed by a ring, so that a silent node is
-/// noticed at once in a cluster of any size; and nobody declares a death that it did not try to disprove itself.
+/// SWIM (Das, Gupta and Motivala, 2002) with Lifeguard (Dadgar, Phillips and Currey, 2017). Each member probes a few
+/// others, directly and then indirectly, and a suspect is declared dead unless it refutes in time. Unlike in SWIM, a
+/// ring fixes two of each node's probe targets, so detection time does not depend on cluster size. A node also probes a
+/// suspect itself before declaring it dead.
 package struct Membership: Hashable, Sendable {
     let settings: MembershipSettings
     var generator: SeededGenerator
     var now = Instant.zero
     var actions: [MembershipAction] = []
 
-    // What the node says about itself.
+    // This node's state.
     var own: Statement
-    /// It says that it drains, and does not leave.
+    /// The node advertises that it is draining, but remains a member.
     var isCordoned = false
-    /// The lives this process led before.
+    /// Earlier incarnations of this OS process.
     var formerLives: Deque<Incarnation> = []
     var phase = Phase.idle
     var seeds: [Seed] = []
 
-    // Who is there.
+    // The member table.
     var records: [NodeName: MemberRecord] = [:]
-    /// The others that are present, suspected ones among them.
+    /// The other members, including suspects.
     var ring: Ring
     var endedLives: EndedLives
-    /// Over the statements of all who are present.
+    /// A hash of the statements of all members.
     var digest: UInt64
     var queue = RumourQueue()
     var nextGossip: Instant?
     var comparing = Comparing()
 
-    // Who answers.
+    // Failure detection.
     var lastNumber: UInt64 = 0
     var pendingProbes: [PendingProbe] = []
     var rounds: [NodeName] = []
     var nextInRound = 0
     var nextProbe = Instant.distantFuture
-    /// How slow this node finds itself, from 0: it takes this many times longer, plus one, before it accuses.
+    /// Lifeguard's local health score, 0 if healthy. Probe timeouts are multiplied by this plus one.
     var localHealth = 0
     var nextClockWarning = Instant.zero
 
-    // Who needs attention; looked through in each sweep.
+    // The nodes that each sweep checks.
     var suspects: [NodeName] = []
     var candidates: [NodeName] = []
     var claimed: [NodeName] = []
     var damped: [NodeName] = []
     var nextSweep: Instant?
-    /// Gone members, the oldest first.
+    /// Members that died or left, oldest first.
     var departed: Deque<NodeName> = []
-    /// Of these, the dead ones that are being dialed, the longest first.
+    /// The dead members being redialed, in the order that dialing started.
     var lostDials: [NodeName] = []
     var lostDialsSince = Instant.zero
     var farewells: Deque<Farewell> = []
-    /// Nobody is connected, and somebody says that another life has this node's name.
+    /// Set while this node has no connections and peers reject its name as taken.
     var disowned: Disowned?
 
-    // What is shown.
+    // The published view and roster.
     var settling: Deque<Settling> = []
     var settled: [Member] = []
     var departures: [Departure] = []
@@ -67,10 +67,10 @@ package struct Membership: Hashable, Sendable {
     var isViewDirty = false
     var isRosterDirty = false
     var nextRoster = Instant.zero
-    /// A roster that differs in this is shown at once.
+    /// The last published standing. A change bypasses the roster's rate limit.
     var shownStanding = Standing.joining
     var lastTick: Instant?
-    /// Everybody was told that the node leaves; to be said once all else of this event was.
+    /// The leave is complete, and `left` is due as the last action of this event.
     var isLeaveDone = false
 
     package init(
@@ -90,7 +90,7 @@ package struct Membership: Hashable, Sendable {
     package var name: NodeName { own.life.name }
     package var incarnation: Incarnation { own.life.incarnation }
 
-    /// A node that is connected in its dead life, or was, is told; it is dialed no more from then on.
+    /// A scheduled disconnect from an ended incarnation, delayed so that the node can learn of its death.
     struct Farewell: Hashable {
         var due: Instant
         var life: Life
@@ -107,7 +107,7 @@ package struct Membership: Hashable, Sendable {
     }
 }
 
-// MARK: - Where the node stands
+// MARK: - Lifecycle
 
 extension Membership {
     enum Phase: Hashable {
@@ -117,11 +117,11 @@ extension Membership {
         case joining(Joining)
         /// → unsure, leaving, left
         case serving
-        /// Stopped for long; a member has to confirm. → serving, leaving, left
+        /// Resumed from a long pause and waiting for a member's confirmation. → serving, leaving, left
         case unsure(Doubt)
-        /// Tells the others. → left
+        /// Announcing the leave. → left
         case leaving(Leave)
-        /// Says nothing any more.
+        /// Sends no more messages.
         case left
     }
 
@@ -139,7 +139,6 @@ extension Membership {
         if case .joining = phase { true } else { false }
     }
 
-    /// Whether it takes part.
     var isRunning: Bool {
         switch phase {
         case .idle, .left: false
@@ -148,7 +147,7 @@ extension Membership {
     }
 }
 
-// MARK: - From its own process
+// MARK: - Local requests
 
 extension Membership {
     package mutating func start(
@@ -180,7 +179,7 @@ extension Membership {
         }
     }
 
-    /// The hub's children move off, and it ends after that.
+    /// Announces that the hub is moving its children away and will then stop.
     package mutating func endHub(_ hub: HubID, at now: Instant) {
         self.now = now
         guard own.hubs.contains(hub), !own.endingHubs.contains(hub) else { return }
@@ -198,11 +197,11 @@ extension Membership {
         if isRunning { actions.append(.note(.draining(name))) }
     }
 
-    /// The node takes nothing new from now on, or does again; it stays a member that serves.
+    /// Sets whether the node accepts and keeps children. It remains a serving member.
     package mutating func cordon(_ cordon: Cordon, at now: Instant) {
         self.now = now
         let (drains, closes) = (cordon == .emptied, cordon == .closed)
-        // A node that leaves goes on with that.
+        // A cordon cannot cancel a shutdown.
         guard own.isDraining == isCordoned, phase != .left, own.isDraining != drains || own.isClosed != closes else {
             return
         }
@@ -214,7 +213,7 @@ extension Membership {
         if isRunning, drains { actions.append(.note(.draining(name))) }
     }
 
-    /// Changes what the node says about itself, and says so.
+    /// Updates this node's statement and gossips it.
     mutating func restate(_ change: (inout Statement) -> Void) {
         digest ^= own.fingerprint
         change(&own)
@@ -225,7 +224,7 @@ extension Membership {
         isRosterDirty = true
     }
 
-    /// The living node was declared dead: it goes on under a new incarnation, never one it had.
+    /// Takes an unused incarnation after this node was declared dead.
     mutating func renew() {
         let old = own.life
         var next = Incarnation(rawValue: generator.next())
@@ -240,7 +239,7 @@ extension Membership {
         own.succeeds = old.incarnation
         own.refutation = 0
         digest ^= own.fingerprint
-        // What was asked in the former life is answered to nobody.
+        // Peers do not answer probes from a dead incarnation.
         pendingProbes.removeAll()
         actions.append(.renew(next))
         actions.append(.note(.renewed(from: old.incarnation, to: next)))
@@ -249,7 +248,7 @@ extension Membership {
     }
 }
 
-// MARK: - Chance
+// MARK: - Numbers and random choices
 
 extension Membership {
     mutating func nextNumber() -> UInt64 {

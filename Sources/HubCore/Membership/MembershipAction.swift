@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What membership wants done, in the order produced.
+/// An action for the driver to perform, in the order produced.
 package enum MembershipAction: Hashable, Sendable {
     case send(MembershipMessage, to: NodeName)
     case connect(NodeName, PeerAddress)

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What the nodes of a cluster tell each other about who is there. After SWIM (Das, Gupta and Motivala, 2002) with the
-/// additions of Lifeguard (Dadgar, Phillips and Currey, 2017).
+/// A message of the membership protocol, which follows SWIM (Das, Gupta and Motivala, 2002) and Lifeguard (Dadgar,
+/// Phillips and Currey, 2017).
 package struct MembershipMessage: Hashable, Sendable {
     package var sender: Sender
     package var body: Body
-    /// What else is going round; a table's content.
+    /// Piggybacked gossip, or the contents of a table.
     package var rumours: [Rumour]
 
     package init(sender: Sender, body: Body, rumours: [Rumour] = []) {
@@ -14,11 +14,11 @@ package struct MembershipMessage: Hashable, Sendable {
         self.rumours = rumours
     }
 
-    /// What each message says about its sender.
+    /// The header of every message.
     package struct Sender: Hashable, Sendable {
         package var refutation: UInt64
         package var standing: Standing
-        /// Over all members that the sender knows; equal when two nodes know the same.
+        /// A hash of the sender's member table.
         package var digest: UInt64
         /// The sender's wall clock. Only some probe replies carry it, and older versions never send it.
         package var wallMilliseconds: UInt64?
@@ -30,40 +30,40 @@ package struct MembershipMessage: Hashable, Sendable {
         }
     }
 
-    /// Numbers are the sender's own and come back unchanged.
+    /// A request carries a sequence number, which its reply echoes.
     package enum Body: Hashable, Sendable {
-        /// Are you there?
+        /// A direct probe.
         case probe(number: UInt64)
-        /// Yes.
+        /// Acknowledges a probe.
         case answer(number: UInt64)
-        /// I get no answer from this node: ask it for me.
+        /// Requests an indirect probe of this incarnation.
         case ask(number: UInt64, Life)
-        /// It answered.
+        /// The indirect probe succeeded.
         case reached(number: UInt64)
-        /// It did not answer me either, or I have no connection to it; but I am here.
+        /// A negative acknowledgement: the relay got no reply or has no connection to the target.
         case missed(number: UInt64)
-        /// Nothing but rumours.
+        /// Carries only rumours.
         case news
-        /// The first word on a connection: who I am.
+        /// Introduces the sender on a new connection.
         case greet(number: UInt64, Statement)
-        /// And who I am. Who gets this has been heard.
+        /// The reply to `greet`, which proves two-way contact.
         case greeted(number: UInt64, Statement)
-        /// Tell me what differs from what I know.
+        /// Requests the entries that differ from the sender's table.
         case compare(number: UInt64, [Known])
-        /// What differs: one of `parts` messages, counted from 0.
+        /// The reply to `compare`: one of `parts` messages, numbered from 0.
         case table(number: UInt64, part: UInt64, parts: UInt64)
-        /// I leave.
+        /// Announces a graceful leave.
         case leaving(number: UInt64)
-        /// I know that you leave.
+        /// Acknowledges `leaving`.
         case noted(number: UInt64)
-        /// I was stopped for long: am I still in your view?
+        /// Asks, after a long pause, whether the sender is still a member.
         case doubt(number: UInt64)
         case verdict(number: UInt64, Verdict)
-        /// A body that only a newer version knows; the rumours beside it count.
+        /// A body from a newer version. The message's rumours still apply.
         case unknown(UInt8)
     }
 
-    /// A life that the sender knows, and the version of its statement.
+    /// An incarnation in the sender's table, and the version of its statement.
     package struct Known: Hashable, Sendable {
         package var life: Life
         package var version: UInt64
@@ -75,11 +75,11 @@ package struct MembershipMessage: Hashable, Sendable {
     }
 
     package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
-        /// You are in my view, under this incarnation.
+        /// The requester's incarnation is a member.
         case member = 0
-        /// You are in my view, but I was stopped myself.
+        /// The requester is a member, but the responder also awaits confirmation.
         case memberInDoubt = 1
-        /// I do not know you, or not yet.
+        /// The responder does not know the requester, or is still joining.
         case unknown = 2
     }
 }

@@ -1,47 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// How quickly membership judges. The defaults are those of ``Limits``.
+/// Timing and gossip parameters of membership. The defaults come from ``Limits``.
 package struct MembershipSettings: Hashable, Sendable {
-    /// Each member watches two others and a random one in each interval.
+    /// In each interval, a member probes two ring predecessors and one random member.
     package var probeInterval = Limits.probeInterval
-    /// How long the answer to a direct probe may take before others are asked.
+    /// The timeout of a direct probe, after which indirect probes start.
     package var probeTimeout = Limits.probeTimeout
-    /// How many others are asked to probe a member that does not answer.
+    /// The number of relays for an indirect probe.
     package var indirectProbes = Limits.indirectProbes
-    /// How long a suspicion lasts that enough members confirm.
+    /// The timeout of a fully confirmed suspicion.
     package var suspicionMinimum = Limits.suspicionMinimum
-    /// How long a suspicion lasts that nobody confirms.
+    /// The timeout of an unconfirmed suspicion.
     package var suspicionMaximum = Limits.suspicionMaximum
     /// The confirmations that shorten a suspicion to its minimum.
     package var confirmations = Limits.suspicionConfirmations
-    /// How often rumours are passed on while there are any.
+    /// The time between gossip rounds while rumours are queued.
     package var gossipInterval = Limits.gossipInterval
-    /// To how many at a time.
+    /// The number of recipients per gossip round.
     package var gossipFanout = Limits.gossipFanout
-    /// A rumour is passed on this many times, times the logarithm of the number of members.
+    /// Retransmissions per rumour, multiplied by the logarithm of the cluster size.
     package var gossipRepeats = Limits.gossipRepeats
-    /// Tables that differ are compared at least so often, also while there are rumours.
+    /// Differing tables are compared at least this often, even while they keep changing.
     package var antiEntropyInterval = Limits.antiEntropyInterval
-    /// How long a member must be unchanged before a change about it acts.
+    /// How long a member must be stable before its change enters the view.
     package var settleTime = Limits.settleTime
-    /// An address that discovery has not found for longer, and that leads to no member, is dialed no more.
+    /// An address that leads to no member expires this long after discovery last returned it.
     package var discoveredTime = Limits.discoveredTime
     /// A node whose seeds are all silent for this long is alone.
     package var aloneAfter = Limits.aloneAfter
-    /// How long a leaving node waits for its members to say that they know.
+    /// How long a leaving node waits for acknowledgements.
     package var leaveTime = Limits.leaveTime
-    /// A member that comes back more often than this in a minute is kept out of placement.
+    /// A member that rejoins more often than this is excluded from placement.
     package var flapsPerMinute = Limits.flapsPerMinute
     package var dampingMinimum = Limits.dampingMinimum
     package var dampingMaximum = Limits.dampingMaximum
-    /// Dead lives that are remembered.
+    /// The number of ended incarnations to remember.
     package var deadRemembered = Limits.deadRemembered
 
     package init() {}
 
-    /// For nodes that are far apart: whatever waits for an answer, or until news got round, waits the longer for it.
+    /// Scales the timeouts for a network with high latency.
     ///
-    /// - Parameter roundTrip: the longest that an answer takes on its way; the usual settings reckon with next to nothing.
+    /// - Parameter roundTrip: The longest expected round trip. The defaults assume almost none.
     package init(roundTrip: Duration) {
         let factor = Self.distance(roundTrip: roundTrip)
         probeInterval = probeInterval * factor
@@ -52,12 +52,12 @@ package struct MembershipSettings: Hashable, Sendable {
         aloneAfter = aloneAfter * factor
     }
 
-    /// How many times as long as usual membership waits: a direct probe for one round trip more, an indirect one for three.
+    /// The timeout multiplier. It allows one more round trip for a direct probe and three for an indirect one.
     package static func distance(roundTrip: Duration) -> Double {
         1 + min(max(roundTrip, .zero), .seconds(1)) / .milliseconds(150)
     }
 
-    /// A gap between two ticks that is longer means that this node was stopped: others may have declared it dead.
+    /// A longer gap between ticks counts as a pause, during which peers may have declared this node dead.
     package var pauseTime: Duration { suspicionMinimum }
 
     /// How long the view waits for the next incarnation of a member that was declared dead but is still connected.

@@ -1,27 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A question that is under way.
+/// A probe that awaits its reply.
 struct PendingProbe: Hashable {
     enum Purpose: Hashable {
-        /// Whether a member still answers.
+        /// Checks a member.
         case health
-        /// Whether a node answers that was only heard of.
+        /// Checks a candidate known only through gossip.
         case vouch
-        /// Whether a life answers whose name another one holds.
+        /// Checks an incarnation that claims a member's name.
         case claimant
-        /// Whether the life answers that holds a name which another one claims.
+        /// Checks the member whose name is claimed.
         case incumbent
-        /// Asked for another member, under its number.
+        /// Sent on behalf of another member, whose sequence number the result echoes.
         case relay(origin: NodeName, number: UInt64)
     }
 
     let number: UInt64
     let life: Life
     let purpose: Purpose
-    /// Others are asked then, if the node itself was asked first.
+    /// When the direct probe times out; `nil` for indirect and relayed probes.
     var directUntil: Instant?
     var ends: Instant
-    /// How many others were asked, and how many of them said that they got no answer either.
+    /// The numbers of relays asked and of negative acknowledgements received.
     var asked = 0
     var missed = 0
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The other members in an order that is the same on every node, closed to a ring: each node watches those before it, so
-/// that each member is probed by the same few others in every interval.
+/// The other members, ordered by name hash. Each node probes its predecessors, so every member is probed by the same
+/// few nodes in every interval.
 struct Ring: Hashable {
     private struct Place: Hashable, Comparable {
         var hash: UInt64
@@ -25,7 +25,7 @@ struct Ring: Hashable {
     var count: Int { places.count }
     subscript(index: Int) -> NodeName { places[index].name }
 
-    /// O(n), for members come and go seldom.
+    /// O(n), which is acceptable because membership rarely changes.
     mutating func insert(_ name: NodeName) {
         let place = Place(name)
         let index = firstIndex(notBefore: place)

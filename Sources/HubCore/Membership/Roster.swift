@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node believes about every node it knows of, at one moment.
+/// A snapshot of all known nodes, including suspected and departed ones.
 package struct Roster: Hashable, Sendable {
     package var node: NodeName
     package var incarnation: Incarnation
@@ -33,22 +33,22 @@ package struct Roster: Hashable, Sendable {
     }
 }
 
-/// What membership tells an operator.
+/// A membership event for logs and metrics.
 package enum MembershipNote: Hashable, Sendable {
     case joined(NodeName, Incarnation)
     case suspected(NodeName, Incarnation)
-    /// It answered in time.
+    /// The node refuted a suspicion.
     case cleared(NodeName, Incarnation)
     case died(NodeName, Incarnation, DeathCause)
     case wentAway(NodeName, Incarnation)
     case draining(NodeName)
-    /// It flaps: kept out of placement for so long.
+    /// The node is flapping and is excluded from placement for this long.
     case damped(NodeName, Duration)
-    /// This node was stopped for so long, and serves nothing until it is confirmed.
+    /// This node was paused for this long and serves nothing until a member confirms it.
     case paused(Duration)
-    /// This node was declared dead and goes on under a new incarnation.
+    /// This node was declared dead and took a new incarnation.
     case renewed(from: Incarnation, to: Incarnation)
-    /// Two living nodes claim one name.
+    /// Two live nodes have the same name.
     case nameClash(NodeName, Incarnation, Incarnation)
     case alone
     /// The peer's wall clock is ahead of this node's by this much, or behind if it is negative.
@@ -56,9 +56,9 @@ package enum MembershipNote: Hashable, Sendable {
 
     package enum DeathCause: UInt8, Hashable, Sendable, CaseIterable {
         case silence = 0
-        /// Its connection closed and its address refuses.
+        /// Its connection closed and a redial was refused.
         case processEnded = 1
-        /// A new life of the node proves that the old one ended.
+        /// A new incarnation replaced it.
         case restarted = 2
         /// Another node has its name.
         case nameTaken = 3

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One thing that is said about a node, and passed on from node to node.
+/// A gossiped update about one node.
 package enum Rumour: Hashable, Sendable {
-    /// It lives, and says this about itself.
+    /// The node is alive and made this statement.
     case alive(Statement)
-    /// `by` got no answer from it, in any way. Answered by a higher refutation count.
+    /// Direct and indirect probes from `by` failed. A higher refutation count overrides this.
     case suspected(Life, refutation: UInt64, by: NodeName)
-    /// `by` saw its connection end and its address refuse, or lead to another life. Answered like a suspicion.
+    /// `by` lost its connection, and a redial was refused or reached another incarnation. This can be refuted too.
     case ended(Life, refutation: UInt64, by: NodeName)
-    /// It was declared dead, which is final for this life.
+    /// The incarnation was declared dead. This is final.
     case dead(Life, DeathCause)
-    /// Another living node, which was there before, has its name.
+    /// An older live node has the same name.
     case outranked(Life, by: Incarnation, born: Stamp)
-    /// It left in good order, which is final for this life.
+    /// The incarnation left gracefully. This is final.
     case left(Life)
 
     package typealias DeathCause = MembershipNote.DeathCause
@@ -26,7 +26,7 @@ package enum Rumour: Hashable, Sendable {
         }
     }
 
-    /// What it takes in a message, or a little more.
+    /// An upper estimate of the encoded size.
     package var roughBytes: Int {
         switch self {
         case .alive(let statement): statement.roughBytes
@@ -37,7 +37,7 @@ package enum Rumour: Hashable, Sendable {
         }
     }
 
-    /// Whether a peer may say so (S16).
+    /// Whether the rumour is within the limits for peer input (S16).
     var isAcceptable: Bool {
         switch self {
         case .alive(let statement): statement.isAcceptable

@@ -2,7 +2,7 @@
 
 internal import DequeModule
 
-/// The rumours that a node still passes on: the newest first, then those told least.
+/// Rumours awaiting retransmission: the newest first, then the least often sent.
 struct RumourQueue: Hashable {
     private struct Item: Hashable {
         var rumour: Rumour
@@ -14,14 +14,13 @@ struct RumourQueue: Hashable {
     var isEmpty: Bool { items.isEmpty }
     var count: Int { items.count }
 
-    /// Above the bound the one told most goes.
+    /// Adds a rumour, dropping the last one if the queue is full.
     mutating func add(_ rumour: Rumour) {
         items.prepend(Item(rumour: rumour, told: 0))
         if items.count > Limits.rumours { items.removeLast() }
     }
 
-    /// Appends what the next message carries to `rumours`, within the bounds of a message, and forgets what is no longer
-    /// true or has been told often enough.
+    /// Appends as many rumours as fit in a message. Drops those that are obsolete or have been sent `repeats` times.
     mutating func take(into rumours: inout [Rumour], repeats: Int, isTrue: (Rumour) -> Bool) {
         var bytes = rumours.reduce(0) { $0 + $1.roughBytes }
         for _ in 0..<items.count {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// One life of one node.
+/// One incarnation of a node.
 package struct Life: Hashable, Comparable, Sendable {
     package var name: NodeName
     package var incarnation: Incarnation
@@ -15,30 +15,30 @@ package struct Life: Hashable, Comparable, Sendable {
     }
 }
 
-/// What a node says about itself. Only the node changes its statement; all others copy it.
+/// A node's description of itself. The node writes it, and other nodes replicate it.
 ///
-/// Two numbers, never mixed: the incarnation names a life, the refutation count answers a suspicion inside it.
+/// The incarnation identifies one membership of the node. The refutation count overrides suspicions within it.
 package struct Statement: Hashable, Sendable {
     package var life: Life
-    /// When the process began. Of two living nodes with one name the one born first keeps it, wherever it is decided.
+    /// When the OS process started. In a name clash, the older node wins.
     package var born: Stamp
-    /// The life that the same process led before, if it was declared dead: this statement proves that it ended.
+    /// The previous incarnation of the same OS process. This statement proves that it has ended.
     package var succeeds: Incarnation?
-    /// How many suspicions of this life the node has answered.
+    /// The number of suspicions that this incarnation has refuted.
     package var refutation: UInt64 = 0
-    /// Grows with each change of what follows, from 1; 0 means that the node was not yet heard.
+    /// Starts at 1 and increases when the fields below change. 0 marks a placeholder.
     package var version: UInt64 = 1
-    /// Where it can be dialed; `nil` if it does not listen, or nobody knows yet.
+    /// The address to dial; `nil` if the node does not listen or the address is unknown.
     package var address: PeerAddress?
-    /// Connections show `address`; the node was not told to say it.
+    /// Whether `address` was observed on a connection rather than configured.
     package var isAddressShown = false
     package var traits: NodeTraits
     /// Sorted.
     package var hubs: [HubID] = []
     package var isDraining = false
-    /// It keeps what it has and takes nothing new.
+    /// The node keeps its children but accepts no new ones.
     package var isClosed = false
-    /// Of the hubs, sorted: it moves their children off, and runs them no longer after that.
+    /// The hubs that are moving their children away before they stop, sorted.
     package var endingHubs: [HubID] = []
 
     package init(life: Life, born: Stamp, address: PeerAddress? = nil, traits: NodeTraits = NodeTraits()) {
@@ -48,7 +48,7 @@ package struct Statement: Hashable, Sendable {
         self.traits = traits
     }
 
-    /// What is known of a node that is connected and has said nothing yet.
+    /// A placeholder for a connected node that has not sent its statement yet.
     static func unheard(_ life: Life, address: PeerAddress?) -> Self {
         var statement = Statement(life: life, born: .zero, address: address)
         statement.isAddressShown = address != nil
@@ -65,14 +65,14 @@ package struct Statement: Hashable, Sendable {
         return member
     }
 
-    /// Whether this life keeps the name against another living one (S14).
+    /// Whether this incarnation wins a name clash against the other (S14).
     func outranks(_ other: Statement) -> Bool { born < other.born }
 }
 
-// MARK: - What a peer may say
+// MARK: - Validation
 
 extension Statement {
-    /// Whether every part is within its bound: a peer can neither bloat this node nor push a count to its end (S16).
+    /// Whether all fields are within limits, so that a peer cannot exhaust memory or overflow a counter (S16).
     var isAcceptable: Bool {
         version > 0 && version <= Limits.membershipCount && refutation <= Limits.membershipCount
             && hubs.count <= Limits.hubsPerNode && traits.isAcceptable && succeeds != life.incarnation
@@ -81,7 +81,7 @@ extension Statement {
             && (address?.host.hasNoControlCharacters ?? true)
     }
 
-    /// What it takes in a message, or a little more.
+    /// An upper estimate of the encoded size.
     var roughBytes: Int {
         var bytes = 96 + life.name.rawValue.utf8.count + (address?.host.utf8.count ?? 0)
         bytes += (traits.zone?.utf8.count ?? 0) + 2
@@ -90,7 +90,7 @@ extension Statement {
         return bytes
     }
 
-    /// The part of it that two tables are compared by.
+    /// This statement's contribution to the table digest.
     var fingerprint: UInt64 { life.fingerprint(version) }
 }
 
@@ -102,8 +102,7 @@ extension Life {
 }
 
 extension NodeTraits {
-    /// Whether a peer may say so: the weight is a number of sense, texts and labels are few and short, and nothing in them
-    /// moves the cursor of whoever reads them in a terminal.
+    /// Whether the weight, zone and labels are within limits and free of terminal control characters.
     package var isAcceptable: Bool {
         weight.isFinite && weight >= 0 && weight <= 1e9 && labels.count <= Limits.labelsPerNode
             && (zone?.utf8.count ?? 0) <= Limits.nameBytes

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Logging
 
-/// Logs and counts what membership notices: each is counted, and so many a second are logged.
+/// Counts every membership event and logs them with a rate limit.
 struct MembershipLog: Sendable {
     let logger: Logger
     let meters: Meters
@@ -22,7 +22,7 @@ struct MembershipLog: Sendable {
 }
 
 extension MembershipNote: CustomStringConvertible {
-    /// What it is counted under.
+    /// The metric's `event` label.
     var word: MembershipWord {
         switch self {
         case .joined: .joined
@@ -40,7 +40,7 @@ extension MembershipNote: CustomStringConvertible {
         }
     }
 
-    /// Whether something is wrong.
+    /// Whether to log the event as a warning.
     var isGrave: Bool {
         switch self {
         case .joined, .cleared, .wentAway, .draining, .alone: false
