@@ -100,7 +100,11 @@ extension LinkMachine {
             targets[index].missedAt = nil
             peer.address = targets[index].address
         } else if let host, greeting.port > 0 {
-            peer.address = PeerAddress(host: host, port: greeting.port)
+            // Keep an address that a dial has reached. Behind mapped ports, the listening port is unreachable.
+            let isReached = mainLinks(of: greeting.node).contains {
+                $0.id.isDialed && $0.incarnation == greeting.incarnation
+            }
+            if !isReached { peer.address = PeerAddress(host: host, port: greeting.port) }
         }
         peers[greeting.node] = peer
     }

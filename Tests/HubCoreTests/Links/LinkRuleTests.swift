@@ -91,6 +91,19 @@ struct LinkRuleTests {
         }
     }
 
+    @Test("a crossing dial does not redirect the bulk connection away from a mapped port")
+    func bulkAddressAfterCrossing() throws {
+        var machine = machine()
+        let id = try dialed(machine.want("b", at: there, now: start))
+        _ = machine.established(id)
+        #expect(machine.offered(id, greeting("b", generation: 1), from: nil, at: start) == [.admit(id)])
+        let crossing = LinkID(isDialed: false, number: 1)
+        _ = machine.accepted(crossing)
+        _ = machine.offered(crossing, greeting("b"), from: "10.0.0.9", at: start)
+        let bulk = machine.openBulk(to: "b", at: start)
+        #expect(bulk == [.dial(try dialed(bulk), there, expecting: "b", .bulk)])
+    }
+
     @Test("a target is dialed for ever, with growing, capped and jittered pauses")
     func backoff() throws {
         var machine = machine()
