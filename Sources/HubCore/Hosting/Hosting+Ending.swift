@@ -80,6 +80,8 @@ extension Hosting {
             hub.stopDesiring(of: slot, sleeps: sleeps)
         case .ending:
             if child.leaving != nil { return endedForMove(place, &hub) }
+            // A discarded move target has no registry copy whose removal would trigger reconciliation.
+            if child.arriving != nil { hub.registry.touch(slot) }
             let isToRestart = child.isToRestart && hub.drain == nil && hub.registry.desired(of: slot) == .running
             if isToRestart { restart(place, &hub) } else { drop(place, &hub) }
         case .starting, .hidden, .opening, .active:
