@@ -46,7 +46,8 @@ extension LinkMachine {
     /// The dialer of an answered connection sent its first frame.
     package mutating func confirmed(_ id: LinkID, at now: Instant) -> [LinkAction] {
         guard links[id]?.state == .answered else { return [] }
-        return [admit(id, at: now)] + answered(id, at: now)
+        // An announcement may follow the first frame, so only a later answer proves a name clash.
+        return [admit(id, at: now)] + (challenges.contains { $0.link == id } ? [.challenge(id)] : [])
     }
 
     /// A challenged connection answered, so its peer keeps the name.

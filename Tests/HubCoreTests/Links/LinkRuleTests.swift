@@ -239,6 +239,18 @@ struct LinkRuleTests {
         #expect(machine.offered(new, greeting("b", incarnation: 2), from: nil, at: start) == [.refuse(new, .duplicate)])
     }
 
+    @Test("a peer that renews between two overlapping handshakes causes no name clash")
+    func renewalDuringHandshake() {
+        var machine = machine()
+        let (old, new) = (LinkID(isDialed: false, number: 1), LinkID(isDialed: false, number: 2))
+        for id in [old, new] { _ = machine.accepted(id) }
+        _ = machine.offered(old, greeting("b", incarnation: 2), from: nil, at: start)
+        _ = machine.offered(new, greeting("b", incarnation: 3), from: nil, at: start)
+        #expect(machine.confirmed(old, at: start) == [.admit(old), .challenge(old)])
+        machine.announced(old, Incarnation(rawValue: 3))
+        #expect(machine.answered(old, at: start) == [.refuse(new, .duplicate)])
+    }
+
     @Test("a peer that announced its new incarnation is no newcomer")
     func announced() {
         var machine = machine()
