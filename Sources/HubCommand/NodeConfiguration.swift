@@ -70,12 +70,12 @@ extension NodeConfiguration {
         } catch {
             throw fault(error, in: data)
         }
-        guard let object = value as? [String: Any] else { throw Fault(description: "this is no JSON object") }
+        guard let object = value as? [String: Any] else { throw Fault(description: "expected a JSON object") }
         let known = Set(CodingKeys.allCases.map(\.rawValue))
         if let stranger = object.keys.filter({ !known.contains($0) }).min() {
             throw Fault(
                 description:
-                    "the key \"\(stranger)\" means nothing; known are \(known.sorted().joined(separator: ", "))")
+                    "unknown key \"\(stranger)\"; valid keys: \(known.sorted().joined(separator: ", "))")
         }
         do {
             return try JSONDecoder().decode(NodeConfiguration.self, from: data)
@@ -96,9 +96,9 @@ extension NodeConfiguration {
         let note = (error as NSError).userInfo["NSDebugDescription"] as? String
         let place = (note?.split(separator: " ").last?.prefix(while: \.isNumber)).flatMap { Int($0) }
         let line = text.prefix(place ?? end).count { $0 == UInt8(ascii: "\n") } + 1
-        guard let place else { return Fault(description: "line \(line): the file ends in the middle") }
+        guard let place else { return Fault(description: "line \(line): unexpected end of file") }
         let isComment = ["//", "/*", "#"].contains { text.dropFirst(place).starts(with: $0.utf8) }
-        return Fault(description: "line \(line): \(isComment ? "JSON has no comments" : "this is no JSON")")
+        return Fault(description: "line \(line): \(isComment ? "JSON does not allow comments" : "invalid JSON")")
     }
 
     /// Merges in flags: single values replace those of the file, and lists are appended.
@@ -171,7 +171,7 @@ extension NodeConfiguration {
         case (nil, nil, nil): return nil
         case (let certificate?, let key?, let authority?):
             return TLS(certificateChain: certificate, privateKey: key, authority: authority)
-        default: throw Fault(description: "certificate, key and authority belong together")
+        default: throw Fault(description: "certificate, key and authority must be set together")
         }
     }
 
@@ -185,7 +185,7 @@ extension NodeConfiguration {
         guard let logLevel else { return .warning }
         guard let level = Logger.Level(rawValue: logLevel) else {
             let levels = Logger.Level.allCases.map(\.rawValue).joined(separator: ", ")
-            throw Fault(description: "\"\(logLevel)\" is no log level; there are \(levels)")
+            throw Fault(description: "unknown log level \"\(logLevel)\"; use one of \(levels)")
         }
         return level
     }

@@ -8,44 +8,46 @@ package import ProcessHub
 
 /// The command-line flags of a node.
 package struct NodeOptions: ParsableArguments {
-    @Option(help: "A JSON file that says what the flags say.") package var config: String?
+    @Option(help: "A JSON configuration file with the same settings as the flags.") package var config: String?
     @Option(help: "Unique in the cluster; with TLS the DNS name in the certificate.") package var name: String?
     @Option(help: "host:port; port 0 takes a free one. Default: 127.0.0.1:0.") package var listen: String?
-    @Option(help: "host:port that others are told to connect to, if it is not the one above: a mapped port, say.")
+    @Option(help: "host:port that other nodes connect to, if it differs from --listen (such as a mapped port).")
     package var advertise: String?
     @Option(name: .customLong("seed"), help: "host:port of a node to connect to; may be repeated.")
     package var seeds: [String] = []
-    @Option(help: "name:port, a DNS name behind whose addresses nodes listen; may be repeated.")
+    @Option(help: "name:port, a DNS name that resolves to node addresses; may be repeated.")
     package var dns: [String] = []
     @Option(help: "Nodes of other clusters are refused. Default: default.") package var cluster: String?
     @Option(name: .customLong("cert"), help: "The node's certificate, a PEM file.") package var certificate: String?
     @Option(help: "The certificate's key, a PEM file.") package var key: String?
-    @Option(name: .customLong("ca"), help: "The authority of every certificate, a PEM file.")
+    @Option(name: .customLong("ca"), help: "The CA certificate that signs all node certificates, a PEM file.")
     package var authority: String?
-    @Option(help: "Nodes of one zone fail together.") package var zone: String?
-    @Option(help: "How much the node takes, relative to others; 0 for nothing. Default: 1.")
+    @Option(help: "The node's failure domain, such as a rack or availability zone.") package var zone: String?
+    @Option(help: "The node's share of processes, relative to others; 0 for none. Default: 1.")
     package var weight: Double?
     @Option(name: .customLong("label"), help: "key=value; may be repeated.") package var labels: [String] = []
     @Option(help: "Directory of the status file. Default: phub in XDG_RUNTIME_DIR, or /tmp/phub-UID.")
     package var status: String?
     @Option(help: "trace, debug, info, notice, warning, error or critical; to standard error.")
     package var logLevel: String?
-    @Option(help: "host:port of the HTTP API by which phub asks this node, or off. Default: 127.0.0.1:0.")
+    @Option(help: "host:port of the admin HTTP API that phub uses, or off. Default: 127.0.0.1:0.")
     package var admin: String?
-    @Option(name: .customLong("admin-host"), help: "A further name by which that API is called; may be repeated.")
+    @Option(
+        name: .customLong("admin-host"), help: "An additional Host name that the admin API accepts; may be repeated.")
     package var adminHosts: [String] = []
 
     package init() {}
 
     package static let discussion = """
-        Prints a line when it listens and one for each view of the cluster. SIGTERM and SIGINT let it leave in good \
-        order. Without certificates every address must be a loopback one; `phub certs` makes them.
+        Prints a line when it listens and one for each view of the cluster. SIGTERM and SIGINT shut it down \
+        gracefully. Without certificates every address must be a loopback address; `phub certs` creates them.
 
-        The file is a JSON object with the keys name, listen, advertise, seeds, dns, cluster, certificate, key, authority, zone, \
-        weight, labels, status, logLevel, admin and adminHosts; flags replace its values, and add to its lists.
+        The file is a JSON object with the keys name, listen, advertise, seeds, dns, cluster, certificate, key, \
+        authority, zone, weight, labels, status, logLevel, admin and adminHosts; flags replace its values, and add to \
+        its lists.
 
-        Exit codes: 0 left in good order; 64 the configuration is wrong; 69 it cannot listen on its address; \
-        70 another failure; 76 another node has its name; 77 its certificates are not usable.
+        Exit codes: 0 graceful shutdown; 64 the configuration is wrong; 69 it cannot listen on its address; 70 another \
+        failure; 76 another node has its name; 77 its certificates are not usable.
         """
 
     package func validate() throws {

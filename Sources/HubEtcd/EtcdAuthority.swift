@@ -47,7 +47,7 @@ public struct EtcdAuthority: Authority {
     private func client() throws(HubError) -> EtcdClient {
         guard leaseTime >= .seconds(2), leaseTime.components.attoseconds == 0 else {
             throw HubError(
-                .invalidConfiguration, "a lease of \(leaseTime) is not of whole seconds, at least 2",
+                .invalidConfiguration, "the lease time must be whole seconds, at least 2, not \(leaseTime)",
                 outcome: .notExecuted)
         }
         return try etcd.get()

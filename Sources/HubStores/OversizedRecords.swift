@@ -27,6 +27,6 @@ public struct OversizedRecords: Error, Hashable, Sendable, CustomStringConvertib
     package func reason(for key: StoredRecord.Key) -> String? { sizes[key].map { text(of: key.child, $0) } }
 
     private func text(of child: ChildID, _ bytes: Int) -> String {
-        "what is to be kept of \(child) has \(bytes) bytes, and the store takes \(limitBytes) at most"
+        "the record of \(child) has \(bytes) bytes; the store's limit is \(limitBytes)"
     }
 }

@@ -16,19 +16,20 @@ struct SimulateCommand: ParsableCommand {
 
     @Option(help: "Run this seed alone.")
     var seed: UInt64?
-    @Option(help: "Run so many seeds.")
+    @Option(help: "The number of seeds to run.")
     var seeds: UInt64 = 100
-    @Option(help: "The first of them.")
+    @Option(help: "The first seed.")
     var startSeed: UInt64 = 1
     @Option(help: "How many nodes: a number, or a range such as 3-9 from which each seed draws.")
     var nodes: NodeCount = NodeCount(range: 5...5)
-    @Option(help: "For so many simulated seconds faults happen; then all is healed.")
+    @Option(help: "Simulated seconds of fault injection, after which all faults are healed.")
     var seconds: Int64 = 60
     @Option(
         help:
-            "What goes wrong: \(Profile.allCases.map(\.rawValue).joined(separator: ", ")); without it each seed draws.")
+            "The fault profile: \(Profile.allCases.map(\.rawValue).joined(separator: ", ")). Default: chosen per seed."
+    )
     var profile: Profile?
-    @Option(help: "Run a scenario that people can read.")
+    @Option(help: "Run a scenario file.")
     var scenario: String?
     @Flag(help: "Print every event and every effect.")
     var trace = false
@@ -36,13 +37,13 @@ struct SimulateCommand: ParsableCommand {
     var shrink = false
     @Flag(help: "Print the plan of a seed as a scenario instead of running it.")
     var plan = false
-    @Flag(help: "Go on after a seed that fails.")
+    @Flag(help: "Continue after a seed fails.")
     var keepGoing = false
-    @Flag(help: "Leave out the machines of hubs: membership, connections and calls alone, for large clusters.")
+    @Flag(help: "Simulate only membership, connections and calls, without hubs; for large clusters.")
     var withoutHubs = false
-    @Flag(help: "Hubs tell a few others what changes, who pass it on; each seed draws how many.")
+    @Flag(help: "Relay hub changes through a few members; the fan-out is chosen per seed.")
     var gossip = false
-    @Option(help: "After a campaign, print so many of the marks that the fewest seeds reached.")
+    @Option(help: "After a campaign, print this many of the marks that the fewest seeds reached.")
     var rarest = 0
     @Flag(help: "Print what membership sends in a quiet cluster of 50, 200 and 1000 nodes.")
     var traffic = false
@@ -50,13 +51,13 @@ struct SimulateCommand: ParsableCommand {
     var hubTraffic = false
 
     func validate() throws {
-        guard seconds > 0, seconds <= 86_400 else { throw ValidationError("--seconds is 1 to 86400") }
-        guard rarest >= 0 else { throw ValidationError("--rarest is 0 or more") }
+        guard seconds > 0, seconds <= 86_400 else { throw ValidationError("--seconds must be 1 to 86400") }
+        guard rarest >= 0 else { throw ValidationError("--rarest must be 0 or more") }
         guard nodes.range.lowerBound >= 1, nodes.range.upperBound <= Seats.most else {
-            throw ValidationError("--nodes is 1 to 1024")
+            throw ValidationError("--nodes must be 1 to 1024")
         }
         guard !startSeed.addingReportingOverflow(seeds).overflow else {
-            throw ValidationError("--start-seed and --seeds together are more than there are seeds")
+            throw ValidationError("--start-seed plus --seeds exceeds the largest seed")
         }
     }
 

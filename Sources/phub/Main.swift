@@ -6,7 +6,7 @@ internal import ArgumentParser
 struct Phub: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "phub", abstract: "ProcessHub on the command line.",
-        discussion: "`phub --generate-completion-script bash` (zsh, fish) makes your shell complete all this.",
+        discussion: "`phub --generate-completion-script bash` (or zsh, fish) prints a shell completion script.",
         subcommands: [
             FormerIdleCommand.self, DemoNodeCommand.self, FormerStormCommand.self, StormNodeCommand.self,
             SplitNodeCommand.self,

@@ -12,9 +12,9 @@ struct WhereaboutsTests {
         "the reason is told in words that name what matters",
         arguments: [
             (Facts(id: "c", node: "a", place: "a", takers: ["a", "b"]), .hashed, "(a, b)"),
-            (Facts(id: "c", node: "a", place: "a", recorded: ["a"]), .placed, "moved it there"),
+            (Facts(id: "c", node: "a", place: "a", recorded: ["a"]), .placed, "was moved there"),
             (Facts(id: "c", node: "a", place: "a", isHashed: false), .placed, "distribution"),
-            (Facts(id: "c", node: "a", place: "b"), .moving, "to run on b"),
+            (Facts(id: "c", node: "a", place: "b"), .moving, "belongs on b"),
             (Facts(id: "c", node: "a"), .staying, "stays"),
             (Facts(id: "c", place: "a", failures: 3), .failing, "3 times"),
             (Facts(id: "c", place: "b", takers: ["b"]), .waiting, "on b"), (Facts(id: "c"), .waiting, "no member"),

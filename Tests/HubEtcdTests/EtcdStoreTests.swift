@@ -102,7 +102,7 @@ struct EtcdStoreTests {
             try await store.write([record("one"), large, record("late"), record("other")])
         }
         #expect(error?.sizes == [large.key: 1_500_001] && error?.refused == [late.key])
-        #expect(error.map { "\($0)" }?.contains("large has 1500001 bytes, and the store takes 1500000") == true)
+        #expect(error.map { "\($0)" }?.contains("large has 1500001 bytes; the store's limit is 1500000") == true)
         #expect(try await store.read([record("one").key, large.key, record("other").key]).count == 2)
     }
 

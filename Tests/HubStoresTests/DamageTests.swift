@@ -51,7 +51,7 @@ struct DamageTests {
             #expect(found.starts(with: records[..<whole]) && found.count <= whole + 1)
             #expect(!files.isMergeDue)
             // Records end at multiples of 8: a cut between two of them leaves no trace.
-            if count % 8 != 0 { #expect(told.count == 1 && told[0].contains("\(journal) is cut off")) }
+            if count % 8 != 0 { #expect(told.count == 1 && told[0].contains("\(journal) is truncated")) }
             if ends.contains(count) { #expect(told.isEmpty) }
         }
     }

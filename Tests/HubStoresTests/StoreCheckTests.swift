@@ -33,14 +33,14 @@ struct StoreCheckTests {
 final class FlawedStore: HubStore {
     /// Each with words of the rule that it breaks.
     enum Flaw: String, CaseIterable {
-        case takesEarlierVersions = "refused, and changes nothing"
-        case refusesEqualVersions = "and so does an equal one"
-        case comparesLengthsFirst = "a later version takes the place"
-        case deletesEmptyRecords = "a record without a value"
+        case takesEarlierVersions = "refused and changes nothing"
+        case refusesEqualVersions = "or equal version replaces"
+        case comparesLengthsFirst = "a later or equal version replaces"
+        case deletesEmptyRecords = "a record with an empty value"
         case forgetsHubs = "each hub, part and child"
-        case foldsCase = "names are told apart"
-        case ordersBackwards = "in the order of their UTF-8 bytes"
-        case fails = "what was written is read"
+        case foldsCase = "names are compared"
+        case ordersBackwards = "in UTF-8 byte order"
+        case fails = "a read returns exactly the bytes"
     }
 
     struct Failure: Error {}

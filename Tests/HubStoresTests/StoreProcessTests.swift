@@ -59,7 +59,7 @@ struct StoreProcessTests {
             #expect(record.version[0] == run && record.version[1] >= last[record.key] ?? 0)
             #expect(record.value == [UInt8](repeating: 7, count: 100))
         }
-        #expect(problems.all.allSatisfy { $0.contains("is cut off") })
+        #expect(problems.all.allSatisfy { $0.contains("is truncated") })
     }
 
     @Test("while one process has the directory, another is told which")

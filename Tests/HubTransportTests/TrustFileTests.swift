@@ -106,22 +106,22 @@ struct TrustFileTests {
             ("node.pem", nil, "node.pem: No such file or directory"), ("node.key", nil, "node.key: No such file"),
             ("ca.pem", nil, "ca.pem: No such file"), ("node.pem", Data(), "node.pem: is empty"),
             ("ca.pem", Data("\n \n".utf8), "ca.pem: is empty"),
-            ("node.pem", Data(key.utf8), "node.pem: holds EC PRIVATE KEY, and no CERTIFICATE"),
-            ("node.key", Data(certificate.utf8), "node.key: holds CERTIFICATE, and no PRIVATE KEY"),
+            ("node.pem", Data(key.utf8), "node.pem: contains EC PRIVATE KEY, but no CERTIFICATE"),
+            ("node.key", Data(certificate.utf8), "node.key: contains CERTIFICATE, but no PRIVATE KEY"),
             ("node.pem", try Self.der(certificate), "node.pem: is in DER form, and PEM is needed: openssl x509"),
             ("node.key", try Self.der(key), "node.key: is in DER form, and PEM is needed: openssl pkey"),
             ("node.pem", store, "node.pem: is a PKCS #12 store"),
-            ("node.pem", Data("hello".utf8), "node.pem: is no PEM file"),
+            ("node.pem", Data("hello".utf8), "node.pem: is not a PEM file"),
             ("node.pem", Data(certificate.dropLast(60).utf8), "node.pem: the certificate is damaged"),
             (
                 "node.pem", Data((certificate + certificate.dropLast(60)).utf8),
                 "node.pem: one of the 2 certificates is damaged"
             ),
-            ("node.key", Data(encrypted.utf8), "node.key: the key is encrypted"),
-            ("node.key", Data(key.dropLast(60).utf8), "node.key: the private key in it is damaged"),
+            ("node.key", Data(encrypted.utf8), "node.key: encrypted keys are not supported"),
+            ("node.key", Data(key.dropLast(60).utf8), "node.key: the private key is damaged"),
             (
                 "node.key", try Data(contentsOf: URL(filePath: Certificates.path("a.key"))),
-                "node.key: does not fit the certificate in node.pem"
+                "node.key: does not match the certificate in node.pem"
             ),
         ]
         for (file, content, words) in cases {

@@ -80,7 +80,7 @@ struct AdminTests {
             (.GET, "/nowhere", nil, 404, "no such path"), (.PUT, "/v1/nodes", "", 405, "GET"),
             (.GET, "/v1/processes/c/call", nil, 405, "POST"), (.GET, "/v1/processes?limit=0", nil, 400, "limit"),
             (.GET, "/v1/processes?state=odd", nil, 400, "running"), (.GET, "/v1/processes?kinds=x", nil, 400, "kinds"),
-            (.GET, "/v1/processes?hub=x", nil, 404, "demo"), (.POST, "/v1/processes", "{", 400, "no JSON"),
+            (.GET, "/v1/processes?hub=x", nil, 404, "demo"), (.POST, "/v1/processes", "{", 400, "invalid JSON"),
             (.POST, "/v1/processes", "{}", 400, "id"),
             (.POST, "/v1/processes", #"{"id": "c", "kind": 1}"#, 400, "kind"),
             (.POST, "/v1/processes", #"{"id": "c", "kind": "odd"}"#, 400, "counter"),
@@ -98,7 +98,7 @@ struct AdminTests {
             (.POST, "/v1/node/cordon", #"{"seconds": 1}"#, 400, "seconds"),
             (.RAW(value: "QUERY"), "/v1/nodes", nil, 405, "GET"),
             (.POST, "/v1/processes", #"{"id": "l", "kind": "counter", "arguments": {"strt": 1}}"#, 400, "strt"),
-            (.POST, "/v1/processes", "[]", 400, "no JSON object"),
+            (.POST, "/v1/processes", "[]", 400, "not a valid JSON object"),
             (.POST, "/v1/processes", String(repeating: "[", count: 100), 400, "nested"),
             (.POST, "/v1/processes", #"{"id": "\"\#(String(repeating: "[", count: 100))"}"#, 400, "kind"),
         ]

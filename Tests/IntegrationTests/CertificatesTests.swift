@@ -62,7 +62,7 @@ struct CertificatesTests {
             }
         }
         let before = try Data(contentsOf: URL(filePath: folder.key(of: "a")))
-        #expect(refusal(of: "b", "a").contains("a.pem is there already"))
+        #expect(refusal(of: "b", "a").contains("a.pem already exists"))
         #expect(try Data(contentsOf: URL(filePath: folder.key(of: "a"))) == before)
         #expect(!FileManager.default.fileExists(atPath: folder.key(of: "b")))
         for (file, text, reason) in [

@@ -42,9 +42,9 @@ struct NodeConfigurationTests {
     @Test(
         "what means nothing is refused, and the fault names it",
         arguments: [
-            ("", "empty"), ("\n \r\n", "empty"), ("[]", "no JSON"), ("\u{0}\u{1}", "line 1"),
-            ("{\"name\": \"a\",\n \"zone\"\n", "line 2: the file ends"),
-            ("{\n  // ours\n}", "line 2: JSON has no comments"), ("{\n\n\"name\": a}", "line 3: this is no JSON"),
+            ("", "empty"), ("\n \r\n", "empty"), ("[]", "expected a JSON object"), ("\u{0}\u{1}", "line 1"),
+            ("{\"name\": \"a\",\n \"zone\"\n", "line 2: unexpected end of file"),
+            ("{\n  // ours\n}", "line 2: JSON does not allow comments"), ("{\n\n\"name\": a}", "line 3: invalid JSON"),
             (#"{"nmae": "a"}"#, "nmae"), (#"{"name": 7}"#, "name"), (#"{"seeds": "h:1"}"#, "seeds"),
             (#"{"weight": "much"}"#, "weight"), (#"{"labels": {"k": 1}}"#, "labels.k"), (#"{"seeds": [1]}"#, "seeds"),
         ])

@@ -103,7 +103,7 @@ struct NodesTests {
         // It first heard what lay unread: nobody is dead to it who only was not heard. On a starved machine an answer may
         // be late all the same; that is a suspicion, and it ends with the answer.
         let log = nodes[2].log
-        #expect(log.contains("this node was stopped for"))
+        #expect(log.contains("this node was paused for"))
         #expect(!log.contains(" is dead"), "\(log)")
     }
 
@@ -153,7 +153,7 @@ struct NodesTests {
         try await town.agrees(on: "a", "b", "c")
         let stranger = try RunningNode(
             "d", in: Town(), seeds: [try await nodes[0].address()], ["--cluster", town.cluster])
-        try await until("the stranger is refused: \(stranger.log)") { stranger.log.contains("is no frame") }
+        try await until("the stranger is refused: \(stranger.log)") { stranger.log.contains("an invalid frame") }
         try await town.agrees(on: "a", "b", "c")
         stranger.send(SIGKILL)
         nodes[2].send(SIGTERM)
@@ -182,7 +182,7 @@ struct NodesTests {
             (["--name", "a", "--seed", "nowhere"], "nowhere", 64), (["--name", "a", "--seed", "a:0"], "a:0", 64),
             (["--name", "a", "--dns", "a:99999"], "99999", 64), (["--name", "a", "--weight=-1"], "weight", 64),
             (["--name", "a", "--label", "x"], "key=value", 64), (["--name", "a", "--log-level", "loud"], "loud", 64),
-            (["--name", "a", "--cert", "x.pem"], "belong together", 64),
+            (["--name", "a", "--cert", "x.pem"], "must be set together", 64),
             (["--name", "a", "--listen", "0.0.0.0:0"], "TLS", 64),
             (["--config", "/no/such/file"], "cannot be read", 64),
             (["--name", "a", "--cert", "/no", "--key", "/no", "--ca", "/no"], "/no: No such file", 77),

@@ -33,7 +33,8 @@ final class ClusterShelf: Shelf {
     func whenReady() async throws(HandoffError) {
         do { try await hub.whenReady() } catch {
             throw error.code == .cancelled
-                ? HandoffError(.cancelled, "the task was cancelled") : Self.unavailable("the node does not run", error)
+                ? HandoffError(.cancelled, "the task was cancelled")
+                : Self.unavailable("the node is not running", error)
         }
     }
 
@@ -144,7 +145,7 @@ extension ClusterShelf {
         } catch {
             // The item was claimed and completed before its start was acknowledged.
             if error.code == .unknownProcess { return 2 }
-            throw Self.unavailable("nobody keeps an item of \(label)", error)
+            throw Self.unavailable("an item of \(label) could not be stored", error)
         }
     }
 
@@ -154,7 +155,7 @@ extension ClusterShelf {
         while hub.members.count < 2 {
             guard ContinuousClock.now < end else {
                 throw HandoffError(
-                    .alone, "an item of \(label) is on this node alone, which ends", mayHaveHappened: true)
+                    .alone, "an item of \(label) is only on this node, which is shutting down", mayHaveHappened: true)
             }
             try? await Task.sleep(for: .milliseconds(20))
         }
@@ -162,7 +163,9 @@ extension ClusterShelf {
             // This update changes nothing, but returns only when another node has acknowledged it.
             try await hub.update(id, tags: [label])
         } catch {
-            if error.code != .unknownProcess { throw Self.unavailable("nobody keeps an item of \(label)", error) }
+            if error.code != .unknownProcess {
+                throw Self.unavailable("an item of \(label) could not be stored", error)
+            }
         }
         return 2
     }
@@ -221,7 +224,8 @@ extension ClusterShelf {
         }
         desk.end(item.claim)
         guard isHeld else {
-            throw HandoffError(.notHeld, "an item of \(label) is gone, or somebody else's since this node was missed")
+            throw HandoffError(
+                .notHeld, "an item of \(label) is gone, or was claimed by another node while this one was unreachable")
         }
         let id = ChildID(item.id)
         hub.stop([id] + (0..<item.record.pageCount).map { Self.page($0, of: id) })

@@ -33,7 +33,7 @@ distributed actor ItemKeeper: Handover {
     private var record: ItemRecord {
         get throws {
             guard let record = decided ?? ItemRecord(context.metadata) else {
-                throw HubError(.internalFault, "somebody changed the metadata of \(id)", outcome: .notExecuted)
+                throw HubError(.internalFault, "the metadata of \(id) was changed externally", outcome: .notExecuted)
             }
             return record
         }

@@ -45,7 +45,9 @@ extension StateHandoff {
         private func claim(_ id: String) async throws(HandoffError) -> Item? {
             guard let record = shelf.record(of: id) else { return nil }
             guard record.version <= handoff.version else {
-                pass(over: id, record, because: "it is of version \(record.version), and this one \(handoff.version)")
+                pass(
+                    over: id, record,
+                    because: "the item has version \(record.version), but this handoff has version \(handoff.version)")
                 return nil
             }
             guard let (held, bytes) = try await shelf.claim(id) else { return nil }
@@ -86,7 +88,7 @@ extension StateHandoff.Claimant {
                 if let item = try await next() { return isTaskEnding ? nil : item }
             } catch {
                 guard (try? await shelf.whenReady()) != nil else { return nil }
-                shelf.logger.warning("nothing can be claimed just now", metadata: ["why": "\(error)"])
+                shelf.logger.warning("claiming an item failed, retrying", metadata: ["why": "\(error)"])
             }
             let bell = shelf.bell
             await withGracefulShutdownHandler {

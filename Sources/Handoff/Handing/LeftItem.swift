@@ -24,11 +24,12 @@ public struct LeftItem: Sendable {
         try await shelf.whenReady()
         while let now = shelf.record(of: id), !now.isCompleted {
             if record.isOverdue, now.claim == nil { throw expired }
-            if Task.isCancelled { throw HandoffError(.cancelled, "the task that waited was cancelled") }
+            if Task.isCancelled { throw HandoffError(.cancelled, "the waiting task was cancelled") }
             guard ContinuousClock.now < end else {
-                let holder = now.claim.map { "\($0.node) has it and has not completed it" } ?? "it waits still"
+                let holder =
+                    now.claim.map { "\($0.node) claimed it but has not completed it" } ?? "it is still unclaimed"
                 let problem = now.problem.map { "; it could not be read: \($0)" } ?? ""
-                throw HandoffError(.unclaimed, "nobody took over \(shelf.label) in \(time): \(holder)\(problem)")
+                throw HandoffError(.unclaimed, "\(shelf.label) was not taken over within \(time): \(holder)\(problem)")
             }
             await shelf.bell.wait(after: shelf.bell.rings, atMost: .milliseconds(50))
             try await shelf.whenReady()  // A node that has left gets no more updates.
@@ -37,6 +38,6 @@ public struct LeftItem: Sendable {
     }
 
     private var expired: HandoffError {
-        HandoffError(.expired, "nobody took over \(shelf.label) in the time that it was to wait")
+        HandoffError(.expired, "\(shelf.label) expired before it was taken over")
     }
 }

@@ -86,7 +86,7 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
             try await shelf.put(bytes, record, within: limits, isEnding: isEnding)
         }
         if placed.copies < 2, shelf is ClusterShelf {
-            shelf.logger.warning("what was left is on this node alone", metadata: ["label": "\(shelf.label)"])
+            shelf.logger.warning("the handoff item is only on this node", metadata: ["label": "\(shelf.label)"])
         }
         return LeftItem(placed, record, shelf)
     }
@@ -112,7 +112,7 @@ public struct HandoffScope: Sendable {
             do throws(HubError) {
                 return try ClusterShelf(label: label, on: node)
             } catch {
-                throw HandoffError(.invalidSettings, "node \(node.name) can hand over nothing", cause: error)
+                throw HandoffError(.invalidSettings, "cannot set up handoff on node \(node.name)", cause: error)
             }
         }
     }

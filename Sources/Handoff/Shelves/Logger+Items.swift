@@ -4,13 +4,13 @@ internal import Logging
 
 extension Logger {
     func tellDropped(_ record: ItemRecord, of label: String) {
-        error("nobody took this in time, and it is dropped", metadata: Self.metadata(of: record, label))
+        error("dropped a handoff item that was not claimed in time", metadata: Self.metadata(of: record, label))
     }
 
     func tellUnread(_ record: ItemRecord, of label: String, because problem: String) {
         var metadata = Self.metadata(of: record, label)
         metadata["why"] = "\(problem)"
-        error("this program cannot read what was left: it waits for another one", metadata: metadata)
+        error("cannot read a handoff item: leaving it for another claimant", metadata: metadata)
     }
 
     private static func metadata(of record: ItemRecord, _ label: String) -> Metadata {

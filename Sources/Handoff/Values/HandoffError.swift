@@ -22,7 +22,7 @@ public struct HandoffError: Error, CustomStringConvertible, Sendable {
     public var description: String {
         // Print only the type of an unknown error: its description may contain handoff data.
         "\(code): \(message)" + (cause.map { ", because: \($0.named)" } ?? "")
-            + (mayHaveHappened ? " (it may have happened all the same)" : "")
+            + (mayHaveHappened ? " (it may still have taken effect)" : "")
     }
 
     /// What went wrong. More codes may come with later versions, so a `switch` needs a `default`.
@@ -69,8 +69,9 @@ extension Error {
         // Thrown by a keeper process, which never decodes the data.
         if let error = self as? RemoteError { return error.description }
         switch self as? DecodingError {
-        case .typeMismatch(let type, _), .valueNotFound(let type, _): return "DecodingError: something is no \(type)"
-        case .keyNotFound(let key, _): return "DecodingError: nothing is called \(key.stringValue)"
+        case .typeMismatch(let type, _), .valueNotFound(let type, _):
+            return "DecodingError: expected a value of type \(type)"
+        case .keyNotFound(let key, _): return "DecodingError: missing key \(key.stringValue)"
         default: return String(reflecting: type(of: self))
         }
     }

@@ -22,7 +22,7 @@ public struct HandoffLimits: Hashable, Sendable {
     func validate() throws(HandoffError) {
         guard items > 0, bytes > 0, age > .zero, age <= .seconds(Self.longestAge) else {
             throw HandoffError(
-                .invalidSettings, "limits of \(items) items, \(bytes) bytes and \(age) let nothing wait, or too long")
+                .invalidSettings, "limits of \(items) items, \(bytes) bytes and \(age) are out of range")
         }
     }
 
@@ -32,12 +32,12 @@ public struct HandoffLimits: Hashable, Sendable {
     /// - Throws: if adding the item would exceed a limit.
     func admit(_ byteCount: Int, under label: String, beside waiting: Census) throws(HandoffError) {
         guard waiting.items < items else {
-            throw HandoffError(.tooMany, "\(waiting.items) items wait under \(label), and no more than \(items) may")
+            throw HandoffError(.tooMany, "\(waiting.items) items are waiting under \(label); the limit is \(items)")
         }
         guard byteCount <= bytes - min(bytes, waiting.bytes) else {
-            let others = waiting.bytes > 0 ? ", and \(waiting.bytes) wait already" : ""
+            let others = waiting.bytes > 0 ? ", and \(waiting.bytes) are already waiting" : ""
             throw HandoffError(
-                .tooLarge, "the item has \(byteCount) bytes\(others): under \(label) no more than \(bytes) may wait")
+                .tooLarge, "the item has \(byteCount) bytes\(others): the limit for \(label) is \(bytes)")
         }
     }
 }

@@ -7,7 +7,8 @@ enum Label {
 
     static func validate(_ label: String) throws(HandoffError) {
         guard (1...mostBytes).contains(label.utf8.count) else {
-            throw HandoffError(.invalidSettings, "a label has 1 to \(mostBytes) UTF-8 bytes, not \(label.utf8.count)")
+            throw HandoffError(
+                .invalidSettings, "a label must have 1 to \(mostBytes) UTF-8 bytes, not \(label.utf8.count)")
         }
         guard !label.unicodeScalars.contains(where: { $0.properties.generalCategory == .control }) else {
             throw HandoffError(.invalidSettings, "the label contains control characters")

@@ -23,7 +23,7 @@ struct AdminFault: Error {
     }
 
     static var tooMany: AdminFault {
-        var fault = AdminFault(.tooManyRequests, "tooManyRequests", "too many requests; ask again in a second")
+        var fault = AdminFault(.tooManyRequests, "tooManyRequests", "too many requests; retry in a second")
         fault.headers[.retryAfter] = "1"
         return fault
     }
@@ -39,7 +39,7 @@ struct AdminFault: Error {
             return try decode()
         } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
             // Foundation reports 1.5 for an Int as malformed JSON, without a coding path.
-            throw arguments("an argument does not fit its type: a fraction or too large a number, say")
+            throw arguments("an argument does not fit its type, such as a fraction or too large a number")
         } catch let error as DecodingError {
             throw arguments(error.words)
         }
@@ -59,13 +59,13 @@ extension AdminFault {
             self.init(error.code.status, "\(error.code)", error.message, outcome: error.outcome)
         case let error as DecodingError: self = .bad(error.words)
         case is NIOTooManyBytesError:
-            self.init(.contentTooLarge, "tooLarge", "a request may have \(AdminLimits.bodyBytes) bytes")
+            self.init(.contentTooLarge, "tooLarge", "the request body exceeds \(AdminLimits.bodyBytes) bytes")
         case let error as HTTPError where error.status == .notFound:
             self.init(.notFound, "notFound", "there is no such path; openapi.yaml lists them")
         case let error as HTTPError:
             self.init(error.status, "badRequest", error.body ?? error.status.reasonPhrase)
         case is CancellationError:
-            self.init(.serviceUnavailable, "cancelled", "the node leaves", outcome: .unknown)
+            self.init(.serviceUnavailable, "cancelled", "the node is leaving", outcome: .unknown)
         default: self.init(.internalServerError, "internalFault", "\(type(of: error))", outcome: .unknown)
         }
     }
@@ -96,11 +96,11 @@ extension DecodingError {
     /// What is wrong with a piece of JSON, and where.
     package var words: String {
         switch self {
-        case .typeMismatch(let type, let context): "\(context.place) is no \(Self.word(for: type))"
+        case .typeMismatch(let type, let context): "\(context.place) is not a valid \(Self.word(for: type))"
         case .valueNotFound(let type, let context): "\(context.place) is null, and has to be a \(Self.word(for: type))"
         case .keyNotFound(let key, let context): "\(context.place) lacks \"\(key.stringValue)\""
         case .dataCorrupted(let context):
-            context.codingPath.isEmpty ? "this is no JSON" : "\(context.place): \(context.debugDescription)"
+            context.codingPath.isEmpty ? "invalid JSON" : "\(context.place): \(context.debugDescription)"
         @unknown default: "this JSON cannot be read"
         }
     }

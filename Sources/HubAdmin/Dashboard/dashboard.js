@@ -132,7 +132,7 @@ function showState(element, word, text = word) {
 
 const services = {
     inService: "yes", draining: "no, it is drained", cordoned: "nothing new, it is cordoned",
-    damped: "nothing new for now, it came and went too often",
+    damped: "nothing new for now, it is flapping",
 };
 
 async function loadNodes() {
@@ -261,7 +261,7 @@ const readers = {
         clearTimeout(known.ending);
         known.ending = setTimeout(() => {
             known.node = null;
-            happened(event, { text: `${event.id} runs on ${event.on} no longer` });
+            happened(event, { text: `${event.id} no longer runs on ${event.on}` });
         }, moveTime);
     },
     registryUpdated: (event) => happened(event, { text: `${event.id} started again on ${event.on}` }),
@@ -275,11 +275,11 @@ const readers = {
         }
     },
     childQuarantined: (event) => happened(event, { kind: "bad", text: `${event.id} failed ${event.failures} times in a row` }),
-    conflictResolved: (event) => happened(event, { text: `${event.id} ran twice, as after a split; one of the two goes on` }),
+    conflictResolved: (event) => happened(event, { text: `${event.id} had two instances, as after a split; one was stopped` }),
     postClusterJoin: (event) => happened(event, { text: `${event.member} joined` }),
     postClusterLeave: (event) => happened(event, { kind: "bad", text: `${event.member} left` }),
     partitionChanged: (event) => happened(event, event.isPartitioned
-        ? { kind: "bad", text: `${event.node} is on a side of a split that may run nothing` }
+        ? { kind: "bad", text: `${event.node} is on a side of a split that may not run processes` }
         : { text: `${event.node} runs processes again after a split` }),
 };
 
@@ -406,7 +406,7 @@ function tell(text, kind = "") {
 
 const deeds = {
     move: (key) => ["POST", processPath(key, "/move"), { to: $("target").value }, `${idOf(key)} moved to ${$("target").value}.`],
-    restart: (key) => ["POST", processPath(key, "/restart"), {}, `${idOf(key)} starts again.`],
+    restart: (key) => ["POST", processPath(key, "/restart"), {}, `${idOf(key)} is restarting.`],
     stop: (key) => ["DELETE", processPath(key), null, `${idOf(key)} is stopped.`],
     drain: (node) => ["POST", "v1/node/drain", {}, (answer) => answer.left
         ? `${plural(answer.moved, "process", "processes")} moved away from ${node}, ${answer.left} did not: ${answer.failed[0]?.why ?? ""}`
@@ -418,8 +418,8 @@ const deeds = {
 /** What became of a change that failed: whether it is safe to try it again. */
 function failure(error) {
     if (error.outcome === "notExecuted") return [`Nothing was changed: ${error.message}`, "bad"];
-    if (error.outcome === "executed") return [`It happened, but: ${error.message}`, "busy"];
-    return [`It is not known whether that happened: ${error.message}`, "busy"];
+    if (error.outcome === "executed") return [`The action ran, but: ${error.message}`, "busy"];
+    return [`The outcome is unknown: ${error.message}`, "busy"];
 }
 
 async function perform(button, name, subject) {

@@ -20,7 +20,8 @@ final class EventRoutes: Sendable {
     private func events(_ request: AdminRequest) throws -> Response {
         let hubs = try self.hubs.named(request.hub())
         guard readers.load(ordering: .relaxed) < AdminLimits.streams else {
-            throw AdminFault(.serviceUnavailable, "overloaded", "\(AdminLimits.streams) readers of events are enough")
+            throw AdminFault(
+                .serviceUnavailable, "overloaded", "too many event streams; the limit is \(AdminLimits.streams)")
         }
         let body = request.request.body
         let answer = ResponseBody { writer in

@@ -31,7 +31,7 @@ struct AdminTokens: Sendable {
             return AdminTokens(all: all, read: try AdminToken.made(in: directory, for: .read))
         } catch {
             // For compatibility, a read-only directory with only the full-access token must keep working.
-            log.warning("there is no token that only reads", metadata: ["reason": "\(error.message)"])
+            log.warning("the read-only token is unavailable", metadata: ["reason": "\(error.message)"])
             return AdminTokens(all: all, read: nil)
         }
     }

@@ -16,9 +16,11 @@ package struct AdminToken: Sendable {
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if missing, malformed or readable by others.
     package init(file path: String) throws(HubError) {
         var status = stat()
-        guard lstat(path, &status) == 0 else { throw Self.fault("\(path): there is no token; a node makes it") }
+        guard lstat(path, &status) == 0 else {
+            throw Self.fault("\(path): token file not found; start a node to create it")
+        }
         guard status.st_mode & S_IFMT == S_IFREG, status.st_uid == geteuid() else {
-            throw Self.fault("\(path): the token is no file of this user")
+            throw Self.fault("\(path): the token must be a regular file owned by this user")
         }
         guard status.st_mode & 0o077 == 0 else {
             throw Self.fault(
@@ -27,7 +29,7 @@ package struct AdminToken: Sendable {
         let data = FileManager.default.contents(atPath: path) ?? Data()
         let text = String(decoding: data, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
         guard text.utf8.count >= 16, text.utf8.count <= 512, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
-            throw Self.fault("\(path): this is no token: 16 to 512 letters and digits are one")
+            throw Self.fault("\(path): invalid token: expected 16 to 512 visible ASCII characters")
         }
         self.text = text
     }

@@ -41,10 +41,10 @@ struct HostGuard: RouterMiddleware {
         guard names.contains(authority) else {
             throw AdminFault(
                 .misdirectedRequest, "wrongHost",
-                "the request's Host names another server: ask by the node's address, or add it to the admin hosts")
+                "the Host header is not allowed: use the node's address, or add the name to the admin hosts")
         }
         if let origin = request.headers[.origin], !names.isOwn(origin, of: authority) {
-            throw AdminFault(.forbidden, "foreignOrigin", "the request comes from a page of another site")
+            throw AdminFault(.forbidden, "foreignOrigin", "cross-origin requests are not allowed")
         }
         return try await next(request, context)
     }
@@ -67,14 +67,14 @@ struct TokenGuard: RouterMiddleware {
             guard refusals.admits() else { throw AdminFault.tooMany }
             var fault = AdminFault(
                 .unauthorized, "unauthorized",
-                "say `Authorization: Bearer TOKEN`; `phub token` prints it on the node's machine")
+                "send `Authorization: Bearer TOKEN`; `phub token` prints it on the node's machine")
             fault.headers[.wwwAuthenticate] = "Bearer"
             throw fault
         }
         guard (access == .all ? requests : looks).admits() else { throw AdminFault.tooMany }
         guard access == .all || request.method == .get || request.method == .head else {
             throw AdminFault(
-                .forbidden, "readOnly", "this token only reads; `phub token` prints the one that changes things")
+                .forbidden, "readOnly", "this token is read-only; `phub token` prints the full-access token")
         }
         var context = context
         context.access = access

@@ -32,7 +32,7 @@ struct AdminRequest: Sendable {
     /// The child in the path.
     func id() throws -> ChildID {
         guard let id = parameters.get("id")?.removingPercentEncoding else {
-            throw AdminFault.bad("the id in the path is no percent-encoded UTF-8")
+            throw AdminFault.bad("the id in the path is not percent-encoded UTF-8")
         }
         try ChildID(id).validate()
         return ChildID(id)
@@ -47,7 +47,7 @@ struct AdminRequest: Sendable {
 
     /// Lists the valid names for an error message.
     static func known(_ names: [String]) -> String {
-        names.isEmpty ? "no names do" : "known are \(names.map { "\"\($0)\"" }.joined(separator: ", "))"
+        names.isEmpty ? "no keys are accepted" : "valid keys: \(names.map { "\"\($0)\"" }.joined(separator: ", "))"
     }
 
     func data() async throws -> Data {
@@ -62,7 +62,7 @@ struct AdminRequest: Sendable {
         let decoder = JSONDecoder.admin
         let names = try decoder.decode(KeyNames.self, from: data).names
         if let stranger = names.filter({ !Body.keys.contains($0) }).min() {
-            throw AdminFault.bad("\"\(stranger.prefix(64))\" means nothing here; \(Self.known(Body.keys))")
+            throw AdminFault.bad("unknown key \"\(stranger.prefix(64))\"; \(Self.known(Body.keys))")
         }
         return try decoder.decode(Body.self, from: data)
     }

@@ -66,7 +66,7 @@ extension [AdminRoute] {
             let allowed = known.map(\.rawValue).sorted().joined(separator: ", ")
             for method in common where !known.contains(method) {
                 router.on(RouterPath(path), method: method) { _, _ -> Response in
-                    var fault = AdminFault(.methodNotAllowed, "methodNotAllowed", "this path knows \(allowed)")
+                    var fault = AdminFault(.methodNotAllowed, "methodNotAllowed", "allowed methods: \(allowed)")
                     fault.headers[.allow] = allowed
                     throw fault
                 }

@@ -22,10 +22,10 @@ struct KnownHubs: Sendable {
         let found = try named(name).compactMap { hub in hub.lookup(id).map { (hub, ShownProcess($0, in: hub.id)) } }
         guard found.count < 2 else {
             let names = found.map { $0.0.id.rawValue }.joined(separator: ", ")
-            throw AdminFault(.conflict, "severalHubs", "several hubs run \(id): say ?hub= with one of \(names)")
+            throw AdminFault(.conflict, "severalHubs", "several hubs run \(id): set ?hub= to one of \(names)")
         }
         guard let first = found.first else {
-            throw HubError(.unknownProcess, "no process \(id) is started", outcome: .notExecuted)
+            throw HubError(.unknownProcess, "process \(id) not found", outcome: .notExecuted)
         }
         return first
     }
@@ -50,7 +50,7 @@ struct KnownHubs: Sendable {
         }
         guard found.count < 2 else {
             let names = found.map { hub, _ in hub.id.rawValue }.joined(separator: ", ")
-            throw AdminFault(.conflict, "severalHubs", "several hubs run \(name): say ?hub= with one of \(names)")
+            throw AdminFault(.conflict, "severalHubs", "several hubs run \(name): set ?hub= to one of \(names)")
         }
         return first
     }

@@ -46,7 +46,7 @@ struct NamedCall: Sendable {
         }
         guard let answer = try? JSONEncoder.admin.encode(Returned(value: result)) else {
             throw AdminFault(
-                .unprocessableContent, "unencodableResult", "the result has no form in JSON", outcome: .executed)
+                .unprocessableContent, "unencodableResult", "the result cannot be encoded as JSON", outcome: .executed)
         }
         return answer
     }
@@ -56,7 +56,8 @@ struct NamedCall: Sendable {
         guard let methods = hub.methods(of: ProcessKind(process.kind)) else {
             throw AdminFault(
                 .badRequest, "unknownKind",
-                "this node does not know the kind \"\(process.kind)\"; \(process.node ?? "another") does: ask it there")
+                "this node does not know the kind \"\(process.kind)\"; send the request to \(process.node ?? "another")"
+            )
         }
         let exact = methods.filter { $0.name.rawValue == name }
         let short = methods.filter { $0.name.rawValue.prefix { $0 != "(" } == name }
@@ -73,7 +74,7 @@ struct NamedCall: Sendable {
         }
         guard fitting.count == 1 else {
             let names = fitting.map(\.0.name.rawValue).joined(separator: ", ")
-            throw AdminFault(.badRequest, "unknownMethod", "several methods may be meant: say one of \(names)")
+            throw AdminFault(.badRequest, "unknownMethod", "the method name is ambiguous: use one of \(names)")
         }
         return first
     }

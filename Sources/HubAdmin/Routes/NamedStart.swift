@@ -53,12 +53,12 @@ struct NamedStart: Sendable {
         // Skip null values: re-encoding omits their keys.
         guard let stranger = given.filter({ $0.value != .null && known[$0.key] == nil }).keys.min() else { return }
         let names = AdminRequest.known(known.keys.sorted())
-        throw AdminFault.arguments("\"\(stranger.prefix(64))\" means nothing to the kind \(kind); \(names)")
+        throw AdminFault.arguments("unknown argument \"\(stranger.prefix(64))\" for kind \(kind); \(names)")
     }
 
     private func metadata() throws -> [String: MetadataValue] {
         try (body.metadata ?? [:]).mapValues { value in
-            guard let value = value.metadata else { throw AdminFault.bad("\"metadata\" has no null") }
+            guard let value = value.metadata else { throw AdminFault.bad("\"metadata\" must not contain null") }
             return value
         }
     }

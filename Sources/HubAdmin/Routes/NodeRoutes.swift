@@ -40,7 +40,7 @@ struct NodeRoutes: Sendable {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is alone, and its DNS names have no address")
         }
         guard node.hubs.allSatisfy(\.isInformed) else {
-            throw AdminFault(.serviceUnavailable, "notReady", "the node is yet to hear what runs on the members")
+            throw AdminFault(.serviceUnavailable, "notReady", "the node has not yet synchronized with the members")
         }
         return .text("ready\n")
     }
@@ -60,7 +60,7 @@ struct NodeRoutes: Sendable {
     private func drain(_ request: AdminRequest) async throws -> Response {
         let seconds = try await request.body(Drain.self).seconds ?? AdminLimits.drainSeconds
         guard seconds > 0, seconds <= AdminLimits.longestDrain else {
-            throw AdminFault.bad("\"seconds\" is more than 0 and at most \(Int(AdminLimits.longestDrain))")
+            throw AdminFault.bad("\"seconds\" must be more than 0 and at most \(Int(AdminLimits.longestDrain))")
         }
         let receipt = try await node.drain(deadline: .seconds(seconds))
         let failed = receipt.failed.prefix(AdminLimits.shownIDs).map {
@@ -70,7 +70,9 @@ struct NodeRoutes: Sendable {
     }
 
     private func expectRunning() throws {
-        if node.view == nil { throw HubError(.nodeNotRunning, "the node joins its cluster", outcome: .notExecuted) }
+        if node.view == nil {
+            throw HubError(.nodeNotRunning, "the node is still joining its cluster", outcome: .notExecuted)
+        }
     }
 }
 

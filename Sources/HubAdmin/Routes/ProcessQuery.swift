@@ -28,13 +28,13 @@ struct ProcessQuery: Hashable, Sendable {
         if let text = request["state"] {
             guard let known = ProcessState(rawValue: text) else {
                 let states = ProcessState.allCases.map(\.rawValue).joined(separator: ", ")
-                throw AdminFault.bad("\"state\" is one of \(states)")
+                throw AdminFault.bad("\"state\" must be one of \(states)")
             }
             state = known
         }
         if let text = request["limit"] {
             guard let number = Int(text), (1...AdminLimits.longestPage).contains(number) else {
-                throw AdminFault.bad("\"limit\" is 1 to \(AdminLimits.longestPage)")
+                throw AdminFault.bad("\"limit\" must be 1 to \(AdminLimits.longestPage)")
             }
             limit = number
         }

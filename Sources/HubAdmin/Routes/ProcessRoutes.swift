@@ -67,7 +67,7 @@ struct ProcessRoutes: Sendable {
         guard member.service == .inService || entry.node == target.rawValue else {
             throw AdminFault(
                 .conflict, "notInService",
-                "\(target) is \(member.serviceWord) and takes no processes; `phub uncordon \(target)` lets it")
+                "\(target) is \(member.serviceWord) and takes no processes; run `phub uncordon \(target)`")
         }
         try await hub.move(ChildID(entry.id), to: target)
         return .json(hubs.changed(ChildID(entry.id), in: hub))

@@ -73,20 +73,20 @@ extension Whereabouts.Facts {
         let target = place.map { " on \($0)" } ?? ""
         return switch reason {
         case .hashed:
-            "\(id) runs on \(node): hashing of its id over the members that take processes (\(list)) names \(node). "
-                + "It stays there until members come or go, or somebody moves it."
+            "\(id) runs on \(node): hashing its id over the members that take processes (\(list)) selects \(node). "
+                + "It stays there until members join or leave, or it is moved."
         case .placed where isHashed:
-            "\(id) runs on \(node) because somebody moved it there. It stays there until \(node) leaves or is drained."
+            "\(id) runs on \(node) because it was moved there. It stays there until \(node) leaves or is drained."
         case .placed:
             "\(id) runs on \(node): its start, a move or the hub's distribution placed it there."
-        case .moving: "\(id) runs on \(node) and is to run\(target): it moves there as soon as it can."
-        case .staying: "\(id) runs on \(node) and stays there: nothing has it move now."
+        case .moving: "\(id) runs on \(node) but belongs\(target): it moves there as soon as it can."
+        case .staying: "\(id) runs on \(node) and stays there: no move is planned."
         case .failing:
-            "Nobody runs \(id): it failed \(failures) times in a row. It is tried again\(target) after a while that grows "
-                + "with its failures, or at once by a restart."
-        case .waiting where takers.isEmpty: "Nobody runs \(id): no member takes processes."
-        case .waiting: "Nobody runs \(id) at this moment: it is being started, moved or started again\(target)."
-        case .partitioned: "Nobody runs \(id) here: this side of the split cluster may run nothing."
+            "\(id) is not running: it failed \(failures) times in a row. It is retried\(target) after a delay that "
+                + "grows with its failures, or at once by a restart."
+        case .waiting where takers.isEmpty: "\(id) is not running: no member takes processes."
+        case .waiting: "\(id) is not running at the moment: it is being started, moved or restarted\(target)."
+        case .partitioned: "\(id) is not running here: this side of the split cluster may not run processes."
         }
     }
 

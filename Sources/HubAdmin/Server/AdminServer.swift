@@ -21,12 +21,12 @@ struct AdminServer: Sendable {
         self.configuration = configuration
         self.node = node
         let (host, port) = (configuration.listen.host, configuration.listen.port)
-        guard let number = UInt16(exactly: port) else { throw Self.fault("\(port) is no port") }
+        guard let number = UInt16(exactly: port) else { throw Self.fault("\(port) is not a valid port") }
         let isLoopback = PeerAddress(host: host, port: number).isLoopback
         tls = configuration.tls ?? (isLoopback ? nil : node.tls)
         if tls == nil, !isLoopback {
             throw Self.fault(
-                "the admin API may listen on \(host) with TLS alone: without it everybody on the way reads the token")
+                "the admin API needs TLS to listen on \(host): otherwise the token is sent in clear text")
         }
     }
 

@@ -51,7 +51,8 @@ final class ServedCertificate: Sendable {
             }
         }
         if let fault {
-            log.warning("the old certificate of the admin API stays", metadata: ["reason": "\(fault)"])
+            log.warning(
+                "cannot reload the admin API certificate: keeping the old one", metadata: ["reason": "\(fault)"])
         }
         var newest = NIOSSLContextConfigurationOverride()
         newest.certificateChain = settings.certificateChain

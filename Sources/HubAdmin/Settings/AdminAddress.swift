@@ -76,7 +76,8 @@ final class DirectoryEntry: Sendable {
         do {
             try own.publish(in: directory)
         } catch {
-            node.log.warning("phub will not find this node", metadata: ["error": "\(error)"])
+            node.log.warning(
+                "cannot publish the admin address: phub will not find this node", metadata: ["error": "\(error)"])
         }
         address.withLock { $0 = own }
         return own.url

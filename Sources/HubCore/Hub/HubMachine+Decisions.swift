@@ -328,7 +328,7 @@ extension HubMachine {
         if item.isRestart { return restart(slot, place) }
         if let host = item.host, !takes(host, child.kind) {
             return acknowledgements.say(
-                .decided(.failed(.refused("\(host) takes no child of this kind")), stamp: .zero), place, &hub)
+                .decided(.failed(.refused("\(host) does not accept children of this kind")), stamp: .zero), place, &hub)
         }
         if wish.origin == request.operation {
             if let host = item.host {

@@ -64,10 +64,10 @@ extension TrustFault: CustomStringConvertible {
         switch self {
         case .expired: "the certificate has expired"
         case .notYetValid: "the certificate is not yet valid"
-        case .wrongAuthority: "the certificate is of another authority"
+        case .wrongAuthority: "the certificate was signed by another authority"
         case .wrongName(let names):
             "the certificate is for \(names.isEmpty ? "no name" : names.map { Escaped($0).description }.joined(separator: ", "))"
-        case .missing: "no certificate was shown"
+        case .missing: "no certificate was presented"
         case .protocolFailure(let text): "TLS failed: \(Escaped(text))"
         }
     }
@@ -77,15 +77,15 @@ extension LinkLoss: CustomStringConvertible {
     package var description: String {
         switch self {
         case .closedByPeer: "the peer closed the connection"
-        case .goodbye: "the peer leaves"
+        case .goodbye: "the peer is leaving"
         case .failed(let text): "the connection failed: \(Escaped(text))"
         case .noListener: "nothing listens there"
-        case .unreachable(let text): "nobody answers there: \(Escaped(text))"
+        case .unreachable(let text): "the address is unreachable: \(Escaped(text))"
         case .unresolved(let text): "its name cannot be resolved: \(Escaped(text))"
-        case .silent: "nothing was heard of the peer"
-        case .slowReader: "the peer does not read"
-        case .garbage(let text): "the peer sent what is no frame: \(Escaped(text))"
-        case .replaced: "the peer dialed anew"
+        case .silent: "the peer stopped responding"
+        case .slowReader: "the peer is not reading"
+        case .garbage(let text): "the peer sent an invalid frame: \(Escaped(text))"
+        case .replaced: "the peer reconnected"
         case .nameClash: "another node has the peer's name and the peer did not answer"
         case .duplicate: "there is another connection to the peer"
         case .evicted: "too many unfinished handshakes"
@@ -95,8 +95,8 @@ extension LinkLoss: CustomStringConvertible {
         case .untrusted(let fault): "the peer is not trusted: \(fault)"
         case .untrustedByPeer(let fault): "the peer does not trust this node: \(fault)"
         case .notLoopback: "without TLS both ends must be on loopback"
-        case .forgotten: "the peer is no member any more"
-        case .shutdown: "this node shuts down"
+        case .forgotten: "the peer is no longer a member"
+        case .shutdown: "this node is shutting down"
         }
     }
 }
@@ -163,16 +163,16 @@ extension HandshakeRefusal.Reason {
         case .protocolVersion: "no common version of the protocol"
         case .otherCluster: "another cluster"
         case .invalidName: "its name is not valid"
-        case .wrongDestination: "another node was meant"
+        case .wrongDestination: "the connection was meant for another node"
         case .wrongCertificateName: "the certificate is for another name"
         case .ownName: "it claims the name of the node it reached"
         case .ownAddress: "it is the same node"
-        case .nameTaken: "another living node has the name"
+        case .nameTaken: "another running node has the name"
         case .duplicate: "there is a connection already"
         case .noMainConnection: "a bulk connection needs a main connection"
         case .busy: "too many peers"
         case .leaving: "the node is shutting down"
-        case .garbage: "it did not say hello"
+        case .garbage: "it did not send a hello"
         case .late: "its hello came too late"
         }
     }

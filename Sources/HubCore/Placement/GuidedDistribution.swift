@@ -10,7 +10,7 @@ public struct GuidedDistribution: DistributionStrategy, Hashable {
     /// - Throws: ``HubError`` with ``HubError/Code/missingNodes`` if a child has no nodes.
     public func validate(_ children: [Child], _ options: StartOptions) throws(HubError) {
         for child in children where options.nodes[child.id] == nil && child.nodes.isEmpty {
-            throw HubError(.missingNodes, "no node is named for \(child.id)", outcome: .notExecuted)
+            throw HubError(.missingNodes, "no node is specified for \(child.id)", outcome: .notExecuted)
         }
     }
 

@@ -102,14 +102,16 @@ extension PlacementQuestion {
 
     private func check(_ row: [NodeName], for child: ChildID, _ members: Set<NodeName>) throws(HubError) {
         guard !row.isEmpty, row.count <= Limits.peers else {
-            let what = row.isEmpty ? "no node is to run \(child)" : "\(child) is to run on \(row.count) nodes"
+            let what =
+                row.isEmpty
+                ? "the distribution chose no node for \(child)" : "\(child) is assigned to \(row.count) nodes"
             throw HubError(row.isEmpty ? .tooFewNodes : .invalidConfiguration, what, outcome: .notExecuted)
         }
         // A declared child may list absent nodes and waits for them.
         if options?.isDeclared ?? false { return }
         for name in row where name != .anywhere && !members.contains(name) {
             throw HubError(
-                .unknownNode, "\(child) is to run on \(name), which is no member that takes children",
+                .unknownNode, "\(child) is assigned to \(name), which is not a member that takes children",
                 outcome: .notExecuted)
         }
     }
@@ -119,7 +121,7 @@ extension HubError {
     /// The error for a child that specifies nodes which the hub's distribution would ignore.
     package static func unread(_ child: ChildID) -> HubError {
         HubError(
-            .invalidConfiguration, "nodes are named for \(child), and the hub's distribution is not a guided one",
+            .invalidConfiguration, "nodes are specified for \(child), but the hub's distribution is not guided",
             outcome: .notExecuted)
     }
 }

@@ -19,7 +19,7 @@ package struct PeerAddress: Hashable, Comparable, Sendable, CustomStringConverti
             let host = Self.host(String(text[..<colon]))
         else {
             let shown = text.utf8.count <= Limits.nameBytes ? Escaped(text).description : "text"
-            throw HubError(.invalidConfiguration, "\(shown) is not an address, host:port", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "\(shown) is not a host:port address", outcome: .notExecuted)
         }
         self.init(host: host, port: port)
     }

@@ -53,7 +53,7 @@ final class EtcdClient: Sendable {
         self.tls = tls
         self.user = user
         self.patience = patience
-        if members.isEmpty { throw Self.invalid("etcd has no address") }
+        if members.isEmpty { throw Self.invalid("no etcd address is configured") }
         for member in members {
             guard let url = URL(string: member), ["http", "https"].contains(url.scheme), url.host() != nil else {
                 throw Self.invalid("etcd's address \(Escaped(member)) is not like http://10.0.0.1:2379")

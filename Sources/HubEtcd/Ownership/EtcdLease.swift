@@ -175,6 +175,6 @@ extension EtcdLease {
             if answer.hasSucceeded { return }
             book = read(answer, claims)
         }
-        throw EtcdFault(message: "others changed the same children again and again")
+        throw EtcdFault(message: "too many conflicting updates to the same children")
     }
 }

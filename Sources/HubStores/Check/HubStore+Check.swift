@@ -34,5 +34,5 @@ public struct BrokenStoreRule: Error, Hashable, Sendable, CustomStringConvertibl
     /// The observed behavior.
     public let fault: String
 
-    public var description: String { "a store has to keep this rule: \(rule); but \(fault)" }
+    public var description: String { "the store breaks the rule \"\(rule)\": \(fault)" }
 }

@@ -20,28 +20,28 @@ struct StoreCheck: Sendable {
     }
 
     static let rules = [
-        Rule(text: "what was written is read, byte for byte") { try await $0.readsWhatWasWritten() },
+        Rule(text: "a read returns exactly the bytes that were written") { try await $0.readsWhatWasWritten() },
         Rule(text: "each hub, part and child has a record of its own") { try await $0.keepsKeysApart() },
         Rule(text: "a key that was never written is left out") { try await $0.leavesOut() },
-        Rule(text: "a later version takes the place of an earlier one, and so does an equal one") {
+        Rule(text: "a later or equal version replaces the stored one") {
             try await $0.replaces()
         },
-        Rule(text: "a version before the one that is there is refused, and changes nothing") { try await $0.refuses() },
-        Rule(text: "a refused record does not keep the others of a write out") { try await $0.keepsOthers() },
-        Rule(text: "a record without a value is read as one, and keeps earlier ones out") {
+        Rule(text: "an earlier version is refused and changes nothing") { try await $0.refuses() },
+        Rule(text: "a refused record does not block the rest of its batch") { try await $0.keepsOthers() },
+        Rule(text: "a record with an empty value is stored and blocks earlier versions") {
             try await $0.keepsEmptyValues()
         },
-        Rule(text: "names are told apart by their UTF-8 bytes") { try await $0.keepsNames() },
-        Rule(text: "children come in the order of their UTF-8 bytes, in pages, each once") {
+        Rule(text: "names are compared by their UTF-8 bytes") { try await $0.keepsNames() },
+        Rule(text: "children are listed in UTF-8 byte order, in pages, each once") {
             try await $0.lists(.child, with: $0.store.children)
         },
         Rule(text: "a store that is not shared lists its states in the same way") {
             $0.store.isShared ? nil : try await $0.lists(.state, with: $0.store.states)
         },
-        Rule(text: "of many writers at once, the one with the highest version wins") {
+        Rule(text: "among concurrent writers, the highest version wins") {
             try await $0.bearsManyWriters()
         },
-        Rule(text: "a value may have 64 MiB") { try await $0.keepsLargeValues() },
+        Rule(text: "a value of 64 MiB can be stored") { try await $0.keepsLargeValues() },
     ]
 
     // Fixtures.
@@ -60,12 +60,13 @@ struct StoreCheck: Sendable {
         let found = Dictionary(read.map { ($0.key, $0) }) { first, _ in first }
         guard read.count == expected.count else { return "\(read.count) of \(expected.count) records came back" }
         for record in expected {
-            guard let other = found[record.key] else { return "nothing was read of \(record.key.child)" }
+            guard let other = found[record.key] else { return "no record was returned for \(record.key.child)" }
             guard other.version == record.version else {
                 return "version \(record.version) was read as \(other.version)"
             }
             guard other.value.isSame(as: record.value) else {
-                return "a value of \(record.value.count) bytes was read as another one, of \(other.value.count)"
+                return
+                    "a value of \(record.value.count) bytes was read as a different one of \(other.value.count) bytes"
             }
         }
         return nil
@@ -152,7 +153,7 @@ struct StoreCheck: Sendable {
     private func keepsNames() async throws -> String? {
         let records = Self.names.enumerated().map { record(key($1), [1], [UInt8($0)]) }
         let refused = try await store.write(records)
-        guard refused.isEmpty else { return "\(refused.first?.child.description ?? "") was taken for another name" }
+        guard refused.isEmpty else { return "\(refused.first?.child.description ?? "") was confused with another name" }
         return try await fault(reading: records)
     }
 
@@ -172,17 +173,17 @@ struct StoreCheck: Sendable {
         var (listed, last): ([StoredRecord], ChildID?) = ([], nil)
         while true {
             let page = try await list(hub, last, 5)
-            guard page.count <= 5 else { return "a page of at most 5 has \(page.count)" }
+            guard page.count <= 5 else { return "a page limited to 5 records has \(page.count)" }
             guard let end = page.last else { break }
             last = end.key.child
             listed += page
-            if listed.count > 2 * records.count { return "the pages do not end" }
+            if listed.count > 2 * records.count { return "pagination does not end" }
         }
         // The rules before this one wrote children too.
         let known = listed.filter { Self.names.contains($0.key.child) }
         if known == records { return nil }
         let place = zip(known, records).first { $0 != $1 }.map {
-            "\($0.key.child) stands where \($1.key.child) belongs"
+            "\($0.key.child) is listed where \($1.key.child) was expected"
         }
         return "the list has \(known.count) of \(records.count) children, and \(place ?? "some are missing at its end")"
     }

@@ -51,7 +51,7 @@ public final class DirectoryStore: HubStore {
                 record.value.count <= Int(UInt32.max)
             else {
                 throw DirectoryStoreError(
-                    path: path, cause: "has no room for a record that breaks the limits of HubStore")
+                    path: path, cause: "cannot store a record that exceeds the limits of HubStore")
             }
         }
         return try await worker.write(records)

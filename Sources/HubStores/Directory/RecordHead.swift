@@ -25,7 +25,7 @@ enum FileHeader {
             guard found <= version else {
                 throw DirectoryStoreError(
                     path: file.path,
-                    cause: "has format \(found), of a later version of ProcessHub; this one knows \(version)")
+                    cause: "has format \(found), from a later version of ProcessHub; this version supports \(version)")
             }
             return bytes.starts(with: mark)
         }

@@ -101,13 +101,13 @@ final class StoreFile: Sendable {
 
     func noteDamage() {
         guard !damaged.exchange(true, ordering: .relaxed) else { return }
-        problems.add("\(path) is damaged: what can be read is kept, and the file gets the ending \(Self.asideEnding)")
+        problems.add("\(path) is damaged: readable records are kept, and the file gets the suffix \(Self.asideEnding)")
     }
 
     /// A crash during a write is indistinguishable from a later truncation.
     func noteCut(at offset: Int) {
         problems.add(
-            "\(path) is cut off at byte \(offset): harmless after a crash during a write, else records are lost")
+            "\(path) is truncated at byte \(offset): harmless after a crash during a write, else records are lost")
     }
 
     /// Deletes a file that is no longer needed, or renames it if it is damaged.

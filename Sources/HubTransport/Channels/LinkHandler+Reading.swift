@@ -157,7 +157,7 @@ extension LinkHandler {
 
     private func ponged(_ frame: Frame) {
         var reader = frame.reader
-        guard let pong = try? PingEnvelope(from: &reader) else { return end(.garbage("a pong that is none")) }
+        guard let pong = try? PingEnvelope(from: &reader) else { return end(.garbage("a malformed pong")) }
         if let challenge, pong.number >= challenge {
             self.challenge = nil
             host.answered(id)
@@ -167,7 +167,7 @@ extension LinkHandler {
     private func announced(_ frame: Frame, _ connection: PeerConnection) {
         var reader = frame.reader
         guard let notice = try? IncarnationNotice(from: &reader) else {
-            return end(.garbage("an incarnation that is none"))
+            return end(.garbage("a malformed incarnation notice"))
         }
         // The notice can be a duplicate if it was sent just as the connection came up.
         guard notice.new != connection.incarnation else { return }

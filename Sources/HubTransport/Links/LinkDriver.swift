@@ -225,7 +225,7 @@ extension LinkLoss {
         } else if let attempts = error as? NIOConnectionError {
             self.init(attempts)
         } else if case ChannelError.connectTimeout(let time)? = error as? ChannelError {
-            self = .unreachable("nothing came back for \(time.nanoseconds / 1_000_000_000) s")
+            self = .unreachable("no response for \(time.nanoseconds / 1_000_000_000) s")
         } else {
             self = .failed("\(error)")
         }

@@ -21,14 +21,14 @@ package enum TransportEvent: Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .failed(let remote, let loss): "\(remote): \(loss)"
-        case .certificatesReloaded: "certificates were read anew"
-        case .certificatesKept(let error): "certificates are not usable, the old ones stay: \(error.message)"
+        case .certificatesReloaded: "certificates were reloaded"
+        case .certificatesKept(let error): "cannot reload certificates, keeping the old ones: \(error.message)"
         case .seedMissed(let seed, let loss):
             "no node has answered at the seed \(Escaped(seed.description)) yet: "
-                + (loss?.description ?? "nothing comes back from there")
+                + (loss?.description ?? "no response")
         case .acceptFailed(let text): "cannot accept connections: \(Escaped(text))"
-        case .listenerClosed(let text): "does not listen any more and tries to: \(Escaped(text))"
-        case .listenerReopened(let address): "listens again at \(address)"
+        case .listenerClosed(let text): "the listener closed, reopening it: \(Escaped(text))"
+        case .listenerReopened(let address): "listening again at \(address)"
         }
     }
 

@@ -67,7 +67,7 @@ enum CertificateFault: Hashable {
         case .unknownSigner:
             return
                 "the certificate\(subject) was signed by \(signer), which is not in \(authority.escaped); if that is an "
-                + "intermediate authority, its certificate belongs behind the node's own, in the same file"
+                + "intermediate authority, append its certificate to the node's certificate file"
         case .oneSided(let one):
             let users = one.purposes?.first.map { "\($0) only" } ?? "neither servers nor clients"
             return "the certificate\(subject) is for \(users); a node is both: extendedKeyUsage has to name serverAuth "

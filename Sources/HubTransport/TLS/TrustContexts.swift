@@ -39,7 +39,7 @@ struct TrustContexts: Sendable {
             dialer = try Self.context(dialing, authorities)
         } catch {
             throw .unusable(
-                files.key, "does not fit the certificate in \(files.certificateChain.escaped)", cause: error)
+                files.key, "does not match the certificate in \(files.certificateChain.escaped)", cause: error)
         }
         own = chain.first
         end = chain.map { Int64($0.notValidAfter) }.min()

@@ -30,7 +30,7 @@ enum TrustDiagnosis {
         if text.contains("PEER_DID_NOT_RETURN_A_CERTIFICATE") { return .untrusted(.missing) }
         if text.contains("EOF during handshake") { return .closedByPeer }
         if text.contains("WRONG_VERSION_NUMBER") {
-            return .untrusted(.protocolFailure("the peer speaks no TLS; all nodes need certificates, or none"))
+            return .untrusted(.protocolFailure("the peer does not use TLS; all nodes need certificates, or none"))
         }
         if error is NIOSSLError || error is BoringSSLError { return .untrusted(.protocolFailure(text)) }
         return error is ChannelError && isEstablished ? .closedByPeer : .failed(text)

@@ -51,23 +51,23 @@ struct TrustFile {
         }
         guard !text.contains("ENCRYPTED") else {
             throw .unusable(
-                path, "the key is encrypted, and nobody is there to type its passphrase: openssl pkey -in FILE -out NEW"
+                path, "encrypted keys are not supported; decrypt it: openssl pkey -in FILE -out NEW"
             )
         }
         do {
             return try NIOSSLPrivateKey(bytes: Array(text.utf8), format: .pem)
         } catch {
-            throw .unusable(path, "the private key in it is damaged or of a sort that is not known", cause: error)
+            throw .unusable(path, "the private key is damaged or of an unsupported type", cause: error)
         }
     }
 
     /// Describes what the file contains instead of `label`, and how to convert it to PEM.
     private func misfit(for label: String) -> String {
-        guard labels.isEmpty else { return "holds \(labels.joined(separator: ", ").escaped), and no \(label)" }
+        guard labels.isEmpty else { return "contains \(labels.joined(separator: ", ").escaped), but no \(label)" }
         guard bytes.contains(where: { !Character(UnicodeScalar($0)).isWhitespace }) else { return "is empty" }
         var file = DERReader(bytes[...])
         guard var value = file.next(DERReader.Tag.sequence).map(DERReader.init) else {
-            return "is no PEM file: no line begins with -----BEGIN"
+            return "is not a PEM file: no line begins with -----BEGIN"
         }
         if value.next(DERReader.Tag.integer).map(Array.init) == [3] {
             return "is a PKCS #12 store, and PEM is needed: openssl pkcs12 -nodes -in FILE -out NEW"

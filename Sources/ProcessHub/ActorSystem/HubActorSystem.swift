@@ -91,7 +91,7 @@ extension CallDriver {
         if let method = kinds.method(target: target.identifier) { return method }
         throw HubError(
             .unknownMethod,
-            "\(type) has no callable method \(target): it comes from a protocol extension, or the type is no process",
+            "\(type) has no callable method \(target): it is in a protocol extension, or the type is not a process",
             outcome: .notExecuted)
     }
 

@@ -104,7 +104,8 @@ final class CallDriver: Sendable {
         if !isPlausible {
             meters.count(.refusedEpoch)
             if epochLog.admits(at: Clock.elapsed()) {
-                logger.warning("an epoch lies too far ahead", metadata: ["epoch": "\(epoch)"])
+                logger.warning(
+                    "rejected an epoch too far in the future: check the clocks", metadata: ["epoch": "\(epoch)"])
             }
         }
         return isPlausible

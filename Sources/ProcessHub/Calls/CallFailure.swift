@@ -7,14 +7,14 @@ extension HubError.Code {
     var words: String {
         switch self {
         case .deadlineExceeded: "the deadline passed"
-        case .unknownProcess: "no such process is desired"
-        case .overloaded: "too much waits for the peer already"
+        case .unknownProcess: "the process does not exist"
+        case .overloaded: "the send queue to the peer is full"
         case .processStopped: "the process was stopped"
         case .cancelled: "the caller was cancelled"
-        case .tooLarge: "the call does not fit a frame"
-        case .partitioned: "the host sees no quorum, or lost who grants it ownership"
+        case .tooLarge: "the call exceeds the frame size limit"
+        case .partitioned: "the host has no quorum, or lost its ownership lease"
         case .expired: "the process no longer remembers the request"
-        case .connectionLost: "the connection was lost and whether it was executed cannot be learned"
+        case .connectionLost: "the connection was lost; the call may or may not have been executed"
         case .replyGone: "executed, and its reply was dropped"
         default: description
         }
@@ -41,11 +41,11 @@ extension HubError {
             self.init(.cancelled, "\(call): cancelled", outcome: outcome)
         case .partitioned:
             self.init(
-                .partitioned, "\(call): the node sees no quorum, or lost who grants it ownership", outcome: outcome)
+                .partitioned, "\(call): the node has no quorum, or lost its ownership lease", outcome: outcome)
         case .expired:
             self.init(.expired, "\(call): the process no longer remembers the request", outcome: outcome)
         case .unknown:
-            self.init(.connectionLost, "\(call): whether it was executed cannot be learned", outcome: outcome)
+            self.init(.connectionLost, "\(call): the call may or may not have been executed", outcome: outcome)
         case .replyGone:
             self.init(.replyGone, "\(call): executed, and its reply was dropped", outcome: .executed)
         }

@@ -24,7 +24,7 @@ extension Epoch {
 extension HubError {
     init(passive process: ProcessID, _ method: MethodName) {
         self.init(
-            .notActive, "\(process.child) waits here to take over, and \(method) is none of the methods that only read",
+            .notActive, "\(process.child) is a standby on this node, and \(method) is not a read-only method",
             outcome: .notExecuted)
     }
 
@@ -32,7 +32,7 @@ extension HubError {
     init(unheld call: String, _ why: String) {
         self.init(
             why == CopyFlow.ended ? .processStopped : why == CopyFlow.partitioned ? .partitioned : .notStored,
-            "\(call): executed, and what it changed may be lost: \(why)", outcome: .unknown)
+            "\(call): executed, but its changes may be lost: \(why)", outcome: .unknown)
     }
 }
 
@@ -86,7 +86,7 @@ extension CallDriver {
             promise.fulfill(loss.map { HubError(unheld: "\(instance.id).\(method.name)", $0) })
         }
         let isLate: @Sendable () -> Void = {
-            let text = "\(instance.id).\(method.name): others did not take the state in time"
+            let text = "\(instance.id).\(method.name): the state was not replicated in time"
             promise.fulfill(HubError(.deadlineExceeded, text, outcome: .unknown))
         }
         let timer = deadlines.add(.action(isLate), at: limit)

@@ -44,7 +44,7 @@ extension CallDriver {
         }
         guard underWay.claim(1) else {
             throw HubError(
-                .overloaded, "\(id).\(method.name): too many calls are under way", outcome: .notExecuted)
+                .overloaded, "\(id).\(method.name): too many calls are in flight", outcome: .notExecuted)
         }
         defer { underWay.release(1) }
         if !isCast { Placement.waitsForHub() }
@@ -261,10 +261,11 @@ extension CallDriver {
     private func failure(_ code: HubError.Code, _ outcome: Outcome, of call: RemoteCall) -> HubError {
         let entry = table[call.id]
         if code == .unknownProcess, let fault = home?.wakingFault(of: call.id) {
-            return HubError(fault.code, "\(call.place): it could not begin: \(fault.message)", outcome: outcome)
+            return HubError(
+                fault.code, "\(call.place): the process could not start: \(fault.message)", outcome: outcome)
         }
         var text = "\(call.place): \(code.words)"
-        if entry == nil, isLearning(call.id.hub) { text += ", before \(name) knew what the hub runs" }
+        if entry == nil, isLearning(call.id.hub) { text += ", before \(name) had synchronized with the hub" }
         if let route = entry?.route {
             text += " on \(route.node)"
             let failures = failures(of: route.node)

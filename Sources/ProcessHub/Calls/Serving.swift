@@ -50,7 +50,9 @@ extension CallDriver {
             return .failure(
                 Missing(
                     answer: kinds.plan(of: named.kind) == nil
-                        ? .error(HubError(.unknownKind, "\(name) knows no kind \(named.kind)", outcome: .notExecuted))
+                        ? .error(
+                            HubError(
+                                .unknownKind, "\(name) does not know the kind \(named.kind)", outcome: .notExecuted))
                         : .refusal(whereabouts(of: id))))
         }
         guard instance.kind.kind == named.kind else {

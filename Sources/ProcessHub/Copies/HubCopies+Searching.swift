@@ -26,7 +26,7 @@ extension HubCopies {
             left.isUnbroken = found.isComplete && plan.isSynchronous
             if let epoch = found.best?.state.gate.epoch, epoch > order.epoch {
                 (left.laterEpoch, left.fault) = (
-                    epoch, "its state was kept under a later epoch, by a clock that was ahead"
+                    epoch, "its state was saved under a later epoch, by a node whose clock was ahead"
                 )
                 return left
             }

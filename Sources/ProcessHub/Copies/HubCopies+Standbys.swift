@@ -69,7 +69,7 @@ extension HubCopies {
                 if isWanted { standBy(activation.child) } else { stop(standby: activation, .superseded(nil)) }
             }
         case .failed(let activation, let fault):
-            warn("an instance that was to wait for another one's loss could not be made", activation.child, "\(fault)")
+            warn("a standby instance could not be created", activation.child, "\(fault)")
             forget(activation)
         case .ended(let activation, _), .slept(let activation): forget(activation)
         default: break
@@ -88,7 +88,7 @@ extension HubCopies {
         while let copy = nextState(of: child, until: isOver) {
             guard let instance = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child)) else { break }
             if let why = await instances.give(copy.state, to: instance) {
-                warn("an instance could not take a state in", child, why)
+                warn("an instance could not apply a replicated state", child, why)
             }
         }
         state.withLock { if $0.standbys[child]?.taking === isOver { $0.standbys[child]?.taking = nil } }

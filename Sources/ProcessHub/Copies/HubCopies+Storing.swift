@@ -34,7 +34,7 @@ extension HubCopies {
                 if tenure?.holds == false { flow.notHeld("the node's lease ended before the store answered") }
                 flow.held(copy.number, under: epoch, by: own)
             case .refused: flow.notHeld("the store has the state of a later activation")
-            case .failed(let why): flow.notHeld("the store took nothing: \(why)")
+            case .failed(let why): flow.notHeld("the store write failed: \(why)")
             }
         }
     }

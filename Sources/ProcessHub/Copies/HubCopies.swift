@@ -182,7 +182,7 @@ extension HubCopies {
             let lacking = flows.count { !self.chooseHolders(of: $0) }
             guard lacking > 0, self.faults.admits(at: Clock.elapsed()) else { return }
             self.logger.notice(
-                "there are too few nodes for all copies: more are made when nodes come",
+                "too few nodes for all copies: more are created when nodes join",
                 metadata: ["processes": "\(lacking)"])
         }
     }
@@ -336,7 +336,7 @@ extension HubCopies: CopyKeeper {
                 flow.took(try await self.instances.snapshot(of: instance))
             } catch {
                 flow.took(nil)
-                self.warn("a process gave no state to be copied", flow.child.id, error.text)
+                self.warn("could not snapshot a process's state for replication", flow.child.id, error.text)
             }
         }
     }

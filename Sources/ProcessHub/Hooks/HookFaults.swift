@@ -22,13 +22,13 @@ struct HookFaults: Sendable {
     /// The hook timed out. It is cancelled and no longer awaited.
     func overran(_ hook: Hook) {
         meters.count(.overdueHook)
-        log("a hook took too long, and is left behind", hook, [:])
+        log("a hook timed out and was abandoned", hook, [:])
     }
 
     /// A call was dropped because an earlier call of the hook has not returned, or the queue is full.
     func skipped(_ hook: Hook) {
         meters.count(.droppedHook)
-        log("a hook was not told of something: it is too slow", hook, [:])
+        log("dropped an event because a hook is too slow", hook, [:])
     }
 
     private func log(_ text: Logger.Message, _ hook: Hook, _ more: Logger.Metadata) {

@@ -36,28 +36,30 @@ extension HubError {
         switch fault {
         case .alreadyStarted(let route):
             let place = route.map { ", on \($0.node)" } ?? ""
-            self.init(.alreadyStarted, "\(child) is started already\(place)", outcome: .notExecuted)
+            self.init(.alreadyStarted, "\(child) is already started\(place)", outcome: .notExecuted)
         case .duplicate:
             self.init(.alreadyStarted, "the request names \(child) twice", outcome: .notExecuted)
         case .unknown:
-            self.init(.unknownProcess, "no child \(child) is desired", outcome: .notExecuted)
+            self.init(.unknownProcess, "child \(child) does not exist", outcome: .notExecuted)
         case .startFailed(let fault, let node):
             self.init(fault, of: child, on: node)
         case .noOwner:
-            self.init(.noOwner, "no member takes \(child)", outcome: .notExecuted)
+            self.init(.noOwner, "no member can run \(child)", outcome: .notExecuted)
         case .tooManyHops:
-            self.init(.noOwner, "the members do not agree who takes \(child)", outcome: .notExecuted)
+            self.init(.noOwner, "the members disagree on the owner of \(child)", outcome: .notExecuted)
         case .deadlinePassed(let isAccepted):
-            let fate = isAccepted ? "its owner knows of it and may yet do it" : "no owner is known to have heard of it"
+            let fate =
+                isAccepted
+                ? "its owner accepted the request and may still complete it" : "no owner acknowledged the request"
             self.init(.deadlineExceeded, "\(child): the deadline passed; \(fate)", outcome: .unknown)
         case .rolledBack:
-            self.init(.rolledBack, "\(child) was taken back with the others", outcome: .notExecuted)
+            self.init(.rolledBack, "\(child) was rolled back with the others", outcome: .notExecuted)
         case .partitioned:
-            self.init(.partitioned, "\(child): this side of the cluster sees no quorum", outcome: .notExecuted)
+            self.init(.partitioned, "\(child): this side of the cluster has no quorum", outcome: .notExecuted)
         case .leaving:
-            self.init(.nodeStopped, "\(child): the node leaves", outcome: .notExecuted)
+            self.init(.nodeStopped, "\(child): the node is leaving", outcome: .notExecuted)
         case .overloaded:
-            self.init(.overloaded, "\(child): too much is under way", outcome: .notExecuted)
+            self.init(.overloaded, "\(child): too many operations are in progress", outcome: .notExecuted)
         case .refused(let reason):
             self.init(.invalidConfiguration, "\(child): \(reason)", outcome: .notExecuted)
         }
@@ -68,7 +70,7 @@ extension HubError {
         case .unknownKind:
             self.init(
                 .unknownKind,
-                "\(child): its kind is not among those that \(node) runs, nor any other member that it knows",
+                "\(child): its kind is not registered on \(node) or on any other known member",
                 outcome: .notExecuted)
         case .undecodableArguments(let reason):
             self.init(.undecodableArguments, "\(child) on \(node): \(reason)", outcome: .notExecuted)

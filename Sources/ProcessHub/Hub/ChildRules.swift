@@ -15,13 +15,15 @@ enum ChildRules {
             throw tooLarge(child.id, "the arguments have \(child.arguments.count) bytes", Limits.childArgumentBytes)
         }
         guard child.shutdown >= .zero else {
-            throw HubError(.invalidConfiguration, "\(child.id): a shutdown time below zero", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "\(child.id): the shutdown time is negative", outcome: .notExecuted)
         }
         if let idle = child.idle, idle <= .zero {
-            throw HubError(.invalidConfiguration, "\(child.id): an idle time of \(idle)", outcome: .notExecuted)
+            throw HubError(
+                .invalidConfiguration, "\(child.id): the idle time must be positive, not \(idle)", outcome: .notExecuted
+            )
         }
         guard child.revision >= 0 else {
-            throw HubError(.invalidConfiguration, "\(child.id): a revision below zero", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "\(child.id): the revision is negative", outcome: .notExecuted)
         }
         try check(metadata: child.metadata, of: child.id)
         try check(tags: child.tags, of: child.id)

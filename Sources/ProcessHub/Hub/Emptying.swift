@@ -18,7 +18,7 @@ final class Emptying: Sendable {
         case .childMoved(let child, _, let target):
             state.withLock { $0.moved.append(DrainReceipt.Moved(hub: hub, child: child, to: target)) }
         case .moveFailed(let child, let target, let why):
-            state.withLock { $0.reasons[child] = "\(why.text), on its way to \(target)" }
+            state.withLock { $0.reasons[child] = "\(why.text), while moving to \(target)" }
         default: break
         }
     }
@@ -29,7 +29,7 @@ final class Emptying: Sendable {
         var receipt = DrainReceipt()
         receipt.moved = state.moved
         receipt.failed = left.sorted().map { child in
-            DrainReceipt.Failed(hub: hub, child: child, why: state.reasons[child] ?? "no member took it")
+            DrainReceipt.Failed(hub: hub, child: child, why: state.reasons[child] ?? "no member accepted it")
         }
         return receipt
     }

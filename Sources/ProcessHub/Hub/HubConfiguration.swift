@@ -49,46 +49,50 @@ public struct HubConfiguration: Sendable {
 
     func validate() throws(HubError) {
         for type in processes where type.startDeadline <= .zero {
-            throw HubError(.invalidConfiguration, "\(type) has no time to start", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "\(type).startDeadline must be positive", outcome: .notExecuted)
         }
         guard restarts.shortestWait > .zero, restarts.longestWait >= restarts.shortestWait else {
             throw HubError(
-                .invalidConfiguration, "the waits before restarts are zero, or the longest is the shorter one",
+                .invalidConfiguration, "restarts.shortestWait must be positive and at most restarts.longestWait",
                 outcome: .notExecuted)
         }
         guard minimumMembers >= 1 else {
-            throw HubError(.invalidConfiguration, "minimumMembers is \(minimumMembers)", outcome: .notExecuted)
+            throw HubError(
+                .invalidConfiguration, "minimumMembers must be at least 1, not \(minimumMembers)", outcome: .notExecuted
+            )
         }
         guard formerMembersTime >= .zero else {
             throw HubError(
-                .invalidConfiguration, "formerMembersTime is \(formerMembersTime)", outcome: .notExecuted)
+                .invalidConfiguration, "formerMembersTime must be 0 or more, not \(formerMembersTime)",
+                outcome: .notExecuted)
         }
         guard (.seconds(60) ... .seconds(365 * 86_400)).contains(stopRetention) else {
             throw HubError(
-                .invalidConfiguration, "stopRetention is \(stopRetention), and not from a minute to a year",
+                .invalidConfiguration, "stopRetention must be from a minute to a year, not \(stopRetention)",
                 outcome: .notExecuted)
         }
         guard synchronization.interval > .zero else {
             throw HubError(
-                .invalidConfiguration, "the interval of synchronization is \(synchronization.interval)",
+                .invalidConfiguration, "synchronization.interval must be positive, not \(synchronization.interval)",
                 outcome: .notExecuted)
         }
         if redundancy.active(of: "x", among: ["a", "b"]).count > 1,
             let kind = processes.first(where: { $0 is any Replicated.Type })
         {
             throw HubError(
-                .invalidConfiguration, "\(kind) is Replicated, and instances that all work share no state",
+                .invalidConfiguration, "\(kind) is Replicated, so it cannot have several active instances",
                 outcome: .notExecuted)
         }
         if authority != nil, redundancy.active(of: "x", among: ["a", "b"]).count > 1 {
             throw HubError(
-                .invalidConfiguration, "with an authority one instance works, and the redundancy has several",
+                .invalidConfiguration, "an authority allows one active instance, but the redundancy has several",
                 outcome: .notExecuted)
         }
         try authority?.validate()
         if let redundancy = redundancy as? ReplicatedInstances, redundancy.copies < 1 {
             throw HubError(
-                .invalidConfiguration, "each child is to be on \(redundancy.copies) nodes", outcome: .notExecuted)
+                .invalidConfiguration, "redundancy needs at least 1 copy, not \(redundancy.copies)",
+                outcome: .notExecuted)
         }
         var ids: Set<ChildID> = []
         for child in children {

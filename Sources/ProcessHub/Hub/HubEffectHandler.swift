@@ -190,29 +190,31 @@ extension HubEffectHandler {
                 logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)
             } else {
                 logger.warning(
-                    "this side of the cluster has no quorum: nothing is started or called", metadata: metadata)
+                    "this side of the cluster has no quorum: starts and calls are refused", metadata: metadata)
             }
         case .quarantined(let child, let failures):
             logger.error(
-                "a child fails again and again",
+                "a child keeps failing",
                 metadata: ["child": "\(Escaped(child.rawValue))", "failures": "\(failures)"])
         case .undeclared(let child):
             logger.notice(
-                "no member declares a child any more", metadata: ["child": "\(Escaped(child.rawValue))"])
+                "a child is no longer declared by any member", metadata: ["child": "\(Escaped(child.rawValue))"])
         case .conflictResolved(let child, let kept, let ended):
             logger.warning(
-                "two instances of a child met, and one was ended",
+                "found two instances of a child and stopped one",
                 metadata: ["child": "\(Escaped(child.rawValue))", "kept": "\(kept)", "ended": "\(ended)"])
         case .droppedAsStopped(let child):
             logger.warning(
-                "a child that was stopped came back with a member, and was dropped",
+                "dropped a stopped child that a returning member still had",
                 metadata: ["child": "\(Escaped(child.rawValue))"])
         case .refusedStamp(let stamp, let peer):
             calls.meters.count(.refusedEpoch)
-            logger.warning("a stamp lies too far ahead", metadata: ["stamp": "\(stamp)", "from": "\(peer)"])
+            logger.warning(
+                "a timestamp is too far in the future: check the clocks",
+                metadata: ["stamp": "\(stamp)", "from": "\(peer)"])
         case .moveFailed(let child, let target, let why):
             logger.warning(
-                "a child could not be moved, and goes on where it is",
+                "a child could not be moved and stays on its node",
                 metadata: ["child": "\(Escaped(child.rawValue))", "to": "\(target)", "why": "\(Escaped(why.text))"])
         }
     }
@@ -242,7 +244,7 @@ extension HubEffectHandler {
         guard let storage else { return finish(number, isRolledBack: isRolledBack) }
         storage.afterWrites(of: state.operation(number)?.children ?? []) { fault in
             guard let fault else { return self.finish(number, isRolledBack: isRolledBack) }
-            let why = "it was done, and is forgotten if all nodes end: the store took nothing: \(fault)"
+            let why = "applied, but lost if all nodes stop: the store write failed: \(fault)"
             self.refuse(number, HubError(.notStored, why, outcome: .unknown))
         }
     }

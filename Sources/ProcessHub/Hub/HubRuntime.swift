@@ -192,7 +192,7 @@ extension HubRuntime {
 
     func whenReady() async throws(HubError) {
         guard await handler.ready.waitUnlessCancelled() else {
-            throw HubError(.cancelled, "the task was cancelled that waited for hub \(id)", outcome: .notExecuted)
+            throw HubError(.cancelled, "cancelled while waiting for hub \(id)", outcome: .notExecuted)
         }
         if isOver { throw left() }
     }
@@ -260,7 +260,7 @@ extension HubRuntime {
         // Expected on the last member; otherwise a warning.
         let shown = left.prefix(10).map { Escaped($0.rawValue).description }.joined(separator: ", ")
         logger.log(
-            level: isLast ? .info : .warning, "children were stopped that no member took",
+            level: isLast ? .info : .warning, "stopped children that could not be moved to another member",
             metadata: ["moved": "\(moved)", "left": "\(left.count)", "children": "\(shown)"])
     }
 
@@ -273,7 +273,7 @@ extension HubRuntime {
         let left = await storage.finish(by: end)
         guard left > 0 else { return }
         logger.error(
-            "the node had no more time, and the store did not take everything", metadata: ["records": "\(left)"])
+            "shutdown timed out before all records were stored", metadata: ["records": "\(left)"])
     }
 
     func empty(within time: Duration) async -> DrainReceipt {
@@ -305,7 +305,7 @@ extension HubRuntime {
         driver.stop()
         handler.unbind()
         for one in early { one.record.fail(left()) }
-        let leaves = HubError(.nodeStopped, "node \(calls.name) left before it was decided", outcome: .unknown)
+        let leaves = HubError(.nodeStopped, "node \(calls.name) left before the operation completed", outcome: .unknown)
         for record in handler.takeOperations() { record.abandon(leaves) }
         handler.ready.open()
         hooks.end()
@@ -498,7 +498,7 @@ extension HubRuntime {
         _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
     ) -> OperationRecord {
         if record.isOfNothing {
-            record.fail(HubError(.noChildren, "no children are named", outcome: .notExecuted))
+            record.fail(HubError(.noChildren, "no children were specified", outcome: .notExecuted))
             return record
         }
         if isEmpty {
@@ -521,7 +521,7 @@ extension HubRuntime {
             record.fail(left())
         } else if isFull {
             handler.remove(number)
-            let full = "\(Limits.operations) operations wait for node \(calls.name) to run"
+            let full = "\(Limits.operations) operations are already waiting for node \(calls.name) to run"
             record.fail(HubError(.overloaded, full, outcome: .notExecuted))
         } else if isReady, record.isSent() {
             driver.post(event(number, time))

@@ -44,7 +44,8 @@ extension Hub {
         _ method: NamedMethod, of id: ChildID, _ arguments: [any Codable]
     ) async throws -> (any Encodable)? {
         guard let result = method.plan.signature?.result else {
-            throw HubError(.unsupportedMethod, "\(method.name) has no types to call it by", outcome: .notExecuted)
+            throw HubError(
+                .unsupportedMethod, "\(method.name) cannot be called by name: unknown signature", outcome: .notExecuted)
         }
         var passed = Arguments()
         for argument in arguments { passed.append(argument) }

@@ -103,6 +103,6 @@ extension ChildOutcome {
     func failure(of child: ChildID) -> ChildFailure {
         if case .failed(let fault) = self { return ChildFailure(child, fault) }
         return ChildFailure(
-            child, HubError(.internalFault, "\(child): an answer to another question", outcome: .unknown))
+            child, HubError(.internalFault, "\(child): unexpected result for this operation", outcome: .unknown))
     }
 }

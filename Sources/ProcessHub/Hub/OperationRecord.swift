@@ -130,7 +130,7 @@ final class OperationRecord: Sendable {
             } else if let decision = decided(place, child) {
                 outcome.children.append((child, .done(decision)))
             } else {
-                let error = state.leftover ?? HubError(.internalFault, "\(child) was not decided", outcome: .unknown)
+                let error = state.leftover ?? HubError(.internalFault, "no result for \(child)", outcome: .unknown)
                 outcome.children.append((child, .failed(ChildFailure(child, error))))
             }
         }

@@ -125,10 +125,10 @@ extension [ChildFailure] {
     /// Combines the failures into one error.
     fileprivate func summary(somethingWasDone: Bool, wasTakenBack: Bool) -> HubError {
         guard var error = first?.error else {
-            return HubError(.rolledBack, "the children were taken back", outcome: .notExecuted)
+            return HubError(.rolledBack, "the children were rolled back", outcome: .notExecuted)
         }
         if count > 1 { error.message += ", and \(count - 1) more failed" }
-        if wasTakenBack { error.message += "; the others were taken back" }
+        if wasTakenBack { error.message += "; the others were rolled back" }
         let isAbsent = !somethingWasDone && allSatisfy { $0.error.outcome == .notExecuted }
         error.outcome = isAbsent ? .notExecuted : .unknown
         return error

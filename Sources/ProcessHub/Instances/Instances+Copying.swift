@@ -101,7 +101,7 @@ extension SealFault {
         switch self {
         case .busy: "a call to it ran for too long"
         case .bodyRuns: "its run() did not end in time after it was cancelled"
-        case .noState(let reason): "it gave no state: \(reason)"
+        case .noState(let reason): "its state could not be captured: \(reason)"
         case .tooLarge(let bytes): "its state has \(bytes) bytes, more than \(Limits.stateBytes)"
         }
     }

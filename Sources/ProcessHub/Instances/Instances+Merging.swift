@@ -19,7 +19,7 @@ extension Instances {
             var left = HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
             left.isRival = true
             instance.owner.report(.sealed(instance.activation, left))
-        case .success(let bytes?): warn(instance, "its \(bytes.count) bytes are more than a process may take along")
+        case .success(let bytes?): warn(instance, "its state of \(bytes.count) bytes exceeds the handover limit")
         case .failure(let error): warn(instance, Self.text(of: error))
         }
     }
@@ -58,7 +58,7 @@ extension Instances {
 
     private func warn(_ instance: Instance, _ why: String) {
         logger.error(
-            "two instances of a process met, and the state of one is lost",
+            "could not merge two instances of a process: the state of one is lost",
             metadata: ["process": "\(Escaped("\(instance.id)"))", "error": "\(Escaped(why))"])
     }
 }

@@ -77,7 +77,7 @@ extension Instances {
     ///
     /// - Throws: `busy` if a turn runs or ran meanwhile, because it is then unknown which calls the state includes.
     func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
-        guard let handover = instance.kind.handover else { throw .noState("it hands nothing over") }
+        guard let handover = instance.kind.handover else { throw .noState("it does not support handover") }
         let (actor, codec) = (instance.actor, calls.codec)
         let version = instance.gate.withLock { $0.version }
         let bytes: [UInt8]
@@ -170,7 +170,7 @@ extension Instances {
     private func handOver(_ order: HandoverOrder, to instance: Instance, for owner: InstanceOwner) async {
         if let failure = await give(order.state, to: instance) {
             logger.error(
-                "a process could not take over the state of its predecessor, which goes on",
+                "a process could not restore the handover state; the old instance keeps running",
                 metadata: ["process": "\(Escaped("\(instance.id)"))", "error": "\(Escaped(failure))"])
             let stop = StopOrder(instance: order.instance, shutdown: instance.shutdown, cause: .superseded(nil))
             guard let hidden = state.withLock({ $0.hidden.take(instance.id, order.instance.epoch) }) else { return }
@@ -183,7 +183,7 @@ extension Instances {
 
     /// - Returns: the error text; `nil` on success.
     func give(_ handed: HandedState, to instance: Instance) async -> String? {
-        guard let handover = instance.kind.handover else { return "the kind takes no state over on this node" }
+        guard let handover = instance.kind.handover else { return "the kind does not support handover on this node" }
         let (actor, codec) = (instance.actor, calls.codec)
         let result = await inTime { try await handover.give(handed, actor, codec) }
         if case .failure(let error) = result { return Self.text(of: error) }

@@ -418,7 +418,7 @@ extension Instances {
         guard await !hasEnded.wait(atMost: Clock.elapsed().duration(to: end)) else { return }
         let left = state.withLock { $0.ending.values.flatMap(\.self) }.map { Escaped("\($0.id)").description }
         logger.warning(
-            "the node had no more time, and left processes behind",
+            "shutdown timed out: abandoned the remaining processes",
             metadata: ["count": "\(left.count)", "processes": "\(left.sorted().prefix(10).joined(separator: ", "))"])
     }
 
@@ -433,7 +433,7 @@ extension Instances {
         if await !isSettledInTime {
             let late = state.withLock { $0.starts.all.map { Escaped("\($0.id)").description } }.sorted().prefix(10)
             logger.warning(
-                "processes are still being made", metadata: ["processes": "\(late.joined(separator: ", "))"])
+                "processes are still initializing", metadata: ["processes": "\(late.joined(separator: ", "))"])
         }
         // End the instances that opened since the first pass.
         await endAll(reason)
@@ -468,7 +468,7 @@ extension Instances {
         Task.detached {
             var end = end
             if await !self.finish(instance, end), end.sleeps {
-                (end.sleeps, end.exit) = (false, .failed("it was to sleep, and its state could not be stored"))
+                (end.sleeps, end.exit) = (false, .failed("its state could not be stored before sleeping"))
             }
             self.hasEnded(instance, end, isReported)
         }
@@ -505,7 +505,7 @@ extension Instances {
         var isCopied = true
         if end.manner == .gentle, await !instance.untilQuiet(atMost: end.shutdown) { instance.cancelTurns() }
         if await !instance.untilQuiet(atMost: end.shutdown) {
-            warn("a process did not end in time, and is left behind", instance, waitingFor: instance.unfinished)
+            warn("a process did not stop in time and was abandoned", instance, waitingFor: instance.unfinished)
         }
         if end.leavesState { await leaveState(of: instance) }
         if self.isCopied(instance, end) { isCopied = await copyLast(of: instance) }
@@ -519,7 +519,7 @@ extension Instances {
             terminated.open()
         }
         if await !terminated.wait(atMost: end.shutdown) {
-            warn("a process did not end in time, and is left behind", instance, waitingFor: "terminate")
+            warn("a process did not stop in time and was abandoned", instance, waitingFor: "terminate")
         }
         return isCopied
     }

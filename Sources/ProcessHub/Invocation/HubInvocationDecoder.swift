@@ -27,7 +27,7 @@ public struct HubInvocationDecoder: DistributedTargetInvocationDecoder {
     /// - Throws: ``ArgumentFault`` if the bytes do not hold exactly `count` arguments.
     init(bytes: [UInt8], count: Int, codec: Codec) throws {
         guard let header = CallArray.header(of: bytes), header.count == count else {
-            throw ArgumentFault(reason: "the method takes \(count) arguments, the call does not carry as many")
+            throw ArgumentFault(reason: "the method takes \(count) arguments, but the call has a different number")
         }
         source = .bytes(bytes, codec)
         position = header.offset

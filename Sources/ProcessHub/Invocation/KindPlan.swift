@@ -36,12 +36,12 @@ final class KindPlan: Sendable {
         let known = Set(names.map(\.name))
         if let stranger = idempotent.subtracting(known).sorted().first {
             throw HubError(
-                .invalidConfiguration, "\(kind) calls \(stranger) idempotent and has no such method",
+                .invalidConfiguration, "\(kind) declares \(stranger) idempotent but has no such method",
                 outcome: .notExecuted)
         }
         if let stranger = (replication?.reads ?? []).subtracting(known).sorted().first {
             throw HubError(
-                .invalidConfiguration, "\(kind) says that \(stranger) only reads, and has no such method",
+                .invalidConfiguration, "\(kind) declares \(stranger) read-only but has no such method",
                 outcome: .notExecuted)
         }
         let plans = names.map { name, function in

@@ -42,7 +42,7 @@ enum KindSymbol {
             return name
         }
         throw HubError(
-            .unsupportedKind, "no name for callers can be read from \(identifier), which is \(function.demangled)",
+            .unsupportedKind, "cannot derive a method name from \(identifier), which is \(function.demangled)",
             outcome: .notExecuted)
     }
 }

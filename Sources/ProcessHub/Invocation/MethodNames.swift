@@ -30,7 +30,7 @@ struct MethodNames {
             if let other = methods.updateValue(function, forKey: name) {
                 throw HubError(
                     .duplicateMethod,
-                    "\(type).\(name) has two forms that callers could not tell apart: "
+                    "\(type).\(name) has two overloads that callers cannot tell apart: "
                         + "\(other.demangled) and \(function.demangled)",
                     outcome: .notExecuted)
             }

@@ -78,7 +78,7 @@ extension Node {
     ///   use. ``HubError/Code/nodeNotRunning`` if the node does not run.
     public func reloadCertificates() throws(HubError) {
         guard let switchboard = calls.switchboard else {
-            throw HubError(.nodeNotRunning, "node \(name) does not run", outcome: .notExecuted)
+            throw HubError(.nodeNotRunning, "node \(name) is not running", outcome: .notExecuted)
         }
         try switchboard.reloadCertificates()
     }

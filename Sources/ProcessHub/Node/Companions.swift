@@ -13,7 +13,7 @@ extension Node {
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if the node has begun to run.
     package func accompany(_ companion: @escaping Companion) throws(HubError) {
         guard companions.add(companion) else {
-            throw HubError(.invalidConfiguration, "node \(name) runs already", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "node \(name) is already running", outcome: .notExecuted)
         }
     }
 

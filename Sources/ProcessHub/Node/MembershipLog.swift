@@ -57,13 +57,13 @@ extension MembershipNote: CustomStringConvertible {
             "\(Escaped(node.rawValue)) is dead, incarnation \(life): \(cause.words)"
         case .wentAway(let node, _): "\(Escaped(node.rawValue)) left"
         case .draining(let node): "\(Escaped(node.rawValue)) drains"
-        case .damped(let node, let time): "\(Escaped(node.rawValue)) comes and goes: it gets nothing new for \(time)"
-        case .paused(let time): "this node was stopped for \(time); it serves nothing until a member counts it in"
+        case .damped(let node, let time): "\(Escaped(node.rawValue)) is flapping: no new processes for \(time)"
+        case .paused(let time): "this node was paused for \(time); not serving until a member confirms it"
         case .renewed(let old, let new):
-            "this node was declared dead as \(old) and goes on under the incarnation \(new)"
+            "this node was declared dead as \(old) and continues as incarnation \(new)"
         case .nameClash(let node, let one, let other):
-            "two living nodes claim the name \(Escaped(node.rawValue)): incarnations \(one) and \(other)"
-        case .alone: "no other node serves yet: this one begins"
+            "two running nodes claim the name \(Escaped(node.rawValue)): incarnations \(one) and \(other)"
+        case .alone: "no other node is serving yet: starting alone"
         case .clockSkew(let node, let skew):
             "the wall clock of \(Escaped(node.rawValue)) is about \(skew.components.seconds.magnitude) s "
                 + "\(skew < .zero ? "behind" : "ahead of") this node's; check time synchronization on both"
@@ -74,9 +74,9 @@ extension MembershipNote: CustomStringConvertible {
 extension MembershipNote.DeathCause {
     fileprivate var words: String {
         switch self {
-        case .silence: "nothing was heard of it"
+        case .silence: "it stopped responding"
         case .processEnded: "its connection closed and nothing listens at its address"
-        case .restarted: "a new life of it is here"
+        case .restarted: "a newer incarnation replaced it"
         case .nameTaken: "another node has its name"
         }
     }

@@ -23,7 +23,7 @@ extension Node {
     /// - Throws: ``HubError`` with ``HubError/Code/nodeNotRunning`` if the node does not run.
     public func drain(deadline: Duration = .seconds(25)) async throws(HubError) -> DrainReceipt {
         guard let machine = membership.withLock({ $0 }) else {
-            throw HubError(.nodeNotRunning, "node \(name) does not run", outcome: .notExecuted)
+            throw HubError(.nodeNotRunning, "node \(name) is not running", outcome: .notExecuted)
         }
         machine.post(.cordonAsked(.emptied))
         return await components.empty(within: deadline)

@@ -38,7 +38,7 @@ final class NodeComponents: Sendable {
                     .invalidConfiguration, "the node has a hub \(component.id) already", outcome: .notExecuted)
             }
             guard state.components.count < Limits.hubsPerNode else {
-                let full = "the node has \(Limits.hubsPerNode) hubs, and may have no more"
+                let full = "the node has reached the limit of \(Limits.hubsPerNode) hubs"
                 throw HubError(.invalidConfiguration, full, outcome: .notExecuted)
             }
             state.components[component.id] = component

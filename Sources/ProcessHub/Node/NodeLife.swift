@@ -32,7 +32,7 @@ final class NodeLife: Sendable {
             return true
         }
         guard isFirst else {
-            throw HubError(.invalidConfiguration, "node \(name) runs once", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "node \(name) can only be run once", outcome: .notExecuted)
         }
     }
 

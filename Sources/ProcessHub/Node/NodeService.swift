@@ -133,13 +133,14 @@ extension Node {
     private func validateNetwork() throws(HubError) {
         guard !(.zero ... .seconds(1)).contains(network.roundTrip) else { return }
         throw HubError(
-            .invalidConfiguration, "a round trip of \(network.roundTrip) is not from 0 to 1 s", outcome: .notExecuted)
+            .invalidConfiguration, "the round trip must be from 0 to 1 s, not \(network.roundTrip)",
+            outcome: .notExecuted)
     }
 
     private func validateCallDeadline() throws(HubError) {
         guard calls.callDeadline <= .zero else { return }
         throw HubError(
-            .invalidConfiguration, "the call deadline is \(calls.callDeadline), not more than zero",
+            .invalidConfiguration, "the call deadline must be positive, not \(calls.callDeadline)",
             outcome: .notExecuted)
     }
 
@@ -245,7 +246,7 @@ extension Node {
         }
         guard isThere else {
             throw Task.isCancelled
-                ? HubError(.cancelled, "the task was cancelled that waited for node \(name)", outcome: .notExecuted)
+                ? HubError(.cancelled, "cancelled while waiting for node \(name)", outcome: .notExecuted)
                 : HubError(.nodeStopped, "node \(name) has left", outcome: .notExecuted)
         }
         for component in components.all { try await component.whenReady() }

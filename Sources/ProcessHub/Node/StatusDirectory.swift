@@ -58,7 +58,7 @@ extension StatusDirectory {
         else {
             throw HubError(
                 .invalidConfiguration,
-                "\(Escaped(path)) is no directory of this user that nobody else can write to",
+                "\(Escaped(path)) must be a directory owned by this user and not writable by others",
                 outcome: .notExecuted)
         }
     }

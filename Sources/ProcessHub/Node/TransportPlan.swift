@@ -16,7 +16,7 @@ struct TransportPlan: Sendable {
         try identity.node.validate()
         try identity.cluster.validate()
         guard let port = UInt16(exactly: listen.port) else {
-            throw HubError(.invalidConfiguration, "\(listen.port) is no port", outcome: .notExecuted)
+            throw HubError(.invalidConfiguration, "\(listen.port) is not a valid port", outcome: .notExecuted)
         }
         var settings = TransportSettings(
             identity: identity, listen: ListenAddress(host: listen.host, port: port))
@@ -35,7 +35,7 @@ struct TransportPlan: Sendable {
         guard !address.isEveryAddress else {
             throw HubError(
                 .invalidConfiguration,
-                "\(address) is every address of a machine: others need one of them to dial", outcome: .notExecuted)
+                "\(address) is a wildcard address: advertise one that peers can connect to", outcome: .notExecuted)
         }
         return address
     }

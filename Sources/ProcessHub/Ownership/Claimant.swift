@@ -85,7 +85,8 @@ final class Claimant: Sendable {
         guard faults.admits(at: Clock.elapsed()) else { return }
         var why = "no answer"
         if case .failure(let error)? = failure { why = "\(error)" }
-        logger.error("nobody grants ownership: processes wait", metadata: ["why": "\(Escaped(why))"])
+        logger.error(
+            "the ownership authority is unavailable: processes are waiting", metadata: ["why": "\(Escaped(why))"])
     }
 
     private func within<Value: Sendable>(
@@ -187,7 +188,7 @@ extension Claimant {
         tenure.close()
         guard state.withLock({ $0.lease.take() }) != nil else { return }
         if isOver.isOpen { return }
-        logger.error("nobody confirms any more that this node owns its processes: they serve nobody until then")
+        logger.error("lost the ownership lease: processes serve no calls until it is regained")
         post(.authorityAnswered(.lost))
     }
 }

@@ -28,7 +28,7 @@ extension Kinds {
         on actor: any DistributedActor, target: String, arguments: inout HubInvocationDecoder, handler: HubResultHandler
     ) async throws {
         guard let process = actor as? any HubProcess else {
-            throw HubError(.internalFault, "\(type(of: actor)) is no process", outcome: .notExecuted)
+            throw HubError(.internalFault, "\(type(of: actor)) is not a process", outcome: .notExecuted)
         }
         try await opened(process, target, &arguments, handler)
     }

@@ -136,7 +136,7 @@ extension HubStorage {
         let page = try await reader.children(of: hub, after: last)
         guard let first = page.first, let end = page.last else { return nil }
         guard first.key.child > last ?? "", end.key.child >= first.key.child else {
-            throw Fault(description: "the store's pages of children are in no order")
+            throw Fault(description: "the store's pages of children are not in order")
         }
         return page
     }
@@ -154,7 +154,7 @@ extension HubStorage {
 
     private func unreadable(_ key: StoredRecord.Key, _ error: any Error) {
         logger.error(
-            "a record of the store cannot be read, and is left out",
+            "skipped an unreadable store record",
             metadata: [
                 "part": "\(key.part.rawValue)", "child": "\(Escaped(key.child.rawValue))", "why": "\(error)",
             ])

@@ -79,7 +79,7 @@ final class StoreRecall: Sendable {
                 let (records, members) = try await storage.recall()
                 return deliver(.recalled(records, members: members))
             } catch {
-                let effect = isPrepared.isOpen ? "the members say what runs" : "the hub waits"
+                let effect = isPrepared.isOpen ? "using the other members' registry" : "the hub is waiting for it"
                 logger.error("the store cannot be read: \(effect)", metadata: ["why": "\(Escaped("\(error)"))"])
                 try? await Task.sleep(for: wait)
                 wait = min(wait * 2, Limits.storeRetry * 32)

@@ -208,7 +208,7 @@ final class StoreWriter: Sendable {
             state.flushes.removeAll { $0.number < first }
             return (done, flushed, state.failures > 0)
         }
-        if wasFailing { logger.notice("the store takes records again") }
+        if wasFailing { logger.notice("store writes succeed again") }
         for (done, outcome) in done { done(outcome) }
         for flush in flushed { flush.done(nil) }
     }
@@ -216,7 +216,7 @@ final class StoreWriter: Sendable {
     private func log(_ fault: OversizedRecords) {
         meters.count(.failedStore)
         guard faults.admits(at: Clock.elapsed()) else { return }
-        logger.error("the store has no room for it: it is lost if all nodes end", metadata: ["why": "\(fault)"])
+        logger.error("a record is too large for the store: it is lost if all nodes stop", metadata: ["why": "\(fault)"])
     }
 
     private func failed(_ why: String) async {
@@ -230,7 +230,7 @@ final class StoreWriter: Sendable {
         meters.count(.failedStore)
         if failures % 10 == 1, faults.admits(at: Clock.elapsed()) {
             logger.error(
-                "the store took nothing: what is not stored is lost if all nodes end",
+                "the store write failed: unsaved records are lost if all nodes stop",
                 metadata: ["records": "\(unsaved)", "why": "\(Escaped(why))"])
         }
         for done in done { done(.failed(why)) }

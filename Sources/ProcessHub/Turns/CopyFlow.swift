@@ -207,6 +207,6 @@ final class CopyFlow: Sendable {
         if let loss { go(loss) }
     }
 
-    static let ended = "the process ended before others had its state"
-    static let partitioned = "its side of the cluster lost quorum before others had its state"
+    static let ended = "the process ended before its state was replicated"
+    static let partitioned = "its side of the cluster lost quorum before its state was replicated"
 }

@@ -30,7 +30,7 @@ struct AdminClient: Sendable {
         } catch let failure as AdminExchange.Failure {
             throw fault(failure, after: method)
         } catch is CancellationError {
-            throw fault(AdminExchange.Failure(why: "\(short(time)) are over", wasSent: true), after: method)
+            throw fault(AdminExchange.Failure(why: "timed out after \(short(time))", wasSent: true), after: method)
         }
         guard answer.status >= 300 else { return answer.body }
         throw Self.fault(answer)
@@ -47,7 +47,7 @@ struct AdminClient: Sendable {
         do {
             return try JSONDecoder().decode(type, from: data)
         } catch {
-            throw AdminTarget.Fault(description: "the node answers something else than this phub understands")
+            throw AdminTarget.Fault(description: "this version of phub cannot decode the node's response")
         }
     }
 
@@ -80,17 +80,17 @@ struct AdminClient: Sendable {
         let fate =
             switch fault.outcome {
             case "executed" where fault.code == "thrown": ""
-            case "executed": " It happened all the same."
-            case "unknown": " It may have happened, or may yet."
+            case "executed": " The request was executed anyway."
+            case "unknown": " The request may have been executed, or may still be."
             default: ""
             }
         return AdminTarget.Fault(description: "\(fault.message.escaped) (\(fault.code.escaped)).\(fate)")
     }
 
     private func fault(_ failure: AdminExchange.Failure, after method: HTTPMethod) -> AdminTarget.Fault {
-        let fate = method != .GET && failure.wasSent ? " Whether it did what was asked is not known." : ""
+        let fate = method != .GET && failure.wasSent ? " The outcome of the request is unknown." : ""
         return AdminTarget.Fault(
             description: "node \(target.name) at \(target.host):\(target.port) does not answer: \(failure.why).\(fate) "
-                .escaped + "`phub nodes` shows who is there")
+                .escaped + "`phub nodes` lists the running nodes")
     }
 }

@@ -77,7 +77,7 @@ final class AdminExchange: Sendable {
         } catch let fault as AdminTarget.Fault {
             throw fault
         } catch is CancellationError {
-            throw failure("the time is over")
+            throw failure("timed out")
         } catch {
             throw failure(Self.words(for: error))
         }
@@ -131,7 +131,7 @@ final class AdminExchange: Sendable {
         do {
             settings.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
         } catch {
-            throw AdminTarget.Fault(description: "\(authority): this is no certificate of an authority")
+            throw AdminTarget.Fault(description: "\(authority): not a CA certificate")
         }
         settings.minimumTLSVersion = .tlsv12
         return try NIOSSLContext(configuration: settings)
@@ -140,7 +140,7 @@ final class AdminExchange: Sendable {
     private static func words(for error: any Error) -> String {
         let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
         if let failure = cause as? NIOSSLExtraError, failure == .failedToValidateHostname {
-            return "it shows a certificate of another name; --via says whose it is"
+            return "its certificate is for another name; pass that name with --via"
         }
         if cause as? HTTPParserError == .invalidEOFState { return "it closed the connection" }
         guard let failure = cause as? IOError else { return "\(cause)" }

@@ -7,16 +7,16 @@ internal import ProcessHub
 
 /// Selects the node that a command connects to; by default any node on this machine.
 struct AdminOptions: ParsableArguments {
-    @Option(help: "The node to ask, by its name. Default: any of this machine; all know what runs where.")
+    @Option(help: "The name of the node to query. Default: any node on this machine.")
     var via: String?
-    @Option(help: "Its cluster, if nodes of several run on this machine.") var cluster: String?
+    @Option(help: "The node's cluster, if several clusters run on this machine.") var cluster: String?
     @Option(help: "The API of a node elsewhere, https://host:port; with --ca and --token-file.") var url: String?
     @Option(help: "The file that holds the API's token. Default: token in the directory of status files.")
     var tokenFile: String?
-    @Option(name: .customLong("ca"), help: "The authority of the API's certificate, a PEM file.")
+    @Option(name: .customLong("ca"), help: "The CA certificate that verifies the API, a PEM file.")
     var authority: String?
     @OptionGroup var place: DirectoryOptions
-    @Flag(help: "Prints JSON, as the API answers it.") var json = false
+    @Flag(help: "Prints the API's JSON response.") var json = false
 
     private var directory: StatusDirectory { place.directory }
 
@@ -37,7 +37,7 @@ struct AdminOptions: ParsableArguments {
         let clusters = Set(found.map(\.cluster)).sorted()
         guard clusters.count == 1 else {
             throw AdminTarget.Fault(
-                description: "nodes of several clusters run here: say --cluster with one of "
+                description: "nodes of several clusters run here: pass --cluster with one of "
                     + clusters.joined(separator: ", ").escaped)
         }
         return AdminTarget(
@@ -61,7 +61,7 @@ struct AdminOptions: ParsableArguments {
                     + "one elsewhere with --url")
         }
         let names = all.map(\.node).joined(separator: ", ")
-        let text = "no node \(name) runs on this machine; there are \(names). --url asks others"
+        let text = "no node \(name) runs on this machine; there are \(names). Use --url for a remote node"
         return AdminTarget.Fault(description: text.escaped)
     }
 }
@@ -76,14 +76,14 @@ extension AdminOptions {
 
 /// Selects the access level of the token that a command prints.
 struct AccessOptions: ParsableArguments {
-    @Flag(help: "For those who may look at everything and change nothing.") var readOnly = false
+    @Flag(help: "Uses the read-only token.") var readOnly = false
     @OptionGroup var admin: AdminOptions
 
     var access: AdminAccess { readOnly ? .read : .all }
 
     func validate() throws {
         if readOnly, admin.tokenFile != nil {
-            throw ValidationError("--read-only and --token-file: the file says already which token it is")
+            throw ValidationError("--read-only cannot be combined with --token-file")
         }
     }
 }

@@ -45,7 +45,7 @@ struct CertificateFolder: Sendable {
             try FileManager.default.createDirectory(
                 atPath: path, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw AdminTarget.Fault(description: "\(path) is no directory, and cannot be made one".escaped)
+            throw AdminTarget.Fault(description: "\(path) is not a directory and cannot be created".escaped)
         }
     }
 
@@ -75,7 +75,7 @@ struct CertificateFolder: Sendable {
     }
 
     private func taken(_ file: String) -> AdminTarget.Fault {
-        let text = "\(file) is there already, and nothing is overwritten: remove it first, or name another directory"
+        let text = "\(file) already exists: remove it first, or use another directory"
         return AdminTarget.Fault(description: text.escaped)
     }
 }

@@ -6,25 +6,25 @@ internal import ProcessHub
 /// Creates the certificates for TLS between nodes.
 struct CertificatesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "certs", abstract: "Makes an authority, and a certificate for each node of a cluster.",
+        commandName: "certs", abstract: "Creates a certificate authority and a certificate for each node.",
         discussion: """
             Example: phub certs certs a b c
 
-            The directory gets NODE.pem and NODE.key for each node, and ca.pem and ca.key, which are used again if they are \
-            there. Nothing is overwritten, and nobody but you can read the files. A node needs its own two and ca.pem. Who has \
-            ca.key can make more nodes: keep it away from them. The command openssl does the work.
+            Writes NODE.pem and NODE.key for each node, and ca.pem and ca.key, which are reused if they exist. Nothing \
+            is overwritten, and only you can read the files. A node needs its own two files and ca.pem. Anyone with \
+            ca.key can add nodes: do not copy it to the nodes. Requires openssl.
             """)
 
     @Argument(help: "Where the files go.") var directory: String
-    @Argument(help: "The names of the nodes, as `phub node --name` gets them.") var nodes: [String]
+    @Argument(help: "The node names, as passed to `phub node --name`.") var nodes: [String]
 
     func validate() throws {
         for node in nodes {
             guard Self.isName(node) else {
-                throw ValidationError("\"\(node.escaped)\" is no DNS name: letters, digits, '-', '_' and '.' make one")
+                throw ValidationError("\"\(node.escaped)\" is not a DNS name: use letters, digits, '-', '_' and '.'")
             }
             guard node.lowercased() != CertificateFolder.authority else {
-                throw ValidationError("no node can be named \(node): its files would be those of the authority")
+                throw ValidationError("no node can be named \(node): its files would replace those of the authority")
             }
         }
         guard Set(nodes).count == nodes.count else { throw ValidationError("a node is named twice") }

@@ -13,7 +13,7 @@ struct OpenSSL {
             try FileManager.default.createDirectory(
                 at: folder, withIntermediateDirectories: false, attributes: [.posixPermissions: 0o700])
         } catch {
-            throw AdminTarget.Fault(description: "\(folder.path) cannot be made".escaped)
+            throw AdminTarget.Fault(description: "\(folder.path) cannot be created".escaped)
         }
     }
 
@@ -45,9 +45,9 @@ struct OpenSSL {
         switch process.terminationStatus {
         case 0: return
         case 127:
-            throw AdminTarget.Fault(description: "there is no command openssl, which makes certificates: install it")
+            throw AdminTarget.Fault(description: "openssl was not found: install it to create certificates")
         default:
-            let reason = lines.first { !$0.hasPrefix("Using configuration") } ?? "it does not say why"
+            let reason = lines.first { !$0.hasPrefix("Using configuration") } ?? "no error output"
             throw AdminTarget.Fault(description: "openssl failed: \(reason)".escaped)
         }
     }

@@ -16,7 +16,7 @@ struct DemoCommand: AsyncParsableCommand {
             is wrong.
             """)
 
-    @Option(help: "How long the clients call, about.") var seconds = 12.0
+    @Option(help: "Approximate duration of the load.") var seconds = 12.0
     @Option(help: "Counters on all nodes together.") var processes = 10_000
     @Option(help: "Clients on each node.") var clients = 8
 

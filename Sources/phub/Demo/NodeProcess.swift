@@ -38,7 +38,7 @@ final class NodeProcess: Sendable {
             group.addTask { try await self.next(pick) }
             group.addTask {
                 try await Task.sleep(for: .seconds(45))
-                throw Failure(description: "node \(self.name) kept silent for 45 s")
+                throw Failure(description: "node \(self.name) did not respond for 45 s")
             }
             defer { group.cancelAll() }
             guard let heard = try await group.next() else { throw CancellationError() }

@@ -10,7 +10,8 @@ internal import ProcessHub
 /// `dev/cuts.mjs` checks the output.
 struct SplitNodeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "split-node", abstract: "A node that tells what a split costs.", shouldDisplay: false)
+        commandName: "split-node", abstract: "A node that reports the effects of a network partition.",
+        shouldDisplay: false)
 
     @OptionGroup var node: NodeOptions
     /// How many nodes there are.

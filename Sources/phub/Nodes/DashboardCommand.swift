@@ -8,8 +8,8 @@ struct DashboardCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dashboard", abstract: "Prints a link that shows a node in a browser.",
         discussion: """
-            The link has the API's token after the #, which no browser sends to anybody: whoever has the link can do what \
-            phub can. With --read-only it can only look.
+            The link holds the API token after the #, which browsers do not send. Anyone with the link has the same \
+            access as phub, or read access with --read-only.
             """)
 
     @OptionGroup var options: AccessOptions

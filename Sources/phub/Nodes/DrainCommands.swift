@@ -12,7 +12,7 @@ struct NodeTarget: ParsableArguments {
 
     func validate() throws {
         if node == nil, admin.via == nil, admin.url == nil {
-            throw ValidationError("which node? `phub nodes` lists them")
+            throw ValidationError("specify a node; `phub nodes` lists them")
         }
     }
 
@@ -39,13 +39,15 @@ struct NodeTarget: ParsableArguments {
 struct DrainCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "drain", abstract: "Moves every process off a node, which takes none until `phub uncordon`.",
-        discussion: "Ends with 1 if some go on where they are; they are named.")
+        discussion: "Exits with 1 and lists the processes that could not be moved, if any.")
 
     @OptionGroup var target: NodeTarget
-    @Option(help: "How long it may take.") var seconds = 25.0
+    @Option(help: "The timeout, in seconds.") var seconds = 25.0
 
     func validate() throws {
-        guard seconds > 0, seconds <= 3_600 else { throw ValidationError("--seconds: more than 0, at most 3600") }
+        guard seconds > 0, seconds <= 3_600 else {
+            throw ValidationError("--seconds must be more than 0 and at most 3600")
+        }
     }
 
     func run() async throws {
@@ -67,7 +69,8 @@ struct DrainCommand: AsyncParsableCommand {
 /// Stops a node from taking new processes.
 struct CordonCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cordon", abstract: "Keeps what runs on a node; it takes nothing new until `phub uncordon`.")
+        commandName: "cordon",
+        abstract: "Stops placing new processes on a node until `phub uncordon`; running ones stay.")
 
     @OptionGroup var target: NodeTarget
 

@@ -10,7 +10,8 @@ struct EventsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "events", abstract: "Shows what happens in the hubs of a node, as it happens.",
         discussion: """
-            registryInserted and registryRemoved tell of all nodes, the others of the node that is asked: --via says which.
+            registryInserted and registryRemoved cover all nodes. Other events cover only the queried node: select it \
+            with --via.
             """)
 
     @OptionGroup var admin: AdminOptions

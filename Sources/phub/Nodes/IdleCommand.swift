@@ -11,7 +11,7 @@ struct IdleCommand: AsyncParsableCommand {
         commandName: "idle", abstract: "Measures the CPU time of idle nodes in one process.")
 
     @Option(help: "How many nodes.") var nodes = 50
-    @Option(help: "How long to measure once all see all.") var seconds = 10.0
+    @Option(help: "How long to measure after the cluster has formed.") var seconds = 10.0
 
     func validate() throws {
         guard (1...500).contains(nodes) else { throw ValidationError("--nodes: 1 to 500") }

@@ -10,15 +10,15 @@ internal import ProcessHub
 struct NodesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "nodes",
-        abstract: "Shows who is in the cluster, by the status files of this machine's nodes.",
+        abstract: "Shows the cluster's members, from the status files of this machine's nodes.",
         discussion: """
-            Asks nobody: each node writes what it sees to a file, and this reads the files. Ends with 0 if the nodes of \
-            each cluster that is shown see the same members, with 1 if they differ.
+            Reads the status file that each node writes, without querying any node. Exits with 0 if the nodes of each \
+            cluster shown see the same members, and with 1 if they differ.
 
-            With --url or --via it asks that one node instead, and shows the members that it sees.
+            With --url or --via it queries that one node instead, and shows the members that it sees.
             """)
 
-    @Flag(help: "Goes on and shows what changes.") var watch = false
+    @Flag(help: "Keeps running and shows changes.") var watch = false
     @OptionGroup var admin: AdminOptions
 
     private var json: Bool { admin.json }

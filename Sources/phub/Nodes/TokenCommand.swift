@@ -6,7 +6,7 @@ internal import ArgumentParser
 struct TokenCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "token", abstract: "Prints the token of the HTTP API, for curl and other clients.",
-        discussion: "Prometheus, and whoever only looks, get that of --read-only.")
+        discussion: "Use --read-only for Prometheus and other monitoring clients.")
 
     @OptionGroup var options: AccessOptions
 

@@ -9,9 +9,9 @@ internal import ProcessHub
 struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Shows the nodes, how much each runs, and what keeps failing, as it changes.",
-        discussion: "Control-C ends it. Where the output is no terminal it is shown once.")
+        discussion: "Press Control-C to quit. Prints once if the output is not a terminal.")
 
-    @Option(help: "How often to look, in seconds.") var interval = 1.0
+    @Option(help: "The refresh interval, in seconds.") var interval = 1.0
     @OptionGroup var admin: AdminOptions
 
     func validate() throws {

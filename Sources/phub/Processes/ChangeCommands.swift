@@ -9,12 +9,12 @@ internal import ProcessHub
 /// Starts a process.
 struct StartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "start", abstract: "Starts a process, wherever it belongs.",
+        commandName: "start", abstract: "Starts a process on the node that the hub selects.",
         discussion: "Example: phub start counter c-1 --arguments '{\"start\": 5}' --tag demo")
 
     @Argument(help: "One of the kinds that the nodes know.") var kind: String
     @Argument(help: "The id of the new process.") var id: String
-    @Option(help: "What the kind's initializer takes, a JSON object.") var arguments: String?
+    @Option(help: "The arguments of the kind's initializer, a JSON object.") var arguments: String?
     @Option(name: .customLong("tag"), help: "May be repeated.") var tags: [String] = []
     @Option(name: .customLong("metadata"), help: "key=value, the value JSON or text; may be repeated.")
     var metadata: [String] = []
@@ -30,7 +30,7 @@ struct StartCommand: AsyncParsableCommand {
         ]
         if let arguments {
             guard let value = try? JSONDecoder().decode([String: JSONValue].self, from: Data(arguments.utf8)) else {
-                throw ValidationError("--arguments: this is no JSON object, as '{\"start\": 5}' is")
+                throw ValidationError("--arguments: expected a JSON object, such as '{\"start\": 5}'")
             }
             body["arguments"] = .object(value)
         }
@@ -57,7 +57,7 @@ struct StartCommand: AsyncParsableCommand {
 /// Stops a process permanently.
 struct StopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "stop", abstract: "Stops a process; it runs nowhere until somebody starts it again.")
+        commandName: "stop", abstract: "Stops a process until it is explicitly started again.")
 
     @OptionGroup var process: ProcessOptions
 
@@ -67,7 +67,7 @@ struct StopCommand: AsyncParsableCommand {
 /// Restarts a process immediately.
 struct RestartCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "restart", abstract: "Starts a process anew, at once: one that keeps failing, say.")
+        commandName: "restart", abstract: "Restarts a process immediately, such as one that keeps failing.")
 
     @OptionGroup var process: ProcessOptions
 
@@ -77,10 +77,10 @@ struct RestartCommand: AsyncParsableCommand {
 /// Moves a process to another node.
 struct MoveCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "move", abstract: "Moves a process to another node, with its state if its kind takes it along.")
+        commandName: "move", abstract: "Moves a process to another node, with its state if its kind supports handover.")
 
     @OptionGroup var process: ProcessOptions
-    @Argument(help: "The node that is to run it.") var to: String
+    @Argument(help: "The target node.") var to: String
 
     func run() async throws {
         try await process.change(.POST, "move", body: .object(["to": .string(to)]), done: "runs")
@@ -92,12 +92,12 @@ struct CallCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "call", abstract: "Calls a method of a process and prints what it returns, as JSON.",
         discussion: """
-            Examples: phub call c-1 increment 1; phub call accounts deposit 100 alice. An argument is JSON, or else text; \
-            a text that looks like a number is written '"7"', and what begins with - stands behind --.
+            Examples: phub call c-1 increment 1; phub call accounts deposit 100 alice. An argument is JSON, or else \
+            text. Write text that looks like a number as '"7"', and put arguments that begin with - after --.
             """)
 
     @OptionGroup var process: ProcessOptions
-    @Argument(help: "Its name, with labels if others begin alike: increment, or 'increment(by:)'.") var method: String
+    @Argument(help: "The method name, with labels if ambiguous: increment, or 'increment(by:)'.") var method: String
     @Argument(help: "Its arguments, in order.") var arguments: [String] = []
 
     func run() async throws {

@@ -9,7 +9,7 @@ internal import ProcessHub
 struct ProcessesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ps", abstract: "Shows which processes run where.",
-        discussion: "Sorted by id. Where there are more than --limit, the last line says how to go on.")
+        discussion: "Sorted by id. If there are more than --limit, the last line shows how to get the next page.")
 
     @Option(help: "Only those of this kind.") var kind: String?
     @Option(help: "Only those on this node.") var node: String?
@@ -17,9 +17,9 @@ struct ProcessesCommand: AsyncParsableCommand {
     @Option(help: "running, waiting or failing.") var state: String?
     @Option(help: "Only those of this hub.") var hub: String?
     @Option(help: "How many to show, 1 to 1000.") var limit = AdminLimits.pageLength
-    @Option(help: "Only those behind this id.") var after: String?
+    @Option(help: "Only those after this id.") var after: String?
     @OptionGroup var admin: AdminOptions
-    @Argument(help: "Only those in whose id, tags or metadata this stands.") var search: String?
+    @Argument(help: "Only those whose id, tags or metadata contain this text.") var search: String?
 
     func run() async throws {
         let query = [
@@ -31,12 +31,12 @@ struct ProcessesCommand: AsyncParsableCommand {
         let answer = try AdminClient.decode(ProcessesAnswer.self, from: data)
         guard !answer.processes.isEmpty else {
             let isWhole = [kind, node, tag, state, hub, after, search].allSatisfy { $0 == nil }
-            return print(isWhole ? "nothing runs; `phub start` starts something" : "no process is like that")
+            return print(isWhole ? "no processes; start one with `phub start`" : "no matching processes")
         }
         var screen = Screen()
         screen.say(ProcessTable(answer.processes, screen.style).lines.joined(separator: "\n"))
         if let next = answer.next {
-            print("\(answer.processes.count) of \(answer.total); go on with --after \(next.escaped)")
+            print("\(answer.processes.count) of \(answer.total); continue with --after \(next.escaped)")
         }
     }
 }

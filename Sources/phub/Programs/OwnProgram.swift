@@ -57,7 +57,9 @@ final class OwnProgram: Sendable {
         if let path = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe") {
             return URL(filePath: path)
         }
-        guard let url = Bundle.main.executableURL else { throw Failure(description: "where is this program?") }
+        guard let url = Bundle.main.executableURL else {
+            throw Failure(description: "cannot find the path of this executable")
+        }
         return url
     }
 }

@@ -9,18 +9,18 @@ struct StormCommand: AsyncParsableCommand {
         commandName: "storm",
         abstract: "Kills nodes again and again while children start, stop and fail, and checks every child.",
         discussion: """
-            Each node is a process of its own on this machine. At random moments one of them, of five nodes at times two \
-            together, is killed with SIGKILL and started again, while callers on all nodes start and stop children and \
-            make some fail. After each kill, once all nodes see each other again, every child of which a caller was told \
-            that it runs must run exactly once, none of which a caller was told that it is stopped may run, and each node \
-            must know where all of them are. Ends with 1 if that is not so in time.
+            Each node is a separate process on this machine. At random moments one node (with five nodes, sometimes \
+            two) is killed with SIGKILL and restarted, while callers on all nodes start and stop children and make \
+            some fail. After each kill, once all nodes see each other again, every child whose start was acknowledged \
+            must run exactly once, no child whose stop was acknowledged may run, and each node must know where all of \
+            them are. Exits with 1 if these checks do not pass in time.
             """)
 
     @Option(help: "How many nodes.") var nodes = 5
     @Option(help: "How many children, about.") var children = 300
     @Option(help: "How many nodes are killed.") var kills = 20
-    @Option(help: "How many seconds it may take until all is well.") var within = 15.0
-    @Option(help: "Where chance comes from; another storm each time without it.") var seed: UInt64?
+    @Option(help: "Seconds allowed for the cluster to recover.") var within = 15.0
+    @Option(help: "The random seed. Default: different for each run.") var seed: UInt64?
 
     func validate() throws {
         guard (3...9).contains(nodes) else { throw ValidationError("--nodes: 3 to 9") }

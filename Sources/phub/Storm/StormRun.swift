@@ -164,7 +164,9 @@ struct StormRun {
     private func wait(_ what: String, _ isSo: @Sendable () async -> Bool) async throws {
         let end = ContinuousClock.now + max(plan.patience, .seconds(30))
         while await !isSo() {
-            guard ContinuousClock.now < end else { throw OwnProgram.Failure(description: "waited in vain for \(what)") }
+            guard ContinuousClock.now < end else {
+                throw OwnProgram.Failure(description: "timed out waiting for \(what)")
+            }
             try await Task.sleep(for: .milliseconds(2))
         }
     }

@@ -68,7 +68,7 @@ struct ResultTests {
         #expect(result.rolledBack == ["good"] && result.errors.map(\.child) == ["bad"])
         let error = #expect(throws: HubError.self) { try result.get() }
         #expect(error?.code == .startFailed && error?.outcome == .notExecuted)
-        #expect(error?.message.contains("taken back") == true)
+        #expect(error?.message.contains("rolled back") == true)
     }
 
     @Test("a stop, whole and in part (Q21, Q22, Q24 to Q33)")

@@ -217,7 +217,7 @@ struct StoreTests {
                 try await hub.start(Page.self, id: "page", "short"), try await hub.start(SafeMeter.self, id: "safe")
             )
             let unsafe = await failure { try await page.write(long) }
-            #expect(unsafe?.code == .notStored && unsafe?.message.contains("10000 at most") == true)
+            #expect(unsafe?.code == .notStored && unsafe?.message.contains("limit is 10000") == true)
             let forgotten = await failure { try await hub.start(Page.self, id: "long", long) }
             #expect(forgotten?.code == .notStored && forgotten?.outcome == .unknown)
             #expect(try await safe.add(1) == 1)
