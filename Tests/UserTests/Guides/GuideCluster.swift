@@ -3,6 +3,8 @@
 import Foundation
 import Logging
 import ProcessHub
+import Synchronization
+import Testing
 
 /// A small cluster in this process, for the code of the guides.
 enum GuideCluster {
@@ -21,7 +23,7 @@ enum GuideCluster {
                     logger: logger))
         }
         try await withThrowingTaskGroup(of: Void.self) { group in
-            for hub in hubs { group.addTask { try await hub.node.run() } }
+            for hub in hubs { group.addTask { await #expect(throws: Never.self) { try await hub.node.run() } } }
             defer { for hub in hubs { hub.node.leave() } }
             for hub in hubs {
                 try await hub.whenReady()
@@ -31,12 +33,21 @@ enum GuideCluster {
         }
     }
 
-    /// Waits until something holds; the tests say how long that may take.
-    static func until(_ condition: () async throws -> Bool) async throws {
-        while try await !condition() { try await Task.sleep(for: .milliseconds(10)) }
+    /// Waits until a condition holds, for at most two minutes.
+    static func until(
+        sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool
+    ) async throws {
+        let end = ContinuousClock.now + .seconds(120)
+        while try await !condition() {
+            try #require(ContinuousClock.now < end, "the condition never held", sourceLocation: sourceLocation)
+            try await Task.sleep(for: .milliseconds(10))
+        }
     }
 
-    /// Ports of this machine on which nobody listens, each once.
+    /// Below the ports that the system hands out, so that no other test takes one before its node listens.
+    private static let nextPort = Atomic(Int.random(in: 20_000..<30_000))
+
+    /// Ports of this machine that are free, each returned once.
     static func freePorts(_ count: Int) -> [Int] {
         #if canImport(Darwin)
             let stream = SOCK_STREAM
@@ -49,14 +60,16 @@ enum GuideCluster {
             var address = sockaddr_in()
             address.sin_family = sa_family_t(AF_INET)
             address.sin_addr.s_addr = inet_addr("127.0.0.1")
-            var length = socklen_t(MemoryLayout<sockaddr_in>.size)
-            withUnsafeMutablePointer(to: &address) {
-                $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    _ = bind(socket, $0, length)
-                    _ = getsockname(socket, $0, &length)
+            while true {
+                let port = nextPort.add(1, ordering: .relaxed).newValue
+                address.sin_port = UInt16(port).bigEndian
+                let isFree = withUnsafePointer(to: address) {
+                    $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
+                        bind(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
+                    }
                 }
+                if isFree { return port }
             }
-            return Int(UInt16(bigEndian: address.sin_port))
         }
     }
 }
