@@ -140,7 +140,10 @@ extension Hosting {
 
     /// Publishes that the hidden instance has applied the state. The source commits when it sees that.
     mutating func took(_ instance: InstanceID, _ hub: inout HubContext) {
-        guard let (place, _) = find(instance, &hub), var move = children[place]?.arriving, move.took() else { return }
+        // An instance that was discarded meanwhile must not make the source commit.
+        guard let (place, _) = find(instance, &hub), phase(place) == .hidden, var move = children[place]?.arriving,
+            move.took()
+        else { return }
         children.change(place) { $0.move = .arriving(move) }
         hub.hasUrgentNews = true
         hub.registry.tellDirectly(move.source, at: hub.now)

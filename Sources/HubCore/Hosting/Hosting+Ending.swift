@@ -6,6 +6,9 @@ extension Hosting {
     mutating func end(_ slot: Slot, _ cause: ReconcileOrder.StopCause, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), let child = children[place] else { return }
         if child.phase == .ending { return }
+        // It holds a state that it cannot hand to its rival yet. It is reconciled again when it can.
+        let isBusy = child.isMerging || (child.phase == .opening && child.arriving?.stage == .prepared)
+        if case .superseded = cause, isBusy, hub.settings.authority == .local { return }
         abandonMove(of: place, child, &hub)
         if child.hasNoInstance { return drop(place, &hub) }
         switch cause {

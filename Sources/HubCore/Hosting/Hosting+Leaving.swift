@@ -130,7 +130,7 @@ extension Hosting {
 
     mutating func accepted(_ child: ChildID, _ epoch: Epoch, by peer: NodeName, isMade: Bool, _ hub: inout HubContext) {
         guard let place = leaving(child, under: epoch, to: peer, &hub) else {
-            rivalAccepted(epoch, by: peer)
+            rivalAccepted(of: child, epoch, by: peer)
             if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // the instance is not needed
             return
         }

@@ -61,9 +61,13 @@ extension Hosting {
 
     /// Delivers or queues the state of an instance that lost a conflict.
     mutating func left(_ child: ChildID, under epoch: Epoch, _ state: HandedState, _ hub: inout HubContext) {
-        rivals.removeAll { $0.until <= hub.now || $0.epoch == epoch }
         var rival = RivalState(child: child, epoch: epoch, state: state, until: hub.now.advanced(by: Limits.rivalWaits))
-        if !pass(on: &rival, &hub), rivals.count < Limits.waitingRivals { rivals.append(rival) }
+        var waiting = rivals.removeValue(forKey: child)?.filter { $0.epoch != epoch } ?? []
+        if !pass(on: &rival, &hub), waiting.count < Limits.waitingRivals, let slot = hub.registry.slot(of: child) {
+            waiting.append(rival)
+            hub.due.add(.child(hub.registry.reference(to: slot)), at: rival.until)
+        }
+        if !waiting.isEmpty { rivals[child] = waiting }
     }
 
     /// Acknowledges and deduplicates a rival's state. The sender retries until it is acknowledged.
@@ -72,26 +76,29 @@ extension Hosting {
     ) {
         hub.step.send(.move(.accepted(child, epoch, isMade: false)), to: peer)
         let origin = Route(node: peer, epoch: epoch)
-        if receivedRivals.contains(origin) { return }
-        if receivedRivals.count >= Limits.waitingRivals { receivedRivals.removeFirst() }
-        receivedRivals.append(origin)
+        guard receivedRivals.insert(origin).inserted else { return }
+        rivalOrder.append(origin)
+        if rivalOrder.count > Limits.receivedRivals, let oldest = rivalOrder.popFirst() {
+            receivedRivals.remove(oldest)
+        }
         left(child, under: epoch, state, &hub)
     }
 
     /// Drops a state that the peer acknowledged. If it follows a moving child back here, it is not a duplicate.
-    mutating func rivalAccepted(_ epoch: Epoch, by peer: NodeName) {
-        guard let place = rivals.firstIndex(where: { $0.epoch == epoch && $0.receiver == peer }) else { return }
-        rivals.remove(at: place)
-        receivedRivals.removeAll { $0 == Route(node: peer, epoch: epoch) }
+    mutating func rivalAccepted(of child: ChildID, _ epoch: Epoch, by peer: NodeName) {
+        guard let place = rivals[child]?.firstIndex(where: { $0.epoch == epoch && $0.receiver == peer }) else { return }
+        rivals[child]?.remove(at: place)
+        if rivals[child] == [] { rivals[child] = nil }
+        receivedRivals.remove(Route(node: peer, epoch: epoch))
     }
 
     /// Tries to deliver the child's queued rival states.
     mutating func mergeWaiting(_ slot: Slot, _ hub: inout HubContext) {
         if rivals.isEmpty { return }
         let child = hub.registry.id(of: slot)
-        for place in rivals.indices.reversed() where rivals[place].child == child {
-            var rival = rivals[place]
-            if pass(on: &rival, &hub) { rivals.remove(at: place) } else { rivals[place] = rival }
+        for var rival in rivals.removeValue(forKey: child) ?? [] {
+            let isDone = pass(on: &rival, &hub)
+            if !isDone { rivals[child, default: []].append(rival) }
         }
     }
 
@@ -104,9 +111,15 @@ extension Hosting {
             child.phase == .active
         {
             // A moving child merges the state at its target.
-            guard child.move == nil, !child.isMerging, !child.isSuspended, let instance = instance(place, &hub) else {
-                return false
+            guard child.move == nil, !child.isMerging, !child.isSuspended else { return false }
+            // The loser may have renewed unseen. Its replicas and its stored state must not outrank the survivor.
+            if rival.epoch > child.epoch, hub.settings.authority == .local,
+                hub.registry.observe(rival.epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
+            {
+                guard hub.mayGoOn() else { return false }
+                renew(slot, met: rival.epoch, &hub)
             }
+            guard let instance = instance(place, &hub) else { return false }
             children.change(place) { $0.isMerging = true }
             hub.step.hand(HandoverOrder(instance: instance, state: rival.state))
             return true

@@ -26,8 +26,9 @@ struct Hosting: Hashable, Sendable {
     var waitingMoves: Set<Epoch> = []
 
     /// Rival states that await merging. `receivedRivals` records their origins for deduplication.
-    var rivals: [RivalState] = []
-    var receivedRivals: [Route] = []
+    var rivals: [ChildID: [RivalState]] = [:]
+    var receivedRivals: Set<Route> = []
+    var rivalOrder = PiecedQueue<Route>()
 
     init(parallelMoves: Int) {
         self.parallelMoves = parallelMoves

@@ -34,8 +34,8 @@ extension HubStep.Rest {
         if !starts.isEmpty { effects.append(.startInstances(starts)) }
         if !opened.isEmpty { effects.append(.openInstances(opened)) }
         if !unsealed.isEmpty { effects.append(.unsealInstances(unsealed)) }
-        if !handed.isEmpty { effects.append(.handOver(handed)) }
         if !renewals.isEmpty { effects.append(.renewInstances(renewals)) }
+        if !handed.isEmpty { effects.append(.handOver(handed)) }
         if !suspended.isEmpty { effects.append(.suspendInstances(suspended)) }
         if !resumed.isEmpty { effects.append(.resumeInstances(resumed)) }
     }

@@ -161,9 +161,11 @@ package enum Limits {
     package static let lastLook: Duration = .milliseconds(100)
     /// Consecutive failed moves after which a child no longer delays the report that placement has settled.
     package static let retriedMoves = 4
-    /// How long a duplicate instance's state waits to be merged into the winner, and how many such states may wait.
+    /// How long the state of an instance that lost a conflict waits to be merged, and how many wait for one child.
     package static let rivalWaits: Duration = .seconds(30)
-    package static let waitingRivals = 4_096
+    package static let waitingRivals = 16
+    /// How many received states of such instances are remembered, to recognize a resend.
+    package static let receivedRivals = 131_072
     /// The backoff range after a failed move.
     package static let moveBackoffMinimum: Duration = .milliseconds(100)
     package static let moveBackoffMaximum: Duration = .seconds(5)

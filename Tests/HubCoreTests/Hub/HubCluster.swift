@@ -14,6 +14,8 @@ final class HubCluster {
         var loss = 0.0
         var duplication = 0.0
         var delay: ClosedRange<Int64> = 100_000...900_000
+        /// By how much instances are slower than usual to report, as on a busy machine.
+        var slowness: Int64 = 1
     }
 
     final class Node {
@@ -180,6 +182,7 @@ final class HubCluster {
     }
 
     func post(_ event: HubEvent, to node: NodeName, after delay: Int64 = 0) {
+        let delay = if case .received = event { delay } else { delay * weather.slowness }
         queue.add(.event(node, life: self[node].life, event), at: Instant(nanoseconds: now.nanoseconds + delay))
     }
 
@@ -238,7 +241,8 @@ final class HubCluster {
             (node.batchStart, node.batchEvents) = (node.machine.registry.totalWork, 0)
         }
         switch event {
-        case .instancesStarted(let all): for instance in all { node.instances[instance] = .running }
+        case .instancesStarted(let all):
+            for instance in all where node.instances[instance] != .ending { node.instances[instance] = .running }
         case .instancesMade(let all): for instance in all { node.instances[instance] = .hidden }
         case .instanceFailed(let instance, _), .instanceEnded(let instance, _), .instanceSlept(let instance):
             (node.instances[instance], node.counts[instance]) = (nil, nil)
@@ -454,7 +458,7 @@ final class HubCluster {
         if state == .ending { faults.append("\(instance) ended twice") }
         if state == .made {
             // It is ended when it is made.
-            post(.instanceEnded(instance, .stopped), to: node.name, after: 300_000_000)
+            post(.instanceEnded(instance, .stopped), to: node.name, after: max(300_000_000 / weather.slowness, 100_000))
         } else {
             node.instances[instance] = .ending
             post(.instanceEnded(instance, .stopped), to: node.name, after: 100_000)
