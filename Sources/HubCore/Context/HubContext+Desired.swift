@@ -14,7 +14,7 @@ extension HubContext {
     mutating func stopDesiring(of slot: Slot, sleeps: Bool = false) {
         let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
-        _ = registry.wish(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
+        _ = registry.setDesired(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep, because a stop would erase its stored state.
@@ -48,7 +48,7 @@ extension HubContext {
                 present - min(present, registry.since(of: slot).time) >= Self.stampTime(life / 2)
             else { continue }
             let since = Stamp(time: present - Self.stampTime(life / 8), incarnation: incarnation)
-            _ = registry.wish(
+            _ = registry.setDesired(
                 .stopped, since: since, for: child, origin: registry.origin(of: slot), at: now, into: &step.actions
             )
         }

@@ -15,7 +15,7 @@ extension HubContext {
             return
         }
         let (hosts, isComing) = whereabouts(of: slot)
-        let content = ReadRow.Content.wished(
+        let content = ReadRow.Content.desired(
             kind, metadata: registry.metadata(of: slot), tags: registry.tags(of: slot), hosts: hosts
         )
         step.publish(

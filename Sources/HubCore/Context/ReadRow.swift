@@ -20,7 +20,7 @@ package struct ReadRow: Hashable, Sendable {
 
     /// The activation that calls go to, once it is known to run.
     package var host: Route? {
-        guard !isComing, case .wished(_, _, _, let hosts) = content else { return nil }
+        guard !isComing, case .desired(_, _, _, let hosts) = content else { return nil }
         return hosts.first
     }
 
@@ -33,7 +33,7 @@ package struct ReadRow: Hashable, Sendable {
 
     package enum Content: Hashable, Sendable {
         /// The child is desired. `hosts` are its activations; calls go to the first.
-        case wished(ProcessKind, metadata: [String: MetadataValue], tags: Set<String>, hosts: [Route])
+        case desired(ProcessKind, metadata: [String: MetadataValue], tags: Set<String>, hosts: [Route])
         /// No longer desired: calls fail at once.
         case gone
     }

@@ -44,7 +44,7 @@ extension Hosting {
         let isAtHome = hub.drain == nil && (isCordoned || !hub.candidates.movesOnJoin)
         let isPlaced = hub.registry.isPlaced(slot) && !(isCordoned && hub.registry.placedOn(slot).contains(hub.node))
         var facts = ChildFacts(
-            node: hub.node, wish: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
+            node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
             isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, takesIn: hub.takesIn,
             mayStart: hub.drain == nil && hub.mayStart(), mayGoOn: hub.mayGoOn(),
             movesToOwner: hub.acts && (!isAtHome || isPlaced)

@@ -83,11 +83,13 @@ extension Hosting {
 
     private mutating func plan(_ child: HostedChild, to target: NodeName, _ hub: inout HubContext) -> MovePlan {
         if let usual = hub.settings.migration as? HotSwap { return usual.plan }
-        guard let wished = hub.registry.child(of: child.slot.slot), let member = hub.view?[target] else { return .stay }
+        guard let recorded = hub.registry.child(of: child.slot.slot), let member = hub.view?[target] else {
+            return .stay
+        }
         let cause: MoveCause = hub.drain != nil ? .drain : hub.isPlacedByHand(child.slot.slot) ? .asked : .ownerChanged
         let moving = MovingChild(
-            id: wished.id, kind: wished.kind, metadata: wished.metadata, tags: wished.tags,
-            handsOver: hub.settings.handovers.contains(wished.kind))
+            id: recorded.id, kind: recorded.kind, metadata: recorded.metadata, tags: recorded.tags,
+            handsOver: hub.settings.handovers.contains(recorded.kind))
         return hub.settings.migration.plan(moving, to: member, because: cause)
     }
 

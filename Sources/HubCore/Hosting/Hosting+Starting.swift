@@ -150,7 +150,7 @@ extension Hosting {
             let child = hub.registry.child(of: slot)
         else { return }
         let origin = RequestID(caller: hub.incarnation, sequence: 0)
-        _ = hub.registry.wish(
+        _ = hub.registry.setDesired(
             .running(child, placedOn: []), since: hub.registry.since(of: slot), for: child.id, origin: origin,
             at: hub.now,
             into: &hub.step.actions)

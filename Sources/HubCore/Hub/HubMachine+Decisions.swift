@@ -198,17 +198,19 @@ extension HubMachine {
         // A requester whose version does not consult the strategy leaves placement to the owner.
         let nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
-        let wished = hub.registry.wish(
+        let recorded = hub.registry.setDesired(
             content, since: since, for: item.child.id, at: found, origin: request.operation, hub.now,
             into: &hub.step.actions)
-        guard let wished else { return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub) }
-        if nodes.isEmpty { placer.noteOwned(wished.slot, &hub) }
+        guard let recorded else {
+            return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
+        }
+        if nodes.isEmpty { placer.noteOwned(recorded.slot, &hub) }
         let state = ItemState.starting(
-            stamp: wished.stamp, mark: wished.mark.number, isOurs: !request.isDeclared, isFirst: true)
-        hub.decided.set(state, of: place, slot: wished.slot)
-        acknowledgements.watch(wished.slot, place, &hub)
-        look(at: wished.slot)  // start in this step, so that the copy is replicated with the desired record
-        if isBegun(wished.slot) { hub.registry.clean(wished.slot) }  // no need to reconcile again
+            stamp: recorded.stamp, mark: recorded.mark.number, isOurs: !request.isDeclared, isFirst: true)
+        hub.decided.set(state, of: place, slot: recorded.slot)
+        acknowledgements.watch(recorded.slot, place, &hub)
+        look(at: recorded.slot)  // start in this step, so that the copy is replicated with the desired record
+        if isBegun(recorded.slot) { hub.registry.clean(recorded.slot) }  // no need to reconcile again
     }
 
     /// Fails a start because no member can run the kind. Its desired record is rolled back, now or when it arrives
@@ -242,7 +244,7 @@ extension HubMachine {
     /// Records a newer revision of a declared child. Its instances use that revision on any node.
     private mutating func revise(_ slot: Slot, _ item: StartItem, _ request: OperationRequest) {
         let content = DesiredChild.Content.running(item.child, placedOn: hub.registry.placedOn(slot))
-        _ = hub.registry.wish(
+        _ = hub.registry.setDesired(
             content, since: hub.registry.since(of: slot), for: item.child.id, origin: request.operation, at: hub.now,
             into: &hub.step.actions)
     }
@@ -301,10 +303,12 @@ extension HubMachine {
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
         let name = request.work.isUndo ? undone : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
-        let wished = hub.registry.wish(
+        let recorded = hub.registry.setDesired(
             .stopped, since: since, for: item.child, origin: name, at: hub.now, into: &hub.step.actions)
-        guard let wished else { return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub) }
-        watchStop(wished.slot, wished.stamp, wished.mark, place)
+        guard let recorded else {
+            return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
+        }
+        watchStop(recorded.slot, recorded.stamp, recorded.mark, place)
     }
 
     private mutating func watchStop(_ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, _ place: ItemPlace) {
@@ -318,35 +322,40 @@ extension HubMachine {
 
     private mutating func change(_ item: ChangeItem, _ request: OperationRequest, _ place: ItemPlace) {
         let slot = hub.registry.slot(of: item.child)
-        guard let slot, let wish = hub.registry.wish(of: slot), case .running(var child, let placedOn) = wish.content
+        guard let slot, let desiredEntry = hub.registry.desiredEntry(of: slot),
+            case .running(var child, let placedOn) = desiredEntry.content
         else {
             if item.known > .zero, slot.map({ hub.registry.desired(of: $0) == nil }) ?? true { return }
             return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub)
         }
-        if item.known > wish.stamp { return }
+        if item.known > desiredEntry.stamp { return }
         if item.isRestart || item.host != nil, refusesStart(place) { return }
         if item.isRestart { return restart(slot, place) }
         if let host = item.host, !takes(host, child.kind) {
             return acknowledgements.say(
                 .decided(.failed(.refused("\(host) does not accept children of this kind")), stamp: .zero), place, &hub)
         }
-        if wish.origin == request.operation {
+        if desiredEntry.origin == request.operation {
             if let host = item.host {
-                return watchMove(slot, wish.stamp, hub.registry.tellAgain(slot), to: host, place)
+                return watchMove(slot, desiredEntry.stamp, hub.registry.tellAgain(slot), to: host, place)
             }
             return acknowledgements.hold(
-                .changed(holders: 1), wish.stamp, hub.registry.tellAgain(slot), slot, place, &hub)
+                .changed(holders: 1), desiredEntry.stamp, hub.registry.tellAgain(slot), slot, place, &hub)
         }
-        if wish.stamp > request.stamp { return acknowledgements.say(.outdated(wish.stamp), place, &hub) }
+        if desiredEntry.stamp > request.stamp {
+            return acknowledgements.say(.outdated(desiredEntry.stamp), place, &hub)
+        }
         child.metadata = item.metadata ?? child.metadata
         child.tags = item.tags ?? child.tags
-        let wished = hub.registry.wish(
-            .running(child, placedOn: item.host.map { [$0] } ?? placedOn), since: wish.since, for: item.child,
+        let recorded = hub.registry.setDesired(
+            .running(child, placedOn: item.host.map { [$0] } ?? placedOn), since: desiredEntry.since, for: item.child,
             origin: request.operation,
             at: hub.now, into: &hub.step.actions)
-        guard let wished else { return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub) }
-        if let host = item.host { return watchMove(slot, wished.stamp, wished.mark, to: host, place) }
-        acknowledgements.hold(.changed(holders: 1), wished.stamp, wished.mark, slot, place, &hub)
+        guard let recorded else {
+            return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
+        }
+        if let host = item.host { return watchMove(slot, recorded.stamp, recorded.mark, to: host, place) }
+        acknowledgements.hold(.changed(holders: 1), recorded.stamp, recorded.mark, slot, place, &hub)
     }
 
     private func takes(_ host: NodeName, _ kind: ProcessKind) -> Bool {

@@ -3,7 +3,7 @@
 /// The reconciler's input: what this node knows about one child.
 package struct ChildFacts: Hashable, Sendable {
     package var node: NodeName
-    package var wish: DesiredFact
+    package var desiredEntry: DesiredFact
     /// The owner in the settled view; `nil` if no member accepts the child.
     package var owner: NodeName?
     package var own: OwnFact
@@ -27,11 +27,12 @@ package struct ChildFacts: Hashable, Sendable {
     package var isGranted = false
 
     package init(
-        node: NodeName, wish: DesiredFact, owner: NodeName?, own: OwnFact, rivals: [Rival], isOnStranger: Bool = false,
+        node: NodeName, desiredEntry: DesiredFact, owner: NodeName?, own: OwnFact, rivals: [Rival],
+        isOnStranger: Bool = false,
         serves: Bool, takesIn: Bool, mayStart: Bool, mayGoOn: Bool, movesToOwner: Bool
     ) {
         self.node = node
-        self.wish = wish
+        self.desiredEntry = desiredEntry
         self.owner = owner
         self.own = own
         self.rivals = rivals

@@ -4,7 +4,7 @@
 /// arriving. Every node decides for itself what it does about its own instance.
 package enum Reconciler {
     package static func order(for child: ChildFacts) -> ReconcileOrder {
-        guard case .running(let policy, let isNew) = child.wish else { return withoutWish(child.own) }
+        guard case .running(let policy, let isNew) = child.desiredEntry else { return withoutEntry(child.own) }
         switch child.own {
         case .nothing: return begin(child, policy, isNew)
         case .idle(let epoch): return idle(child, epoch)
@@ -19,7 +19,7 @@ package enum Reconciler {
         }
     }
 
-    private static func withoutWish(_ own: OwnFact) -> ReconcileOrder {
+    private static func withoutEntry(_ own: OwnFact) -> ReconcileOrder {
         switch own {
         case .nothing, .ending: .nothing
         case .idle, .moved, .arriving: .withdraw

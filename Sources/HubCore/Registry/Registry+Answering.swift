@@ -112,9 +112,9 @@ extension Registry {
     }
 
     private mutating func tell(_ slot: Slot, _ answer: inout BucketDifferences, _ room: inout MessageRoom) {
-        guard let wish = wish(of: slot) else { return }
-        answer.wishes.append(wish)
-        room.take(wish.weight)
+        guard let desiredEntry = desiredEntry(of: slot) else { return }
+        answer.desiredEntries.append(desiredEntry)
+        room.take(desiredEntry.weight)
     }
 
     private func want(_ id: ChildID, _ answer: inout BucketDifferences, _ room: inout MessageRoom) {

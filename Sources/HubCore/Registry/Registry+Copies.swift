@@ -36,8 +36,9 @@ extension Registry {
             unlink(place)
             clearTarget(of: place)
         } else {
-            place = copies.insert(CopyRow(child: slot.index, nextOfChild: wishes[slot.index].firstCopy, slice: slice))
-            wishes[slot.index].firstCopy = place
+            place = copies.insert(
+                CopyRow(child: slot.index, nextOfChild: desiredEntries[slot.index].firstCopy, slice: slice))
+            desiredEntries[slot.index].firstCopy = place
             slices[Int(slice)].count += 1
         }
         copies[place].number = number
@@ -96,11 +97,11 @@ extension Registry {
         clearTarget(of: place)
         let row = copies.remove(place)
         slices[Int(row.slice)].count -= 1
-        if wishes[row.child].firstCopy == place {
-            wishes[row.child].firstCopy = row.nextOfChild
+        if desiredEntries[row.child].firstCopy == place {
+            desiredEntries[row.child].firstCopy = row.nextOfChild
             return
         }
-        var before = wishes[row.child].firstCopy
+        var before = desiredEntries[row.child].firstCopy
         while copies[before].nextOfChild != place { before = copies[before].nextOfChild }
         copies[before].nextOfChild = row.nextOfChild
     }

@@ -9,27 +9,28 @@ extension Registry {
     ///
     /// - Parameter since: the stamp of the original start for a change, or of the request for a start or stop that is
     ///   decided late. If `nil`, the entry is ordered by its own stamp.
-    package mutating func wish(
+    package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID, at now: Instant,
         into actions: inout [RegistryAction]
-    ) -> Wished? {
-        wish(content, since: since, for: id, at: find(id), origin: origin, now, into: &actions)
+    ) -> RecordedEntry? {
+        setDesired(content, since: since, for: id, at: find(id), origin: origin, now, into: &actions)
     }
 
     /// Writes a desired entry for a child that was just looked up.
-    package mutating func wish(
+    package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
         _ now: Instant,
         into actions: inout [RegistryAction]
-    ) -> Wished? {
+    ) -> RecordedEntry? {
         guard let slot = insert(id, found) else { return nil }
-        let wish = DesiredChild(id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
-        guard write(wish, to: slot, mark: log.last + 1, at: now) else {
+        let desiredEntry = DesiredChild(
+            id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
+        guard write(desiredEntry, to: slot, mark: log.last + 1, at: now) else {
             free(slot)
             return nil
         }
         touch(slot)
-        return Wished(slot: slot, stamp: wish.stamp, mark: enter(slot))
+        return RecordedEntry(slot: slot, stamp: desiredEntry.stamp, mark: enter(slot))
     }
 
     /// Replicates the entry again with the same stamp. The returned mark tracks the acknowledgements.
@@ -50,19 +51,21 @@ extension Registry {
 
     /// Merges an entry from another node, if it is newer than the local one.
     package mutating func take(
-        _ wish: DesiredChild, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
+        _ desiredEntry: DesiredChild, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
-        let found = find(wish.id)
-        if let slot = found.slot, wishes[slot.index].state != .none {
+        let found = find(desiredEntry.id)
+        if let slot = found.slot, desiredEntries[slot.index].state != .none {
             let version = version(of: slot)
-            if version >= wish.version { return version == wish.version ? .same(slot) : .older(slot) }
-        } else if wish.since <= horizon {
+            if version >= desiredEntry.version { return version == desiredEntry.version ? .same(slot) : .older(slot) }
+        } else if desiredEntry.since <= horizon {
             return .covered
         }
-        guard observe(wish.stamp, from: node, at: now, into: &actions), let slot = insert(wish.id, found) else {
+        guard observe(desiredEntry.stamp, from: node, at: now, into: &actions),
+            let slot = insert(desiredEntry.id, found)
+        else {
             return .refused
         }
-        guard write(wish, to: slot, mark: 0, at: now) else {
+        guard write(desiredEntry, to: slot, mark: 0, at: now) else {
             free(slot)
             return .refused
         }
@@ -72,10 +75,10 @@ extension Registry {
 
     /// Drops an entry that a collected tombstone covers, unless it has changed. Early exchanges spread the drop.
     mutating func drop(_ key: DesiredKey, at now: Instant, into actions: inout [RegistryAction]) {
-        guard let slot = table.find(key.id.rawValue), wishes[slot.index].state != .none,
-            wishes[slot.index].stamp == key.version.stamp
+        guard let slot = table.find(key.id.rawValue), desiredEntries[slot.index].state != .none,
+            desiredEntries[slot.index].stamp == key.version.stamp
         else { return }
-        if wishes[slot.index].state == .running {
+        if desiredEntries[slot.index].state == .running {
             counts.covered += 1
             actions.append(.dropped(key.id))
             let due = now.advanced(by: settings.resend * 4)
@@ -93,28 +96,29 @@ extension Registry {
     ///
     /// - Returns: whether the entry is withheld.
     package mutating func withhold(_ slot: Slot) -> Bool {
-        guard wishes[slot.index].state == .running, wishes[slot.index].stamp.incarnation == clock.incarnation,
+        guard desiredEntries[slot.index].state == .running,
+            desiredEntries[slot.index].stamp.incarnation == clock.incarnation,
             place(of: slot, in: Slice.own) == nil
         else { return false }
-        wishes[slot.index].isWithheld = true
+        desiredEntries[slot.index].isWithheld = true
         return true
     }
 
     @inline(__always)
-    package func isWithheld(_ slot: Slot) -> Bool { wishes[slot.index].isWithheld }
+    package func isWithheld(_ slot: Slot) -> Bool { desiredEntries[slot.index].isWithheld }
 
     package mutating func release(_ slot: Slot) {
-        guard wishes[slot.index].isWithheld else { return }
-        wishes[slot.index].isWithheld = false
+        guard desiredEntries[slot.index].isWithheld else { return }
+        desiredEntries[slot.index].isWithheld = false
         hasNews = true
     }
 
     /// Keeps a slot from being freed and reused until a matching ``unpin(_:)``.
-    package mutating func pin(_ slot: Slot) { wishes[slot.index].pins += 1 }
+    package mutating func pin(_ slot: Slot) { desiredEntries[slot.index].pins += 1 }
 
     /// Releases a pin. A slot that is now unused is marked dirty, which leads to ``free(_:)``.
     package mutating func unpin(_ slot: Slot) {
-        wishes[slot.index].pins -= 1
+        desiredEntries[slot.index].pins -= 1
         if isUnused(slot) { touch(slot) }
     }
 }
@@ -125,26 +129,27 @@ extension Registry {
     mutating func insert(_ id: ChildID, _ found: Found) -> Slot? {
         if let slot = found.slot { return slot }
         guard let slot = table.add(id.rawValue, hash: found.hash) else { return nil }
-        wishes.extend(to: table.capacity, with: DesiredRow())
+        desiredEntries.extend(to: table.capacity, with: DesiredRow())
         return slot
     }
 
     /// Frees a slot if it has no entry, copies or pins and is not dirty.
     package mutating func free(_ slot: Slot) {
-        guard isUnused(slot), !wishes[slot.index].isDirty else { return }
-        wishes[slot.index] = DesiredRow()
+        guard isUnused(slot), !desiredEntries[slot.index].isDirty else { return }
+        desiredEntries[slot.index] = DesiredRow()
         table.remove(slot)
     }
 
     @inline(__always)
     private func isUnused(_ slot: Slot) -> Bool {
-        wishes[slot.index].state == .none && wishes[slot.index].firstCopy == .none && wishes[slot.index].pins == 0
+        desiredEntries[slot.index].state == .none && desiredEntries[slot.index].firstCopy == .none
+            && desiredEntries[slot.index].pins == 0
     }
 
     /// Marks the child dirty after its entry or one of its copies changed.
     mutating func touch(_ slot: Slot) {
-        guard !wishes[slot.index].isDirty else { return }
-        wishes[slot.index].isDirty = true
+        guard !desiredEntries[slot.index].isDirty else { return }
+        desiredEntries[slot.index].isDirty = true
         dirty.append(slot.index)
     }
 
@@ -153,15 +158,15 @@ extension Registry {
     package var hasDirty: Bool { dirty.count > 0 }
 
     /// Marks the child's changes so far as handled.
-    package mutating func clean(_ slot: Slot) { wishes[slot.index].isDirty = false }
+    package mutating func clean(_ slot: Slot) { desiredEntries[slot.index].isDirty = false }
 
     /// The next child whose entry or copies changed, locally or remotely. Multiple changes are coalesced.
     ///
     /// Call ``free(_:)`` after handling the child, because its slot may now be unused.
     package mutating func takeDirty() -> Slot? {
         while let index = dirty.popFirst() {
-            guard wishes[index].isDirty else { continue }  // it was cleaned
-            wishes[index].isDirty = false
+            guard desiredEntries[index].isDirty else { continue }  // it was cleaned
+            desiredEntries[index].isDirty = false
             return Slot(index)
         }
         return nil
@@ -174,32 +179,32 @@ extension Registry {
     }
 
     /// - Returns: whether there was room for it.
-    private mutating func write(_ wish: DesiredChild, to slot: Slot, mark: UInt64, at now: Instant) -> Bool {
-        var kind = wishes[slot.index].kind
-        if case .running(let child, _) = wish.content {
+    private mutating func write(_ desiredEntry: DesiredChild, to slot: Slot, mark: UInt64, at now: Instant) -> Bool {
+        var kind = desiredEntries[slot.index].kind
+        if case .running(let child, _) = desiredEntry.content {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
         let shutdown = shutdown(of: slot)
         erase(slot)
         work.count()
-        wishes[slot.index].stamp = wish.stamp
-        wishes[slot.index].origin = wish.origin
-        wishes[slot.index].kind = kind
-        let since = wish.since == wish.stamp ? .zero : wish.since
-        switch wish.content {
+        desiredEntries[slot.index].stamp = desiredEntry.stamp
+        desiredEntries[slot.index].origin = desiredEntry.origin
+        desiredEntries[slot.index].kind = kind
+        let since = desiredEntry.since == desiredEntry.stamp ? .zero : desiredEntry.since
+        switch desiredEntry.content {
         case .stopped:
-            wishes[slot.index].state = .stopped
+            desiredEntries[slot.index].state = .stopped
             // Keep the shutdown timeout for the instance that must now stop.
             let extra = DesiredExtra(since: since, shutdown: shutdown)
-            if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
+            if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
             if isAsleep(slot) {
-                laySleeper(slot, wish.stamp, at: now)
+                laySleeper(slot, desiredEntry.stamp, at: now)
                 break
             }
             let due = now.advanced(by: settings.tombstoneLife)
-            tombstones.append(Tombstone(slot: slot.index, stamp: wish.stamp, due: due, mark: mark))
+            tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
             fill(slot, child, placedOn, since: since)
@@ -211,19 +216,19 @@ extension Registry {
     }
 
     private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp) {
-        wishes[slot.index].state = .running
-        wishes[slot.index].arguments = SmallBytes(child.arguments)
-        wishes[slot.index].restart = child.restart
+        desiredEntries[slot.index].state = .running
+        desiredEntries[slot.index].arguments = SmallBytes(child.arguments)
+        desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
             placedOn: placedOn, revision: child.revision, idle: child.idle)
         if !placedOn.isEmpty { counts.placed += 1 }
-        if extra != DesiredExtra() { wishes[slot.index].extra = extras.insert(extra) }
+        if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }
 
     /// Clears the desired entry of a row and keeps its copies.
     mutating func erase(_ slot: Slot) {
-        let row = wishes[slot.index]
+        let row = desiredEntries[slot.index]
         guard row.state != .none else { return }
         work.count()
         account(slot, bucketCount: -1)
@@ -233,7 +238,7 @@ extension Registry {
             if !extra.placedOn.isEmpty { counts.placed -= 1 }
             tags.remove(chain: extra.tags)
         }
-        wishes[slot.index] = DesiredRow(
+        desiredEntries[slot.index] = DesiredRow(
             firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty)
     }
 
@@ -241,7 +246,7 @@ extension Registry {
     private mutating func account(_ slot: Slot, bucketCount: Int32) {
         if isAsleep(slot) { return }
         let bucket = table.bucket(of: slot)
-        let change = DesiredDigest.of(table.hash(of: slot), wishes[slot.index].stamp)
+        let change = DesiredDigest.of(table.hash(of: slot), desiredEntries[slot.index].stamp)
         digests[bucket] ^= change
         digest ^= change
         digestCounts[bucket] = UInt32(truncatingIfNeeded: Int32(truncatingIfNeeded: digestCounts[bucket]) + bucketCount)

@@ -73,7 +73,9 @@ extension Registry {
         _ differences: BucketDifferences, from place: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
         guard let round = peers[place].round, round.number == differences.round else { return }
-        for wish in differences.wishes { _ = learn(wish, from: place, isExchange: true, at: now, into: &actions) }
+        for desiredEntry in differences.desiredEntries {
+            _ = learn(desiredEntry, from: place, isExchange: true, at: now, into: &actions)
+        }
         for key in differences.covered { drop(key, at: now, into: &actions) }
         send(differences.wanted, to: place, into: &actions)
         let equal = Set(differences.equal)
@@ -91,17 +93,19 @@ extension Registry {
     /// Sends the requested entries, split into messages.
     private mutating func send(_ wanted: [ChildID], to place: Int, into actions: inout [RegistryAction]) {
         var room = MessageRoom(rows: settings.messageRows)
-        var wishes: [DesiredChild] = []
+        var desiredEntries: [DesiredChild] = []
         for id in wanted {
-            guard let slot = slot(of: id), let wish = wish(of: slot) else { continue }
+            guard let slot = slot(of: id), let desiredEntry = desiredEntry(of: slot) else { continue }
             if !room.hasSpace {
-                actions.append(.send(message(.wishes(wishes)), to: peers[place].name))
-                (wishes, room) = ([], MessageRoom(rows: settings.messageRows))
+                actions.append(.send(message(.desiredEntries(desiredEntries)), to: peers[place].name))
+                (desiredEntries, room) = ([], MessageRoom(rows: settings.messageRows))
             }
-            wishes.append(wish)
-            room.take(wish.weight)
+            desiredEntries.append(desiredEntry)
+            room.take(desiredEntry.weight)
         }
-        if !wishes.isEmpty { actions.append(.send(message(.wishes(wishes)), to: peers[place].name)) }
+        if !desiredEntries.isEmpty {
+            actions.append(.send(message(.desiredEntries(desiredEntries)), to: peers[place].name))
+        }
     }
 
     /// Ends the exchange once all entries are compared and the peer's slice has reached `sliceTarget` here.

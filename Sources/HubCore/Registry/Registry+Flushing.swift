@@ -67,7 +67,7 @@ extension Registry {
         budget -= room.looked
         guard !delta.isEmpty else { return room.looked > 0 }
         delta.number = nextNumber()
-        let rows = delta.wishes.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
+        let rows = delta.desiredEntries.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
         delta.isPatient = !isAwaited && rows <= Limits.patientRows && receivers.allSatisfy(hasFewUnderWay)
         let relay = delta.slice.flatMap { $0.life == life ? nil : liveSlice(of: $0.life) }.map { UInt16($0) }
         let message = message(.delta(delta))
@@ -75,7 +75,8 @@ extension Registry {
         for receiver in receivers {
             payReceipts(to: receiver, into: &actions)
             let flight = DeltaFlight(
-                number: delta.number, wishes: peers[receiver].desiredSent, rows: rows, relay: relay, passed: passed)
+                number: delta.number, desiredEntries: peers[receiver].desiredSent, rows: rows, relay: relay,
+                passed: passed)
             peers[receiver].flights.append(flight)
             if peers[receiver].resendAt == nil {
                 peers[receiver].resendAt = now.advanced(by: resendDelay(receiver))
@@ -110,22 +111,22 @@ extension Registry {
         delta.slice = range(for: &stream, room: &room)
         peers[first].own = stream
         let acknowledged = receivers.reduce(stream.acknowledged) { min($0, peers[$1].own.acknowledged) }
-        addWishes(to: &delta, for: receivers, acknowledged: acknowledged, room: &room, at: now)
+        addDesiredEntries(to: &delta, for: receivers, acknowledged: acknowledged, room: &room, at: now)
         for other in others {
             (peers[other].own.sent, peers[other].own.cursor) = (stream.sent, stream.cursor)
             peers[other].desiredSent = peers[first].desiredSent
         }
     }
 
-    private mutating func addWishes(
+    private mutating func addDesiredEntries(
         to delta: inout Delta, for receivers: [Int], acknowledged: UInt64, room: inout MessageRoom, at now: Instant
     ) {
         let place = receivers[0]
         if peers[place].desiredSent < log.trimmed { fallBehind(place, at: now) }
-        while room.hasSpace, let index = log.row(peers[place].desiredSent + 1), !wishes[index].isWithheld {
+        while room.hasSpace, let index = log.row(peers[place].desiredSent + 1), !desiredEntries[index].isWithheld {
             peers[place].desiredSent += 1
             room.looked += 1
-            guard table.isUsed(Slot(index)), let wish = wish(of: Slot(index)) else {
+            guard table.isUsed(Slot(index)), let desiredEntry = desiredEntry(of: Slot(index)) else {
                 for receiver in receivers { leaveOut(peers[place].desiredSent, for: receiver, at: now) }
                 continue
             }
@@ -133,8 +134,8 @@ extension Registry {
                 delta.loose.append(row)
                 room.take(SliceRow.weight)
             }
-            delta.wishes.append(wish)
-            room.take(wish.weight)
+            delta.desiredEntries.append(desiredEntry)
+            room.take(desiredEntry.weight)
         }
     }
 
@@ -181,7 +182,7 @@ extension Registry {
     /// Trims the log entries that all direct recipients have acknowledged.
     private mutating func trimLog() {
         guard log.count > 0 else { return }
-        var held = settings.passesOn ? toldWishes : log.last
+        var held = settings.passesOn ? sentEntries : log.last
         for place in peers.indices where !peers[place].isSuperseded && peers[place].isTold {
             held = min(held, peers[place].desiredAcknowledged)
         }
@@ -209,7 +210,7 @@ extension Registry {
 }
 
 extension Delta {
-    fileprivate var isEmpty: Bool { slice == nil && wishes.isEmpty }
+    fileprivate var isEmpty: Bool { slice == nil && desiredEntries.isEmpty }
 }
 
 // MARK: - Ranges of a slice

@@ -106,9 +106,9 @@ extension Registry {
     }
 
     private mutating func beginToTell(_ place: Int) {
-        peers[place].base = toldWishes
-        peers[place].desiredSent = toldWishes
-        peers[place].desiredAcknowledged = toldWishes
+        peers[place].base = sentEntries
+        peers[place].desiredSent = sentEntries
+        peers[place].desiredAcknowledged = sentEntries
         peers[place].own = fromEnd(SliceStream(slice: Slice.own, acknowledged: toldCopies, restarted: lastNumber))
     }
 
@@ -122,8 +122,8 @@ extension Registry {
     /// Records how far the local log and slice are released to direct recipients.
     mutating func noteTold() {
         guard settings.passesOn else { return }
-        toldWishes = max(toldWishes, log.trimmed)
-        while let index = log.row(toldWishes + 1), !wishes[index].isWithheld { toldWishes += 1 }
+        sentEntries = max(sentEntries, log.trimmed)
+        while let index = log.row(sentEntries + 1), !desiredEntries[index].isWithheld { sentEntries += 1 }
         toldCopies = slices[Int(Slice.own)].number
     }
 }
@@ -163,18 +163,19 @@ extension Registry {
 
     /// Merges an entry and relays it if newer, except in a first exchange, where it may be new only to this node.
     mutating func learn(
-        _ wish: DesiredChild, from place: Int, isExchange: Bool, at now: Instant, into actions: inout [RegistryAction]
+        _ desiredEntry: DesiredChild, from place: Int, isExchange: Bool, at now: Instant,
+        into actions: inout [RegistryAction]
     ) -> Taken {
-        let taken = take(wish, from: peers[place].name, at: now, into: &actions)
+        let taken = take(desiredEntry, from: peers[place].name, at: now, into: &actions)
         if case .newer(let slot) = taken, passesOn(from: place), !isExchange || peers[place].isExchanged {
             pass(slot, from: place, at: now)
         }
-        if case .older(let slot) = taken, wish.isRunning, isAsleep(slot) { _ = tellAgain(slot) }
+        if case .older(let slot) = taken, desiredEntry.isRunning, isAsleep(slot) { _ = tellAgain(slot) }
         return taken
     }
 
     private mutating func pass(_ slot: Slot, from place: Int, at now: Instant) {
-        for receiver in receivers(of: wishes[slot.index].stamp.incarnation, from: place) {
+        for receiver in receivers(of: desiredEntries[slot.index].stamp.incarnation, from: place) {
             hasNews = true
             guard peers[receiver].passing.count < settings.logRows else {
                 // The receiver is so far behind that an exchange is faster.
@@ -196,10 +197,10 @@ extension Registry {
         var passed: [UInt32] = []
         while room.hasSpace, let index = peers[place].passing.popFirst() {
             room.looked += 1
-            guard table.isUsed(Slot(index)), let wish = wish(of: Slot(index)) else { continue }
-            delta.wishes.append(wish)
+            guard table.isUsed(Slot(index)), let desiredEntry = desiredEntry(of: Slot(index)) else { continue }
+            delta.desiredEntries.append(desiredEntry)
             passed.append(index)
-            room.take(wish.weight)
+            room.take(desiredEntry.weight)
         }
         return passed
     }

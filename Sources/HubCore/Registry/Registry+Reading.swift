@@ -41,7 +41,7 @@ extension Registry {
     /// The desired state, or `nil` if only copies are known.
     @inline(__always)
     package func desired(of slot: Slot) -> Desired? {
-        switch wishes[slot.index].state {
+        switch desiredEntries[slot.index].state {
         case .none: nil
         case .stopped: .stopped
         case .running: .running
@@ -50,13 +50,13 @@ extension Registry {
 
     /// The stamp of the desired entry, or `.zero` if there is none.
     @inline(__always)
-    package func stamp(of slot: Slot) -> Stamp { wishes[slot.index].stamp }
+    package func stamp(of slot: Slot) -> Stamp { desiredEntries[slot.index].stamp }
 
     /// The stamp that orders the entry: its own, that of the start it changes, or that of a request decided late.
     @inline(__always)
     package func since(of slot: Slot) -> Stamp {
-        let extra = wishes[slot.index].extra
-        guard extra != .none, extras[extra].since != .zero else { return wishes[slot.index].stamp }
+        let extra = desiredEntries[slot.index].extra
+        guard extra != .none, extras[extra].since != .zero else { return desiredEntries[slot.index].stamp }
         return extras[extra].since
     }
 
@@ -67,62 +67,62 @@ extension Registry {
 
     @inline(__always)
     package func version(of slot: Slot) -> DesiredChild.Version {
-        DesiredChild.Version(since: since(of: slot), stamp: wishes[slot.index].stamp)
+        DesiredChild.Version(since: since(of: slot), stamp: desiredEntries[slot.index].stamp)
     }
 
     /// The operation that requested the entry.
     @inline(__always)
-    package func origin(of slot: Slot) -> RequestID { wishes[slot.index].origin }
+    package func origin(of slot: Slot) -> RequestID { desiredEntries[slot.index].origin }
 
     /// The kind of a running child, and of one that this node saw running before it was stopped.
     @inline(__always)
     package func kind(of slot: Slot) -> ProcessKind? {
-        let kind = wishes[slot.index].kind
-        return wishes[slot.index].state == .none || kind == KindNames.none ? nil : kinds[kind]
+        let kind = desiredEntries[slot.index].kind
+        return desiredEntries[slot.index].state == .none || kind == KindNames.none ? nil : kinds[kind]
     }
 
     @inline(__always)
-    package func restart(of slot: Slot) -> RestartPolicy { wishes[slot.index].restart }
+    package func restart(of slot: Slot) -> RestartPolicy { desiredEntries[slot.index].restart }
 
     /// Whether the child has a recorded placement.
     @inline(__always)
     package func isPlaced(_ slot: Slot) -> Bool {
-        wishes[slot.index].extra != .none && !extras[wishes[slot.index].extra].placedOn.isEmpty
+        desiredEntries[slot.index].extra != .none && !extras[desiredEntries[slot.index].extra].placedOn.isEmpty
     }
 
     /// Where the recorded decision places the child; empty if nothing was recorded.
     @inline(__always)
     package func placedOn(_ slot: Slot) -> [NodeName] {
-        wishes[slot.index].extra == .none ? [] : extras[wishes[slot.index].extra].placedOn
+        desiredEntries[slot.index].extra == .none ? [] : extras[desiredEntries[slot.index].extra].placedOn
     }
 
     @inline(__always)
     package func tags(of slot: Slot) -> Set<String> {
-        let extra = wishes[slot.index].extra
+        let extra = desiredEntries[slot.index].extra
         return extra == .none || extras[extra].tags == .none ? [] : tags.names(chain: extras[extra].tags)
     }
 
     @inline(__always)
     package func metadata(of slot: Slot) -> [String: MetadataValue] {
-        let extra = wishes[slot.index].extra
+        let extra = desiredEntries[slot.index].extra
         return extra == .none ? [:] : extras[extra].metadata
     }
 
     /// How long the child's instance may take to end.
     package func shutdown(of slot: Slot) -> Duration {
-        let extra = wishes[slot.index].extra
+        let extra = desiredEntries[slot.index].extra
         return extra == .none ? Limits.childShutdown : extras[extra].shutdown
     }
 
     /// The revision of the child's declaration.
     @inline(__always)
     package func revision(of slot: Slot) -> Int {
-        wishes[slot.index].extra == .none ? 0 : extras[wishes[slot.index].extra].revision
+        desiredEntries[slot.index].extra == .none ? 0 : extras[desiredEntries[slot.index].extra].revision
     }
 
     /// The whole child, if it is desired.
     package func child(of slot: Slot) -> Child? {
-        let row = wishes[slot.index]
+        let row = desiredEntries[slot.index]
         guard row.state == .running else { return nil }
         var child = Child(
             id: id(of: slot), kind: kinds[row.kind], arguments: row.arguments.bytes, restart: row.restart)
@@ -143,8 +143,8 @@ extension Registry {
         return child
     }
 
-    package func wish(of slot: Slot) -> DesiredChild? {
-        let row = wishes[slot.index]
+    package func desiredEntry(of slot: Slot) -> DesiredChild? {
+        let row = desiredEntries[slot.index]
         switch row.state {
         case .none: return nil
         case .stopped:
@@ -166,7 +166,7 @@ extension Registry {
 
     @inline(__always)
     package func holds(_ slot: Slot, at stamp: Stamp) -> Bool {
-        wishes[slot.index].state != .none && wishes[slot.index].stamp >= stamp
+        desiredEntries[slot.index].state != .none && desiredEntries[slot.index].stamp >= stamp
     }
 
     /// The children with a tag, in time proportional to their number.
@@ -196,7 +196,7 @@ extension Registry {
 
     /// Visits the copies in live slices. The order depends on arrival and differs between nodes.
     package func forEachCopy(of slot: Slot, _ body: (KnownCopy) -> Void) {
-        var place = wishes[slot.index].firstCopy
+        var place = desiredEntries[slot.index].firstCopy
         while place != .none {
             if slices[Int(copies[place].slice)].state == .live { body(held(place)) }
             place = copies[place].nextOfChild
@@ -210,7 +210,7 @@ extension Registry {
 
     /// Like ``forEachCopy(of:_:)``, for callers that access the registry between steps.
     @inline(__always)
-    package func walk(_ slot: Slot) -> CopyWalk { CopyWalk(place: wishes[slot.index].firstCopy) }
+    package func walk(_ slot: Slot) -> CopyWalk { CopyWalk(place: desiredEntries[slot.index].firstCopy) }
 
     package func next(_ walk: inout CopyWalk) -> KnownCopy? {
         while walk.place != .none {
@@ -224,7 +224,7 @@ extension Registry {
     /// The child's copy, if it is live and there is no other, not even in a lost slice.
     @inline(__always)
     package func onlyCopy(of slot: Slot) -> KnownCopy? {
-        let place = wishes[slot.index].firstCopy
+        let place = desiredEntries[slot.index].firstCopy
         guard place != .none, copies[place].nextOfChild == .none, slices[Int(copies[place].slice)].state == .live else {
             return nil
         }
@@ -233,7 +233,7 @@ extension Registry {
 
     /// Whether a live slice shows that the child moved to `node`.
     package func isMoved(_ slot: Slot, to node: NodeName) -> Bool {
-        var place = wishes[slot.index].firstCopy
+        var place = desiredEntries[slot.index].firstCopy
         while place != .none {
             if copies[place].status == .moved, slices[Int(copies[place].slice)].state == .live,
                 case .moved(node, _) = copy(place).status
@@ -248,12 +248,12 @@ extension Registry {
     /// Whether another node's slice has a copy, including a lost one that awaits removal.
     @inline(__always)
     package func hasForeignCopy(_ slot: Slot) -> Bool {
-        let first = wishes[slot.index].firstCopy
+        let first = desiredEntries[slot.index].firstCopy
         return first != .none && (copies[first].slice != Slice.own || copies[first].nextOfChild != .none)
     }
 
     @inline(__always)
-    package func hasCopies(_ slot: Slot) -> Bool { wishes[slot.index].firstCopy != .none }
+    package func hasCopies(_ slot: Slot) -> Bool { desiredEntries[slot.index].firstCopy != .none }
 
     package func ownCopy(of slot: Slot) -> Copy? {
         place(of: slot, in: Slice.own).map(copy)
@@ -300,7 +300,7 @@ extension Registry {
 
     @inline(__always)
     func place(of slot: Slot, in slice: UInt16) -> UInt32? {
-        var place = wishes[slot.index].firstCopy
+        var place = desiredEntries[slot.index].firstCopy
         while place != .none, copies[place].slice != slice { place = copies[place].nextOfChild }
         return place == .none ? nil : place
     }

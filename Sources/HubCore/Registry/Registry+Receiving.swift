@@ -17,8 +17,10 @@ extension Registry {
             compared(summary, buckets, with: place, at: now, into: &actions)
         case .keys(let keys): answer(keys, to: place, at: now, into: &actions)
         case .differences(let differences): take(differences, from: place, at: now, into: &actions)
-        case .wishes(let wishes):
-            for wish in wishes { _ = learn(wish, from: place, isExchange: true, at: now, into: &actions) }
+        case .desiredEntries(let desiredEntries):
+            for desiredEntry in desiredEntries {
+                _ = learn(desiredEntry, from: place, isExchange: true, at: now, into: &actions)
+            }
         case .completed(let round, _):
             if peers[place].answered?.round == round { peers[place].answered?.isCompleted = true }
         case .sliceWanted(let life, let from): addStream(of: life, after: from, for: place)
@@ -52,11 +54,11 @@ extension Registry {
         if !delta.loose.isEmpty, let slice = livingSlice(of: life) {
             takeLoose(delta.loose, in: slice, from: sender, at: now, into: &actions)
         }
-        for wish in delta.wishes {
+        for desiredEntry in delta.desiredEntries {
             // Do not make the sender drop a tombstone: its horizon does not cover it, and other peers may need it.
-            let taken = learn(wish, from: place, isExchange: false, at: now, into: &actions)
-            guard taken == .covered, wish.isRunning else { continue }
-            receipt.covered.append(DesiredKey(id: wish.id, version: wish.version, desired: .running))
+            let taken = learn(desiredEntry, from: place, isExchange: false, at: now, into: &actions)
+            guard taken == .covered, desiredEntry.isRunning else { continue }
+            receipt.covered.append(DesiredKey(id: desiredEntry.id, version: desiredEntry.version, desired: .running))
         }
         owe(receipt, to: place, isPatient: delta.isPatient, at: now, into: &actions)
     }
@@ -74,10 +76,10 @@ extension Registry {
             peers[place].relays.removeAll { $0.slice == relay }
         }
         // The peer received the entries but rejected those that its horizon covers.
-        if !receipt.covered.isEmpty { leaveOut(peers[place].flights[flight].wishes, for: place, at: now) }
+        if !receipt.covered.isEmpty { leaveOut(peers[place].flights[flight].desiredEntries, for: place, at: now) }
         let before = peers[place].desiredAcknowledged
         while let first = peers[place].flights.first, first.isAcknowledged {
-            peers[place].desiredAcknowledged = max(peers[place].desiredAcknowledged, first.wishes)
+            peers[place].desiredAcknowledged = max(peers[place].desiredAcknowledged, first.desiredEntries)
             peers[place].flights.removeFirst()
         }
         peers[place].attempts = 0

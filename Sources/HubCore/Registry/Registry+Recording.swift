@@ -3,14 +3,14 @@
 /// A batch of desired entries in the form that the store persists.
 package struct DesiredRecords: Hashable, Sendable {
     /// New and updated entries.
-    package var wishes: [DesiredChild] = []
+    package var desiredEntries: [DesiredChild] = []
     /// Entries that can be deleted, such as collected tombstones.
     package var forgotten: [DesiredKey] = []
     /// Tombstones at or below this stamp may have been collected.
     package var horizon = Stamp.zero
 
-    package init(wishes: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
-        self.wishes = wishes
+    package init(desiredEntries: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
+        self.desiredEntries = desiredEntries
         self.forgotten = forgotten
         self.horizon = horizon
     }
@@ -28,26 +28,26 @@ extension Registry {
         forgotten = []
         recordedHorizon = horizon
         while let index = unrecorded.popFirst() {
-            guard wishes[index].isUnrecorded else { continue }
-            wishes[index].isUnrecorded = false
-            if let wish = wish(of: Slot(index)) { records.wishes.append(wish) }
+            guard desiredEntries[index].isUnrecorded else { continue }
+            desiredEntries[index].isUnrecorded = false
+            if let desiredEntry = desiredEntry(of: Slot(index)) { records.desiredEntries.append(desiredEntry) }
         }
         return records
     }
 
     /// Loads the entries persisted by an earlier run. Call it first. The cost is linear in the number of children.
     package mutating func recall(_ records: DesiredRecords, at now: Instant, into actions: inout [RegistryAction]) {
-        for wish in records.wishes {
-            guard case .newer(let slot) = take(wish, from: node, at: now, into: &actions) else { continue }
-            wishes[slot.index].isUnrecorded = false
+        for desiredEntry in records.desiredEntries {
+            guard case .newer(let slot) = take(desiredEntry, from: node, at: now, into: &actions) else { continue }
+            desiredEntries[slot.index].isUnrecorded = false
         }
         raise(records.horizon, from: node, at: now, into: &actions)
         recordedHorizon = horizon
     }
 
     mutating func noteUnrecorded(_ slot: Slot) {
-        guard settings.isRecorded, !wishes[slot.index].isUnrecorded else { return }
-        wishes[slot.index].isUnrecorded = true
+        guard settings.isRecorded, !desiredEntries[slot.index].isUnrecorded else { return }
+        desiredEntries[slot.index].isUnrecorded = true
         unrecorded.append(slot.index)
     }
 

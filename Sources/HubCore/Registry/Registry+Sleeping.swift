@@ -7,7 +7,7 @@
 extension Registry {
     @inline(__always)
     func isAsleep(_ slot: Slot) -> Bool {
-        wishes[slot.index].state == .stopped && wishes[slot.index].origin == DesiredChild.sleep
+        desiredEntries[slot.index].state == .stopped && desiredEntries[slot.index].origin == DesiredChild.sleep
     }
 
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {
@@ -20,7 +20,7 @@ extension Registry {
     mutating func forgetSleepers(budget: inout Int, at now: Instant) {
         while budget > 0, hasSleepersDue(at: now), let sleeper = sleepers.popFirst() {
             budget -= 1
-            guard isAsleep(Slot(sleeper.slot)), wishes[sleeper.slot].stamp == sleeper.stamp else { continue }
+            guard isAsleep(Slot(sleeper.slot)), desiredEntries[sleeper.slot].stamp == sleeper.stamp else { continue }
             erase(Slot(sleeper.slot))
             free(Slot(sleeper.slot))
         }

@@ -132,7 +132,7 @@ extension Registry {
 
     /// Whether this tombstone is still the child's current entry.
     private func isLaid(_ tombstone: Tombstone) -> Bool {
-        let row = wishes[tombstone.slot]
+        let row = desiredEntries[tombstone.slot]
         return row.state == .stopped && row.stamp == tombstone.stamp
     }
 }

@@ -21,11 +21,11 @@ extension Registry {
     /// A member took its copy out of its slice.
     mutating func noteVacancy(_ slot: Slot, in slice: Int, at now: Instant) {
         let host = slices[slice].life.incarnation
-        guard wishes[slot.index].state == .running, wishes[slot.index].firstCopy == .none,
+        guard desiredEntries[slot.index].state == .running, desiredEntries[slot.index].firstCopy == .none,
             peers.contains(where: { $0.isMember && $0.incarnation == host })
         else { return }
         if vacancies.count >= Limits.vacancies { forgetVacancy() }
-        wishes[slot.index].isVacated = true
+        desiredEntries[slot.index].isVacated = true
         vacancies.append(Vacancy(child: reference(to: slot), host: host, after: nextNumber(), since: now))
     }
 
@@ -33,7 +33,7 @@ extension Registry {
     ///
     /// - Returns: whether the caller must wait. The child is marked dirty when the host answers, leaves or times out.
     package mutating func asksLastHost(of slot: Slot) -> Bool {
-        guard wishes[slot.index].isVacated else { return false }
+        guard desiredEntries[slot.index].isVacated else { return false }
         var isVacated = false
         for place in vacancies.indices where self.slot(of: vacancies[place].child) == slot {
             isVacated = true
@@ -41,7 +41,7 @@ extension Registry {
             let due = vacancies[place].since.advanced(by: Limits.vacancyAsked)
             vacanciesDue = min(vacanciesDue ?? due, due)
         }
-        wishes[slot.index].isVacated = isVacated
+        desiredEntries[slot.index].isVacated = isVacated
         return isVacated
     }
 

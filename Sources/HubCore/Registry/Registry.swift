@@ -4,7 +4,7 @@ internal import DequeModule
 
 /// One node's replica of a hub's desired entries and copy locations, and the protocol that synchronizes replicas.
 ///
-/// A desired entry (a *wish* in the code) says whether a child should run, and the last write wins, by stamp. A copy is
+/// A desired entry says whether a child should run, and the last write wins, by stamp. A copy is
 /// written only by its holder and replicated by the other nodes. The two are kept apart, so that a lost event never
 /// loses a child. The registry makes no decisions: its machine writes to it and is notified through ``RegistryAction``.
 ///
@@ -17,7 +17,7 @@ package struct Registry: Sendable {
     var clock: StampClock
 
     var table = SlotTable(bits: Self.bucketBits)
-    var wishes = Column<DesiredRow>()
+    var desiredEntries = Column<DesiredRow>()
     var extras = Pool<DesiredExtra>(blank: DesiredExtra())
     var kinds = KindNames()
     var tags = TagIndex()
@@ -53,7 +53,7 @@ package struct Registry: Sendable {
     /// Whether the set of relaying members changed, so that ``choose(_:among:at:)`` must be called again.
     package internal(set) var needsChoice = false
     /// How far the local log and the local slice are released to direct recipients.
-    var toldWishes: UInt64 = 0
+    var sentEntries: UInt64 = 0
     var toldCopies: UInt64 = 0
     /// Incarnations that left the settled view. Messages cannot add them again.
     var gone: Deque<Incarnation> = []

@@ -25,7 +25,7 @@ package struct DesiredMark: Hashable, Comparable, Sendable {
 }
 
 /// The result of a local write of a desired entry.
-package struct Wished: Hashable, Sendable {
+package struct RecordedEntry: Hashable, Sendable {
     package var slot: Slot
     package var stamp: Stamp
     package var mark: DesiredMark

@@ -27,7 +27,7 @@ package struct RegistryMessage: Hashable, Sendable {
         /// The reply to `keys`: the entries that the initiator lacks, should send and should drop.
         indirect case differences(BucketDifferences)
         /// The entries requested in `differences`.
-        case wishes([DesiredChild])
+        case desiredEntries([DesiredChild])
         /// The exchange with this number has compared everything and is done.
         case completed(round: UInt64, horizon: Stamp)
         /// Requests a slice from this number on.
@@ -43,14 +43,14 @@ extension RegistryMessage {
     /// The number of rows that the receiver must process, at least 1.
     package var rows: Int {
         switch body {
-        case .delta(let delta): 1 + delta.wishes.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
+        case .delta(let delta): 1 + delta.desiredEntries.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
         case .received(let receipt): 1 + receipt.covered.count
         case .compare(let summary): 1 + summary.slices.count
         case .compared(let summary, let buckets): 1 + summary.slices.count + buckets.count / 64
         case .keys(let keys): keys.buckets.reduce(1) { $0 + 1 + $1.keys.count }
         case .differences(let differences):
-            1 + differences.wishes.count + differences.wanted.count + differences.covered.count
-        case .wishes(let wishes): 1 + wishes.count
+            1 + differences.desiredEntries.count + differences.wanted.count + differences.covered.count
+        case .desiredEntries(let desiredEntries): 1 + desiredEntries.count
         case .completed, .sliceWanted, .relayAsked, .unknown: 1
         }
     }
@@ -65,7 +65,7 @@ extension RegistryMessage {
 package struct Delta: Hashable, Sendable {
     /// The number that the receipt refers to.
     package var number: UInt64
-    package var wishes: [DesiredChild]
+    package var desiredEntries: [DesiredChild]
     package var slice: SliceRange?
     /// Out-of-order rows of the sender's own slice.
     package var loose: [SliceRow]
@@ -73,11 +73,11 @@ package struct Delta: Hashable, Sendable {
     package var isPatient: Bool
 
     package init(
-        number: UInt64, wishes: [DesiredChild] = [], slice: SliceRange? = nil, loose: [SliceRow] = [],
+        number: UInt64, desiredEntries: [DesiredChild] = [], slice: SliceRange? = nil, loose: [SliceRow] = [],
         isPatient: Bool = false
     ) {
         self.number = number
-        self.wishes = wishes
+        self.desiredEntries = desiredEntries
         self.slice = slice
         self.loose = loose
         self.isPatient = isPatient
@@ -242,19 +242,19 @@ package struct BucketDifferences: Hashable, Sendable {
     package var equal: [UInt16]
     /// Buckets that are to be compared again.
     package var unequal: [UInt16]
-    package var wishes: [DesiredChild]
+    package var desiredEntries: [DesiredChild]
     package var wanted: [ChildID]
     package var covered: [DesiredKey]
 
     package init(
-        round: UInt64, equal: [UInt16] = [], unequal: [UInt16] = [], wishes: [DesiredChild] = [],
+        round: UInt64, equal: [UInt16] = [], unequal: [UInt16] = [], desiredEntries: [DesiredChild] = [],
         wanted: [ChildID] = [],
         covered: [DesiredKey] = []
     ) {
         self.round = round
         self.equal = equal
         self.unequal = unequal
-        self.wishes = wishes
+        self.desiredEntries = desiredEntries
         self.wanted = wanted
         self.covered = covered
     }

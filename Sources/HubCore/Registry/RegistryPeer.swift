@@ -106,7 +106,7 @@ struct RegistryPeer: Hashable, Sendable {
 struct DeltaFlight: Hashable, Sendable {
     var number: UInt64
     /// The local log position of the delta's last entry.
-    var wishes: UInt64
+    var desiredEntries: UInt64
     var rows: Int
     /// The slice that the delta relays, if any.
     var relay: UInt16?

@@ -130,7 +130,7 @@ extension Placer {
             hub.isUnplaced(slot) || (hub.candidates.rebalances && !row.isEmpty),
             row != hub.registry.placedOn(slot), let child = hub.registry.child(of: slot)
         else { return }
-        _ = hub.registry.wish(
+        _ = hub.registry.setDesired(
             .running(child, placedOn: row), since: hub.registry.since(of: slot), for: child.id,
             origin: hub.registry.origin(of: slot), at: hub.now, into: &hub.step.actions)
     }

@@ -178,7 +178,7 @@ extension HostedHub {
             sort: sort, children: children, key: RequestID(caller: machine.incarnation, sequence: lastOperation),
             askedAt: world.now, deadline: deadline, overdueAt: overdueAt, isAlone: false)
         work.lives = memberLives()
-        world.wishes.asked(&work, of: self)
+        world.desiredEntries.asked(&work, of: self)
         operations[lastOperation] = work
         later(.overdue(lastOperation), after: deadline + Time(Limits.operationGrace))
         return lastOperation
@@ -201,7 +201,7 @@ extension HostedHub {
             if answer.outcome != .failed(.leaving), answer.outcome != .failed(.overloaded) { work.isRefused = false }
             checkRead(answer, work)
             checkUnread(answer, work)
-            world.wishes.answered(answer, work, self, registries)
+            world.desiredEntries.answered(answer, work, self, registries)
         }
         operations[number] = work
     }
@@ -209,12 +209,12 @@ extension HostedHub {
     /// Checks read-your-writes on the caller's node (S12). Skips children with concurrent operations, because an answer
     /// may be older than a change in the same batch.
     private func checkRead(_ answer: ChildAnswer, _ work: AskedWork) {
-        guard work.isAlone, world.wishes.isUntouched(answer.child, by: work, self),
+        guard work.isAlone, world.desiredEntries.isUntouched(answer.child, by: work, self),
             !world.isOvertaken(answer.child, on: self)
         else { return }
         switch answer.outcome {
         case .started(let route, _):
-            guard case .wished(let kind, _, _, let hosts) = rows[answer.child] else {
+            guard case .desired(let kind, _, _, let hosts) = rows[answer.child] else {
                 // While views differ, two owners may start the child, and a failure on either stops it.
                 guard !work.isFleeting.contains(answer.child), !work.rollsBack, world.isCalm else { return }
                 return complain(.lookup, "\(answer.child) was started and readers do not know it (S12)")
@@ -233,7 +233,7 @@ extension HostedHub {
             complain(.lookup, "\(answer.child) was stopped and readers still see it (S12)")
         case .changed:
             guard case .change(let metadata, let tags) = work.sort,
-                case .wished(_, let seen, let seenTags, _) = rows[answer.child]
+                case .desired(_, let seen, let seenTags, _) = rows[answer.child]
             else { return }
             if seen == metadata, seenTags == tags { return }
             complain(.lookup, "\(answer.child) was changed and readers do not see it (S12)")
@@ -273,7 +273,7 @@ extension HostedHub {
         if isRolledBack != (work.rollsBack && work.hasFailed && !work.isRefused) {
             complain(.rollback, "operation \(number) says \(isRolledBack ? "" : "not ")rolled back")
         }
-        world.wishes.finished(work, isRolledBack: isRolledBack, self)
+        world.desiredEntries.finished(work, isRolledBack: isRolledBack, self)
     }
 
     /// Checks that an operation has ended, unless the process was paused.

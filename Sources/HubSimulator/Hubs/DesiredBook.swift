@@ -160,9 +160,9 @@ struct DesiredBook {
 
     /// A hub that restores stored records becomes a holder of their tombstones.
     mutating func recalled(_ kept: DesiredRecords, by hub: HostedHub) {
-        for wish in kept.wishes where !wish.isRunning {
-            let key = HubChild(hub: hub.id, child: wish.id)
-            guard let stopped = records[key]?.stopped, wish.version >= stopped.version else { continue }
+        for desiredEntry in kept.desiredEntries where !desiredEntry.isRunning {
+            let key = HubChild(hub: hub.id, child: desiredEntry.id)
+            guard let stopped = records[key]?.stopped, desiredEntry.version >= stopped.version else { continue }
             records[key]?.stopped?.lives.append(hub.life)
         }
     }
@@ -232,14 +232,16 @@ private struct Holding {
         isPermanent = isRunning && own.restart == .permanent && own.behaviour != .exit
         for known in registries {
             if known.isLiving { smallestView = min(smallestView, known.members) }
-            let (wish, horizon) = known.holder.look { (KnownDesired(child, $0.registry), $0.registry.horizon) }
+            let (desiredEntry, horizon) = known.holder.look { (KnownDesired(child, $0.registry), $0.registry.horizon) }
             // A collected tombstone is held by the horizon that covers it.
-            guard wish != nil || (!isRunning && horizon >= version.since) else { continue }
-            var held = wish?.version ?? version
+            guard desiredEntry != nil || (!isRunning && horizon >= version.since) else { continue }
+            var held = desiredEntry?.version ?? version
             // Two owners may have decided the same operation in turn. Their records are equivalent.
-            if let wish, wish.isRunning == isRunning, wish.origin == own.origin { held = max(held, version) }
+            if let desiredEntry, desiredEntry.isRunning == isRunning, desiredEntry.origin == own.origin {
+                held = max(held, version)
+            }
             if held >= version { count += 1 }
-            if held >= version || (isRunning && wish?.isRunning ?? false) { keepers += 1 }
+            if held >= version || (isRunning && desiredEntry?.isRunning ?? false) { keepers += 1 }
             if held >= version, known.isLiving { lives.append(known.life) }
             if held > version, known.isLiving { isHighest = false }
         }

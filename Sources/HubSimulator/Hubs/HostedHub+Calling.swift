@@ -136,7 +136,7 @@ extension HostedHub {
     /// Whether the call must succeed: it had the default deadline, and only moves could delay it.
     private func isOwedAnAnswer(_ call: OngoingCall) -> Bool {
         guard world.isSmooth, !isLeaving, call.isPatient, world.calls.knows(call.child, of: self),
-            case .wished(let kind, _, _, _)? = rows[call.child]
+            case .desired(let kind, _, _, _)? = rows[call.child]
         else { return false }
         // A rare kind may have no eligible host.
         return Behaviour(kind) != .rare

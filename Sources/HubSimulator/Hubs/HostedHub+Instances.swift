@@ -48,7 +48,7 @@ extension HostedHub {
     func make(_ order: StartOrder) {
         let id = order.instance
         if !order.isHidden { world.epochs.ordered(id, on: self) }
-        world.wishes.ordered(id, on: self)
+        world.desiredEntries.ordered(id, on: self)
         if order.cause == .failover { checkAfresh(id.child) }
         if order.cause == .start || !Behaviour(order.child.kind).handsOver {
             world.calls.beginsAnew(id.child, on: self)

@@ -101,7 +101,7 @@ extension HostedHub {
     func open(_ order: OpenOrder) {
         let id = InstanceID(child: order.instance.child, epoch: order.epoch)
         world.epochs.ordered(id, on: self)
-        if order.epoch != order.instance.epoch { world.wishes.ordered(id, on: self) }
+        if order.epoch != order.instance.epoch { world.desiredEntries.ordered(id, on: self) }
         guard let number = places[order.instance], let instance = instances[number], instance.phase == .hidden else {
             return
         }

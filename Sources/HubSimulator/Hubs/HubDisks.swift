@@ -10,7 +10,7 @@ struct HubDisks {
     }
 
     private struct Disk {
-        var wishes: [ChildID: DesiredChild] = [:]
+        var desiredEntries: [ChildID: DesiredChild] = [:]
         var horizon = Stamp.zero
         var members: [NodeName] = []
     }
@@ -19,9 +19,11 @@ struct HubDisks {
 
     mutating func keep(_ records: DesiredRecords, of hub: HostedHub) {
         let place = Place(hub: hub.id, seat: hub.seat)
-        for wish in records.wishes { disks[place, default: Disk()].wishes[wish.id] = wish }
-        for key in records.forgotten where disks[place]?.wishes[key.id]?.version == key.version {
-            disks[place]?.wishes[key.id] = nil
+        for desiredEntry in records.desiredEntries {
+            disks[place, default: Disk()].desiredEntries[desiredEntry.id] = desiredEntry
+        }
+        for key in records.forgotten where disks[place]?.desiredEntries[key.id]?.version == key.version {
+            disks[place]?.desiredEntries[key.id] = nil
         }
         disks[place, default: Disk()].horizon = records.horizon
     }
@@ -33,7 +35,7 @@ struct HubDisks {
     /// The records that a restarted hub loads.
     func recalled(by hub: HostedHub) -> (records: DesiredRecords, members: [NodeName])? {
         guard let disk = disks[Place(hub: hub.id, seat: hub.seat)] else { return nil }
-        let wishes = disk.wishes.values.sorted { $0.id < $1.id }
-        return (DesiredRecords(wishes: wishes, horizon: disk.horizon), disk.members)
+        let desiredEntries = disk.desiredEntries.values.sorted { $0.id < $1.id }
+        return (DesiredRecords(desiredEntries: desiredEntries, horizon: disk.horizon), disk.members)
     }
 }

@@ -144,7 +144,7 @@ extension HubResident {
         hubs.sort { $0.id < $1.id }
         if hub.settings.registry.isRecorded, let (records, members) = world.disks.recalled(by: hub) {
             hub.post(.recalled(records, members: members))
-            world.wishes.recalled(records, by: hub)
+            world.desiredEntries.recalled(records, by: hub)
         }
         for (peer, incarnation, _) in links { hub.post(.linkUp(peer, incarnation)) }
         if let view { see(view, hub) }

@@ -38,7 +38,7 @@ final class HubWorld {
     /// The last epoch that the slow authority granted for a child.
     @exclusivity(unchecked) var granted: [HubChild: Epoch] = [:]
     @exclusivity(unchecked) var epochs = EpochBook()
-    @exclusivity(unchecked) var wishes = DesiredBook()
+    @exclusivity(unchecked) var desiredEntries = DesiredBook()
     @exclusivity(unchecked) var disks = HubDisks()
     @exclusivity(unchecked) var calls = CallBook()
     /// Until when faults may make calls fail.
@@ -210,7 +210,7 @@ final class HubWorld {
     /// Records the end of a hub.
     func forget(_ hub: HostedHub) {
         for number in hub.operations.keys.sorted() {
-            if let work = hub.operations[number] { wishes.forgotten(work, hub) }
+            if let work = hub.operations[number] { desiredEntries.forgotten(work, hub) }
         }
         for call in hub.calls.values { calls.end(call.number, .forgotten, on: hub) }
         calls.died(hub)

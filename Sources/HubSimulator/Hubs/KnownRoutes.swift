@@ -26,7 +26,7 @@ struct KnownRoutes {
     }
 
     mutating func publish(_ told: ReadRow) {
-        guard case .wished(_, _, _, let hosts) = told.content else {
+        guard case .desired(_, _, _, let hosts) = told.content else {
             rows[told.child]?.isDesired = false
             if rows[told.child]?.own == nil { rows[told.child] = nil }
             return

@@ -93,7 +93,7 @@ extension HubEffect {
 
 extension HubMessage {
     package enum Kind: UInt8, CaseIterable, Sendable {
-        case delta, received, compare, compared, keys, differences, wishes, completed, sliceWanted, relayAsked
+        case delta, received, compare, compared, keys, differences, desiredEntries, completed, sliceWanted, relayAsked
         case askedStart, askedStop, askedUndo, askedChange, answered, abandoned
         case offered, accepted, declined, state, lacking, cluster
     }
@@ -124,7 +124,7 @@ extension RegistryMessage.Body {
         case .compared: .compared
         case .keys: .keys
         case .differences: .differences
-        case .wishes: .wishes
+        case .desiredEntries: .desiredEntries
         case .completed: .completed
         case .sliceWanted: .sliceWanted
         case .relayAsked: .relayAsked

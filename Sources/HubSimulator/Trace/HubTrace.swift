@@ -27,7 +27,7 @@ extension TraceBytes {
             traced(deadline)
         case .timePassed, .workContinued, .clusterSizeReset: break
         case .recalled(let records, let members):
-            for wish in records.wishes { text(wish.id.rawValue) }
+            for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }
             for member in members { text(member.rawValue) }
         case .startAsked(let id, let children, let options):
             varint(id.number)
@@ -125,7 +125,7 @@ extension TraceBytes {
             varint(UInt64(moved))
             for child in failed { text(child.rawValue) }
         case .continueWork: break
-        case .record(let records): for wish in records.wishes { text(wish.id.rawValue) }
+        case .record(let records): for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }
         case .tell(let note): traced(note)
         }
     }
@@ -177,7 +177,7 @@ extension TraceBytes {
 
     private func traced(_ row: ReadRow) {
         text(row.child.rawValue)
-        guard case .wished(let kind, let metadata, let tags, let hosts) = row.content else { return u8(0) }
+        guard case .desired(let kind, let metadata, let tags, let hosts) = row.content else { return u8(0) }
         text(kind.rawValue)
         sorted(metadata.keys)
         sorted(tags)

@@ -15,7 +15,7 @@ extension HubEvent {
         case .emptyAsked: "asked to become empty"
         case .moveAsked(let id, let child, let node, _): "asked \(id.number): move \(child) to \(node)"
         case .clusterSizeReset: "nobody is missing"
-        case .recalled(let records, let members): "recalled \(records.wishes.count) children, knew \(members)"
+        case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
         case .timePassed: "time passed"
         case .workContinued: "goes on"
         case .startAsked(let id, let children, let options):
@@ -71,7 +71,7 @@ extension HubEffect {
         case .place(let question): "place \(question.children.prefix(8).map(\.id).words)"
         case .drained(let moved, let failed): "drained: \(moved) moved, \(failed.count) failed"
         case .continueWork: "continue"
-        case .record(let records): "record \(records.wishes.prefix(8).map(\.id).words)"
+        case .record(let records): "record \(records.desiredEntries.prefix(8).map(\.id).words)"
         case .tell(let note): "note: \(note.words)"
         }
     }
@@ -109,7 +109,7 @@ extension RegistryMessage.Body {
     fileprivate var words: String {
         switch self {
         case .delta(let delta):
-            "delta \(delta.number): \(delta.wishes.prefix(8).map(\.words).joined(separator: " ")) | \(delta.slice?.words ?? "") | \(delta.loose.prefix(8).map(\.words).joined(separator: " "))"
+            "delta \(delta.number): \(delta.desiredEntries.prefix(8).map(\.words).joined(separator: " ")) | \(delta.slice?.words ?? "") | \(delta.loose.prefix(8).map(\.words).joined(separator: " "))"
         case .received(let receipt):
             "received \(receipt.number)\(receipt.slice.map { ", \($0.life) to \($0.number)\($0.isGap ? " with a gap" : "")" } ?? "")\(receipt.covered.isEmpty ? "" : ", covers \(receipt.covered.count)")"
         case .compare(let summary): "compare \(summary.round): \(summary.words)"
@@ -118,8 +118,9 @@ extension RegistryMessage.Body {
         case .keys(let keys):
             "keys \(keys.round): \(keys.buckets.flatMap(\.keys).prefix(8).map(\.words).joined(separator: " "))"
         case .differences(let found):
-            "differences \(found.round): \(found.wishes.prefix(8).map(\.words).joined(separator: " ")), wants \(found.wanted.count), covers \(found.covered.count)"
-        case .wishes(let wishes): "wishes \(wishes.prefix(8).map(\.words).joined(separator: " "))"
+            "differences \(found.round): \(found.desiredEntries.prefix(8).map(\.words).joined(separator: " ")), wants \(found.wanted.count), covers \(found.covered.count)"
+        case .desiredEntries(let desiredEntries):
+            "wishes \(desiredEntries.prefix(8).map(\.words).joined(separator: " "))"
         case .completed(let round, let horizon): "completed \(round), horizon \(horizon)"
         case .sliceWanted(let life, let from): "wants \(life) from \(from)"
         case .relayAsked(let node): "asks for a relay of \(node)"
@@ -191,7 +192,7 @@ extension [ChildID] {
 
 extension ReadRow {
     fileprivate var words: String {
-        guard case .wished(_, _, _, let hosts) = content else { return "\(child) gone" }
+        guard case .desired(_, _, _, let hosts) = content else { return "\(child) gone" }
         return "\(child) on \(hosts.map { "\($0.node)@\($0.epoch)" }.joined(separator: ","))"
     }
 }

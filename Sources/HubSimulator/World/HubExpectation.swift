@@ -38,7 +38,7 @@ struct HubExpectation {
         if let seat, host.seat != seat { return "\(child) runs on \(host.name)" }
         guard let number = host.open[child], let epoch = host.instances[number]?.id.epoch else { return nil }
         for hub in hubs where hub.view?.standing == .serving {
-            guard case .wished(_, _, _, let seen) = hub.rows[child], seen == [Route(node: host.name, epoch: epoch)]
+            guard case .desired(_, _, _, let seen) = hub.rows[child], seen == [Route(node: host.name, epoch: epoch)]
             else { return "readers of \(hub.name) do not find \(child) on \(host.name)" }
         }
         return nil

@@ -30,7 +30,7 @@ struct HubInspection {
 
     /// Whether the child's last operation is old enough to have settled.
     private func isQuiet(_ child: ChildID) -> Bool {
-        guard let record = hubs.wishes[HubChild(hub: id, child: child)] else { return true }
+        guard let record = hubs.desiredEntries[HubChild(hub: id, child: child)] else { return true }
         return record.pending == 0 && record.touched <= world.now - bounds.hubs
     }
 
@@ -41,8 +41,8 @@ struct HubInspection {
         }
         if checkQuorum() { return }
         for child in children() where isQuiet(child) {
-            guard let wish = checkWish(child) else { return }
-            if !hubs.isMoving(child, of: id) { checkRunning(child, wish) }
+            guard let desiredEntry = checkDesiredEntry(child) else { return }
+            if !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
         }
     }
 
@@ -81,7 +81,7 @@ struct HubInspection {
     }
 
     /// The child's desired state, if all hubs agree on it.
-    private func checkWish(_ child: ChildID) -> Known?? {
+    private func checkDesiredEntry(_ child: ChildID) -> Known?? {
         var first: (hub: HostedHub, known: Known?)?
         for hub in serving {
             let known = hub.look { Self.known(child, $0.registry) }
@@ -112,7 +112,7 @@ struct HubInspection {
 
     /// S8 and S9: acknowledged starts and stops still hold.
     private func checkPromises(_ child: ChildID, _ known: Known?, _ hub: HostedHub) {
-        guard let record = hubs.wishes[HubChild(hub: id, child: child)] else { return }
+        guard let record = hubs.desiredEntries[HubChild(hub: id, child: child)] else { return }
         if let running = record.running, survives(running), known?.desired != .running {
             hub.complain(.wishes, "\(child) was started, and is \(Self.words(known)) (S8)")
         }
@@ -127,24 +127,24 @@ struct HubInspection {
 
     // MARK: - What runs
 
-    private func checkRunning(_ child: ChildID, _ wish: Known?) {
+    private func checkRunning(_ child: ChildID, _ desiredEntry: Known?) {
         var hosts: [(hub: HostedHub, epoch: Epoch)] = []
         for hub in all {
             guard let number = hub.open[child], let instance = hub.instances[number] else { continue }
             hosts.append((hub, instance.id.epoch))
         }
-        if let wish, wish.desired == .running { return checkWished(child, wish, hosts) }
+        if let desiredEntry, desiredEntry.desired == .running { return checkDesired(child, desiredEntry, hosts) }
         guard let host = hosts.first else { return checkRows(child, []) }
         host.hub.complain(.orphan, "\(child) runs and is not desired (S11)")
     }
 
-    private func checkWished(_ child: ChildID, _ wish: Known, _ hosts: [(hub: HostedHub, epoch: Epoch)]) {
+    private func checkDesired(_ child: ChildID, _ desiredEntry: Known, _ hosts: [(hub: HostedHub, epoch: Epoch)]) {
         if hosts.count > 1 {
             let names = hosts.map { "\($0.hub.name)@\($0.epoch)" }.joined(separator: " ")
             return hosts[0].hub.complain(.placement, "\(child) runs \(hosts.count) times: \(names) (L1)")
         }
-        guard wish.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
-        let canRun = takers.contains { wish.behaviour.canRun(on: $0.seat) }
+        guard desiredEntry.behaviour.isSteady, !all.contains(where: \.isAuthorityLost) else { return }
+        let canRun = takers.contains { desiredEntry.behaviour.canRun(on: $0.seat) }
         guard let host = hosts.first else {
             if canRun { takers[0].complain(.placement, "\(child) is desired and runs nowhere (L1)") }
             return
@@ -152,7 +152,7 @@ struct HubInspection {
         checkPlace(child, host.hub)
         checkState(child, host.hub)
         // A damped node keeps its children.
-        let canGo = takers.contains { wish.behaviour.canRun(on: $0.seat) && hubs.canRead(child, on: $0.seat) }
+        let canGo = takers.contains { desiredEntry.behaviour.canRun(on: $0.seat) && hubs.canRead(child, on: $0.seat) }
         if canGo, host.hub.view?[host.hub.name]?.service == .draining {
             host.hub.complain(.orphan, "\(child) runs on a node that drains (S11)")
         }
@@ -191,7 +191,7 @@ struct HubInspection {
     private func checkRows(_ child: ChildID, _ hosts: [Route]) {
         for hub in serving {
             switch hub.rows[child] {
-            case .wished(_, _, _, let seen) where seen != hosts:
+            case .desired(_, _, _, let seen) where seen != hosts:
                 let words = seen.map { "\($0.node)@\($0.epoch)" }.joined(separator: " ")
                 hub.complain(
                     .lookup, "readers find \(child) on \(words), and it runs on \(hosts.first?.node ?? "none") (S12)")

@@ -83,9 +83,9 @@ extension ByteWriter {
     mutating func origin(of copy: FoundCopy) throws(WireFault) {
         guard let child = copy.child else { return }
         var field = ByteWriter()
-        let wish = DesiredChild(
+        let desiredEntry = DesiredChild(
             id: child.id, stamp: .zero, origin: DesiredChild.sleep, content: .running(child, placedOn: child.nodes))
-        try field.wishes([wish])
+        try field.desiredEntries([desiredEntry])
         extensionField(ByteReader.originField, field.bytes)
     }
 }
@@ -95,7 +95,7 @@ extension ByteReader {
 
     mutating func origin() throws(WireFault) -> Child? {
         guard var field = try extensionField(Self.originField) else { return nil }
-        guard case .running(var child, let nodes)? = try field.wishes().first?.content else { return nil }
+        guard case .running(var child, let nodes)? = try field.desiredEntries().first?.content else { return nil }
         child.nodes = nodes
         return child
     }

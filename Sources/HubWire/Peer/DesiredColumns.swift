@@ -5,22 +5,23 @@ internal import HubCore
 // Desired children as columns: ids, stamps, origins, and for running ones kinds, arguments and optional fields.
 
 extension ByteWriter {
-    mutating func wishes(_ wishes: [DesiredChild]) throws(WireFault) {
-        if wishes.isEmpty { return noRows(columns: 11) }
+    mutating func desiredEntries(_ desiredEntries: [DesiredChild]) throws(WireFault) {
+        if desiredEntries.isEmpty { return noRows(columns: 11) }
         try fields { writer throws(WireFault) in
-            try writer.rowCount(wishes.count)
-            try writer.names(of: wishes) { $0.id }
-            try writer.stamps(of: wishes) { $0.stamp }
-            try writer.stamps(of: wishes) { Stamp(time: $0.origin.sequence, incarnation: $0.origin.caller) }
-            try writer.column(wishes) { writer, wish in writer.u8(DesiredTraits(wish).rawValue) }
-            try writer.children(wishes.compactMap(\.child))
-            try writer.column(wishes) { writer, wish throws(WireFault) in
-                guard case .running(_, let placedOn) = wish.content, !placedOn.isEmpty else { return }
+            try writer.rowCount(desiredEntries.count)
+            try writer.names(of: desiredEntries) { $0.id }
+            try writer.stamps(of: desiredEntries) { $0.stamp }
+            try writer.stamps(of: desiredEntries) { Stamp(time: $0.origin.sequence, incarnation: $0.origin.caller) }
+            try writer.column(desiredEntries) { writer, desiredEntry in writer.u8(DesiredTraits(desiredEntry).rawValue)
+            }
+            try writer.children(desiredEntries.compactMap(\.child))
+            try writer.column(desiredEntries) { writer, desiredEntry throws(WireFault) in
+                guard case .running(_, let placedOn) = desiredEntry.content, !placedOn.isEmpty else { return }
                 try writer.placement(placedOn)
             }
-            try writer.stamps(of: wishes) { $0.hasSince ? $0.since : nil }
-            if wishes.contains(where: \.isRevised) { writer.revisions(of: wishes.compactMap(\.child)) }
-            writer.idleTimes(of: wishes.compactMap(\.child))
+            try writer.stamps(of: desiredEntries) { $0.hasSince ? $0.since : nil }
+            if desiredEntries.contains(where: \.isRevised) { writer.revisions(of: desiredEntries.compactMap(\.child)) }
+            writer.idleTimes(of: desiredEntries.compactMap(\.child))
         }
     }
 
@@ -69,7 +70,7 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func wishes() throws(WireFault) -> [DesiredChild] {
+    mutating func desiredEntries() throws(WireFault) -> [DesiredChild] {
         var fields = try fields()
         let count = try fields.rowCount()
         if count == 0, fields.holdsNoRows() { return [] }
@@ -83,23 +84,23 @@ extension ByteReader {
         var revisions = try RevisionColumn(from: &fields)
         var idleTimes = try IdleColumn(from: &fields)
         try fields.skipExtensionFields()
-        var wishes: [DesiredChild] = []
-        wishes.reserveCapacity(min(count, traits.remaining))
+        var desiredEntries: [DesiredChild] = []
+        desiredEntries.reserveCapacity(min(count, traits.remaining))
         for _ in 0..<count {
             let (id, stamp, origin): (ChildID, Stamp, Stamp) = (try ids.next(), try stamps.next(), try origins.next())
             let trait = DesiredTraits(rawValue: try traits.u8())
-            var wish = DesiredChild(
+            var desiredEntry = DesiredChild(
                 id: id, stamp: stamp, origin: RequestID(caller: origin.incarnation, sequence: origin.time),
                 content: .stopped)
             if trait.contains(.isRunning) {
                 var child = try children.next(id, trait)
                 if let revision = try revisions?.next() { child.revision = revision }
                 if let idle = try idleTimes?.next() { child.idle = idle }
-                wish.content = .running(
+                desiredEntry.content = .running(
                     child, placedOn: trait.contains(.hasPlacement) ? try placements.placement() : [])
             }
-            if trait.contains(.hasSince) { wish.since = try starts.nextStart(of: stamp) }
-            wishes.append(wish)
+            if trait.contains(.hasSince) { desiredEntry.since = try starts.nextStart(of: stamp) }
+            desiredEntries.append(desiredEntry)
         }
         try ids.reader.skipExtensionFields()
         try stamps.reader.skipExtensionFields()
@@ -108,7 +109,7 @@ extension ByteReader {
         try children.end()
         try placements.skipExtensionFields()
         try starts.reader.skipExtensionFields()
-        return wishes
+        return desiredEntries
     }
 
     /// The children of these ids, in their order.
@@ -220,14 +221,14 @@ struct DesiredTraits: OptionSet {
         self = traits
     }
 
-    init(_ wish: DesiredChild) {
-        if case .running(let child, let placedOn) = wish.content {
+    init(_ desiredEntry: DesiredChild) {
+        if case .running(let child, let placedOn) = desiredEntry.content {
             self.init(child)
             if !placedOn.isEmpty { insert(.hasPlacement) }
         } else {
             self.init(rawValue: 0)
         }
-        if wish.hasSince { insert(.hasSince) }
+        if desiredEntry.hasSince { insert(.hasSince) }
     }
 
     /// An unknown policy from a newer version decodes as the default, `permanent`.

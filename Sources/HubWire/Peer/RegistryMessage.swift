@@ -32,7 +32,7 @@ extension RegistryMessage.Body {
         case .compared: 3
         case .keys: 4
         case .differences: 5
-        case .wishes: 6
+        case .desiredEntries: 6
         case .completed: 7
         case .sliceWanted: 8
         case .relayAsked: 9
@@ -51,7 +51,7 @@ extension RegistryMessage.Body {
             try writer.digests(buckets)
         case .keys(let keys): try keys.encode(into: &writer)
         case .differences(let differences): try differences.encode(into: &writer)
-        case .wishes(let wishes): try writer.wishes(wishes)
+        case .desiredEntries(let desiredEntries): try writer.desiredEntries(desiredEntries)
         case .completed(let round, let horizon):
             writer.varint(round)
             writer.stamp(horizon)
@@ -76,7 +76,7 @@ extension RegistryMessage.Body {
             self = .compared(summary, buckets: buckets)
         case 4: self = .keys(try BucketKeys(from: &reader))
         case 5: self = .differences(try BucketDifferences(from: &reader))
-        case 6: self = .wishes(try reader.wishes())
+        case 6: self = .desiredEntries(try reader.desiredEntries())
         case 7: self = .completed(round: try reader.varint(), horizon: try reader.stamp())
         case 8: self = .sliceWanted(try reader.hubLife(), from: try reader.varint())
         case 9: self = .relayAsked(try reader.name())
@@ -93,7 +93,7 @@ extension RegistryMessage.Body {
 extension Delta {
     fileprivate func encode(into writer: inout ByteWriter) throws(WireFault) {
         writer.varint(number)
-        try writer.wishes(wishes)
+        try writer.desiredEntries(desiredEntries)
         writer.u8((slice == nil ? 0 : 1) | (isPatient ? 2 : 0))
         if let slice { try writer.range(slice) }
         try writer.rows(loose)
@@ -101,11 +101,12 @@ extension Delta {
 
     fileprivate init(from reader: inout ByteReader) throws(WireFault) {
         let number = try reader.varint()
-        let wishes = try reader.wishes()
+        let desiredEntries = try reader.desiredEntries()
         let flags = try reader.flags(atMost: 3)
         let slice = flags & 1 != 0 ? try reader.range() : nil
         self.init(
-            number: number, wishes: wishes, slice: slice, loose: try reader.rows(), isPatient: flags & 2 != 0)
+            number: number, desiredEntries: desiredEntries, slice: slice, loose: try reader.rows(),
+            isPatient: flags & 2 != 0)
     }
 }
 
@@ -227,7 +228,7 @@ extension BucketDifferences {
             try writer.rowCount(indices.count)
             try writer.column(indices) { writer, index in writer.u16(index) }
         }
-        try writer.wishes(wishes)
+        try writer.desiredEntries(desiredEntries)
         try writer.rowCount(wanted.count)
         try writer.names(wanted)
         try writer.keys(covered)
@@ -237,7 +238,7 @@ extension BucketDifferences {
         self.init(round: try reader.varint())
         equal = try reader.column(try reader.rowCount()) { reader throws(WireFault) in try reader.u16() }
         unequal = try reader.column(try reader.rowCount()) { reader throws(WireFault) in try reader.u16() }
-        wishes = try reader.wishes()
+        desiredEntries = try reader.desiredEntries()
         wanted = try reader.names(try reader.rowCount())
         covered = try reader.keys()
     }

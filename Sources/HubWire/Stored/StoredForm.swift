@@ -8,14 +8,14 @@ package enum StoredForm {
     /// The first byte of each value.
     static let version: UInt8 = 1
 
-    package static func bytes(of wish: DesiredChild) throws(WireFault) -> [UInt8] {
-        try bytes { writer throws(WireFault) in try writer.wishes([wish]) }
+    package static func bytes(of desiredEntry: DesiredChild) throws(WireFault) -> [UInt8] {
+        try bytes { writer throws(WireFault) in try writer.desiredEntries([desiredEntry]) }
     }
 
-    package static func wish(from bytes: [UInt8]) throws(WireFault) -> DesiredChild {
-        let wishes = try read(bytes) { reader throws(WireFault) in try reader.wishes() }
-        guard let wish = wishes.first else { throw WireFault(.invalidField, at: 0) }
-        return wish
+    package static func desiredEntry(from bytes: [UInt8]) throws(WireFault) -> DesiredChild {
+        let desiredEntries = try read(bytes) { reader throws(WireFault) in try reader.desiredEntries() }
+        guard let desiredEntry = desiredEntries.first else { throw WireFault(.invalidField, at: 0) }
+        return desiredEntry
     }
 
     /// - Parameter time: when the snapshot was taken, in wall-clock milliseconds since 1970.

@@ -58,7 +58,7 @@ extension HubCopies {
     func updateSleepers(_ rows: [ReadRow]) {
         guard storage?.hasSleepers == true else { return }
         for row in rows {
-            guard case .wished(_, let metadata, let tags, _) = row.content else { continue }
+            guard case .desired(_, let metadata, let tags, _) = row.content else { continue }
             state.withLock { $0.flows[row.child] }?.revise(metadata: metadata, tags: tags)
         }
     }

@@ -36,7 +36,7 @@ extension HubCopies {
     }
 
     private func make(_ child: ChildID) {
-        guard let wished = state.withLock({ $0.child })?(child) else {
+        guard let recorded = state.withLock({ $0.child })?(child) else {
             // The machine does not know the child yet. `published` retries once it does.
             return state.withLock { $0.standbys[child] = nil }
         }
@@ -49,8 +49,8 @@ extension HubCopies {
         }
         guard let kept else { return }
         var order = StartOrder(
-            child: wished, epoch: epoch, activation: .fresh, cause: .start, deadline: Limits.operationDeadline)
-        order.role = role(of: child, on: own, host: kept.host, among: nodes(of: wished, besides: kept.host) + [own])
+            child: recorded, epoch: epoch, activation: .fresh, cause: .start, deadline: Limits.operationDeadline)
+        order.role = role(of: child, on: own, host: kept.host, among: nodes(of: recorded, besides: kept.host) + [own])
         if kept.copy.hasState { order.state = kept.copy.state }
         instances.start([order], for: standbys)
     }

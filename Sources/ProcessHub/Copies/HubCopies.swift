@@ -213,7 +213,7 @@ extension HubCopies {
                 if row.end != nil, kept != nil || hasStandby { gone.append(row.child) }
                 // The copy may belong to a later start that has not reached this node yet.
                 if row.end != nil, let kept, kept.host != own { lacked[kept.host, default: []].append(row.child) }
-                guard let kept, case .wished = row.content else { continue }
+                guard let kept, case .desired = row.content else { continue }
                 if !hasStandby { missing.append(row.child) }
                 if let host = row.host, host.node != own, host.epoch > kept.epoch {
                     moved[host.node, default: []].append(row.child)

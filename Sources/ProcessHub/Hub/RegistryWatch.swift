@@ -48,7 +48,7 @@ extension RegistryWatch.State {
     fileprivate mutating func news(in row: ReadRow, shown: (ChildID) -> [Host]) -> [RegistryNews] {
         let part = part(of: row.child)
         let before = told[part][row.child] ?? shown(row.child)
-        guard case .wished(_, _, _, let routes) = row.content else {
+        guard case .desired(_, _, _, let routes) = row.content else {
             told[part][row.child] = []
             return before.map { .removed(RegisteredChild(row.child, $0)) }
         }

@@ -27,8 +27,8 @@ struct ReadRows {
 
         /// The hub's machine published the child. Otherwise the row only holds a local instance.
         var isDesired: Bool {
-            get { marks.contains(.wished) }
-            set { marks.set(.wished, newValue) }
+            get { marks.contains(.desired) }
+            set { marks.set(.desired, newValue) }
         }
 
         var hasMore: Bool {
@@ -52,7 +52,7 @@ struct ReadRows {
     /// Packed into one byte, because every row has these flags.
     private struct Marks: OptionSet {
         let rawValue: UInt8
-        static let wished = Marks(rawValue: 1)
+        static let desired = Marks(rawValue: 1)
         static let more = Marks(rawValue: 2)
         static let coming = Marks(rawValue: 4)
         static let published = Marks(rawValue: 8)
@@ -226,7 +226,7 @@ extension ReadRows {
 // MARK: - Writing
 
 extension ReadRows {
-    mutating func wish(
+    mutating func setDesired(
         _ id: ProcessID, _ hash: UInt32, _ kind: ProcessKind, _ whereabouts: Whereabouts, _ about: About
     ) {
         guard let slot = slot(of: id, hash: hash) ?? insert(id, hash, kind),

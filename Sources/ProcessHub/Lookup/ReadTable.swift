@@ -124,10 +124,10 @@ extension ReadTable {
         write(id) { rows, hash in
             switch content {
             case .gone: rows.forget(id, hash)
-            case .wished(let kind, let metadata, let tags, let hosts):
+            case .desired(let kind, let metadata, let tags, let hosts):
                 let whereabouts = ReadRows.Whereabouts(hosts: hosts, isComing: isComing)
                 let about = ReadRows.About(metadata: metadata, tags: tags, failures: failures)
-                rows.wish(id, hash, kind, whereabouts, about)
+                rows.setDesired(id, hash, kind, whereabouts, about)
             }
         }
     }

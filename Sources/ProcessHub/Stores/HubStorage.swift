@@ -75,9 +75,12 @@ final class HubStorage: Sendable {
 extension HubStorage {
     /// - Parameter isMine: whether this node writes the record to a shared store, where one writer is enough.
     func record(_ records: DesiredRecords, isMine: (DesiredChild) -> Bool) {
-        if !hasSleepers, records.wishes.contains(where: \.isOfSleeper) { noteSleepers() }
-        for wish in records.wishes where !wish.isOfSleeper && (!isShared || isMine(wish)) {
-            write(.child, wish.id, wish.version.bytes) { () throws(WireFault) in try StoredForm.bytes(of: wish) }
+        if !hasSleepers, records.desiredEntries.contains(where: \.isOfSleeper) { noteSleepers() }
+        for desiredEntry in records.desiredEntries
+        where !desiredEntry.isOfSleeper && (!isShared || isMine(desiredEntry)) {
+            write(.child, desiredEntry.id, desiredEntry.version.bytes) { () throws(WireFault) in
+                try StoredForm.bytes(of: desiredEntry)
+            }
         }
         for key in records.forgotten { write(.child, key.id, key.version.bytes) { [] } }
         remember(horizon: records.horizon)
@@ -106,7 +109,7 @@ extension HubStorage {
             last = page.last?.key.child
             for record in page where !record.value.isEmpty {
                 do {
-                    records.wishes.append(try StoredForm.wish(from: record.value))
+                    records.desiredEntries.append(try StoredForm.desiredEntry(from: record.value))
                 } catch {
                     unreadable(record.key, error)
                 }

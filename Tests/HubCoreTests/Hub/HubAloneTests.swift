@@ -143,7 +143,7 @@ struct HubAloneTests {
         }
         #expect(cluster.run { cluster.finished[change] == false })
         #expect(cluster.answers[change]?["c"] == .changed(holders: 1))
-        guard case .wished(_, let metadata, let tags, let hosts) = cluster["a"].rows["c"] else {
+        guard case .desired(_, let metadata, let tags, let hosts) = cluster["a"].rows["c"] else {
             Issue.record("not wished")
             return
         }

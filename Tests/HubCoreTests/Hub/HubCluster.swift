@@ -44,14 +44,16 @@ final class HubCluster {
         var batchEvents = 0
 
         struct Disk {
-            var wishes: [ChildID: DesiredChild] = [:]
+            var desiredEntries: [ChildID: DesiredChild] = [:]
             var horizon = Stamp.zero
             var members: [NodeName] = []
         }
 
         func record(_ records: DesiredRecords) {
-            for wish in records.wishes { disk.wishes[wish.id] = wish }
-            for key in records.forgotten where disk.wishes[key.id]?.version == key.version { disk.wishes[key.id] = nil }
+            for desiredEntry in records.desiredEntries { disk.desiredEntries[desiredEntry.id] = desiredEntry }
+            for key in records.forgotten where disk.desiredEntries[key.id]?.version == key.version {
+                disk.desiredEntries[key.id] = nil
+            }
             disk.horizon = records.horizon
         }
 
@@ -112,8 +114,10 @@ final class HubCluster {
         nodes[name] = node
         guard settings.registry.isRecorded, let disk else { return }
         node.disk = disk
-        let wishes = disk.wishes.values.sorted { $0.id < $1.id }
-        post(.recalled(DesiredRecords(wishes: wishes, horizon: disk.horizon), members: disk.members), to: name)
+        let desiredEntries = disk.desiredEntries.values.sorted { $0.id < $1.id }
+        post(
+            .recalled(DesiredRecords(desiredEntries: desiredEntries, horizon: disk.horizon), members: disk.members),
+            to: name)
     }
 
     func kill(_ name: NodeName) {
@@ -306,7 +310,7 @@ final class HubCluster {
             }
         case .publish(let rows):
             for row in rows {
-                if row.content == .gone, case .wished? = node.rows[row.child] { node.forgotten.insert(row.child) }
+                if row.content == .gone, case .desired? = node.rows[row.child] { node.forgotten.insert(row.child) }
                 node.rows[row.child] = row.content
                 node.failures[row.child] = row.failures
             }
@@ -338,7 +342,7 @@ final class HubCluster {
         }
         // Read your writes: the asking node's readers see what its caller is told (S12, W39).
         guard case .started(let route, _) = answer.outcome else { return }
-        if case .wished(_, _, _, let hosts) = node.rows[answer.child],
+        if case .desired(_, _, _, let hosts) = node.rows[answer.child],
             hosts.contains(where: { $0.epoch >= route.epoch })
         {
             return
@@ -510,7 +514,7 @@ extension HubCluster {
         return children.allSatisfy { child in
             guard let routes = running[child], routes.count == 1 else { return false }
             return live.allSatisfy { node in
-                guard case .wished(_, _, _, let hosts) = node.rows[child] else { return false }
+                guard case .desired(_, _, _, let hosts) = node.rows[child] else { return false }
                 return hosts == routes
             }
         }
@@ -535,7 +539,7 @@ extension HubCluster {
     }
 
     /// Those of the children that any living node's registry has a running wish for.
-    func wishes(for children: [ChildID]) -> [ChildID] {
+    func desiredEntries(for children: [ChildID]) -> [ChildID] {
         children.filter { child in
             live.contains { node in
                 guard let slot = node.machine.registry.peek(child) else { return false }

@@ -526,7 +526,7 @@ struct HubClusterTests {
         cluster.run(.seconds(2)) {
             for child in all.map(\.id) where cluster.hasEnded(child, on: "b", but: "a", asSeenBy: "c") {
                 gaveWay += 1
-                if case .wished(_, _, _, let hosts) = cluster["c"].rows[child], hosts.isEmpty { hidden.insert(child) }
+                if case .desired(_, _, _, let hosts) = cluster["c"].rows[child], hosts.isEmpty { hidden.insert(child) }
             }
             return false
         }
@@ -625,7 +625,7 @@ struct HubClusterTests {
         #expect(cluster.run(.seconds(2)) { cluster.finished[start] != nil })
         #expect(all.allSatisfy { Self.isOfUnknownKind(cluster.answers[start]?[$0.id]) })
         _ = cluster.run(.seconds(3)) { false }
-        #expect(cluster.areGone(all.map(\.id)) && cluster.wishes(for: all.map(\.id)).isEmpty)
+        #expect(cluster.areGone(all.map(\.id)) && cluster.desiredEntries(for: all.map(\.id)).isEmpty)
         let again = cluster.start(children(1, kind: "ok"), on: "a")
         #expect(cluster.run(.seconds(2)) { cluster.finished[again] != nil })
         #expect(cluster.answers[again]?.values.allSatisfy { HubCluster.started($0) } ?? false)
@@ -647,7 +647,7 @@ struct HubClusterTests {
         let start = cluster.start(all, on: "a")
         #expect(cluster.run(.seconds(5)) { cluster.finished[start] != nil })
         #expect(all.allSatisfy { Self.isOfUnknownKind(cluster.answers[start]?[$0.id]) })
-        #expect(cluster.wishes(for: all.map(\.id)).isEmpty && cluster.faults == [])
+        #expect(cluster.desiredEntries(for: all.map(\.id)).isEmpty && cluster.faults == [])
     }
 
     @Test(

@@ -69,11 +69,11 @@ struct LinkWorld: Hashable {
         callsLeft = calls
         breaksLeft = breaks
         restartsLeft = restarts
-        for (index, isNamed) in named.enumerated() { wish(of: index, isNamed: isNamed) }
+        for (index, isNamed) in named.enumerated() { want(of: index, isNamed: isNamed) }
     }
 
     /// The node wants the other: by name, or through a seed.
-    mutating func wish(of node: Int, isNamed: Bool) {
+    mutating func want(of node: Int, isNamed: Bool) {
         let other = 1 - node
         perform(
             isNamed
@@ -186,7 +186,7 @@ extension LinkWorld {
             wires[wire].ends[end].phase = .ended
             wires[wire].ends[end].toldMachine = true
         }
-        wish(of: node, isNamed: false)
+        want(of: node, isNamed: false)
     }
 
     private mutating func deliver(_ wire: Int, _ end: Int) {

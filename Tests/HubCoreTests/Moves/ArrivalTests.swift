@@ -14,7 +14,7 @@ struct ArrivalTests {
         ]
         return Reconciler.order(
             for: ChildFacts(
-                node: "b", wish: .running(.permanent, isNew: false), owner: "b",
+                node: "b", desiredEntry: .running(.permanent, isNew: false), owner: "b",
                 own: .arriving(epoch(2), isSourceThere: true, isPrepared: true), rivals: rivals, serves: true,
                 takesIn: true, mayStart: true, mayGoOn: true, movesToOwner: true))
     }

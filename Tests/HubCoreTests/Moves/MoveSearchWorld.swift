@@ -109,7 +109,7 @@ extension MoveWorld {
         let members = nodes.indices.filter { nodes[$0].isUp || !own.hasSeenCrash }
         let isInformed = own.unread.allSatisfy(\.isEmpty)
         var facts = ChildFacts(
-            node: Self.names[node], wish: .running(.permanent, isNew: false),
+            node: Self.names[node], desiredEntry: .running(.permanent, isNew: false),
             owner: members.last.map { Self.names[$0] },
             own: own.child?.fact(lifeBegan: .zero, lives: Set(members.map(Self.life))) ?? .nothing,
             rivals: members.compactMap { other in own.read[other].map { Rival(node: Self.names[other], copy: $0) } },

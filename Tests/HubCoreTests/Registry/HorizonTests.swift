@@ -47,7 +47,7 @@ struct HorizonTests {
         let asked = world.nodes[0].mint(at: world.now)
         let between = world.start("b", on: 0)
         var actions: [RegistryAction] = []
-        _ = world.nodes[0].wish(
+        _ = world.nodes[0].setDesired(
             .stopped, since: asked, for: "a", origin: RegistryWorld.origin, at: world.now, into: &actions)
         world.run(for: .seconds(31))
         #expect(world.nodes[0].horizon == asked && world.nodes[0].horizon < between.stamp)
@@ -110,20 +110,21 @@ struct HorizonTests {
         world.run(for: .seconds(1))
         for number in 0..<30 { world.start(ChildID(rawValue: "c\(number)"), on: 0) }
         world.run(for: .seconds(5))
-        var wishes: [Wished] = []
-        for number in 0..<30 { wishes.append(world.stop(ChildID(rawValue: "c\(number)"), on: 0)) }
+        var desiredEntries: [RecordedEntry] = []
+        for number in 0..<30 { desiredEntries.append(world.stop(ChildID(rawValue: "c\(number)"), on: 0)) }
         #expect(world.nodes[0].counts.stopped == 30)
         var untold = 0
         for _ in 0..<1_000 {
             world.run(for: .microseconds(100))
-            for (number, wish) in wishes.enumerated() where world.nodes[0].holds("n1", wish.mark) {
+            for (number, desiredEntry) in desiredEntries.enumerated()
+            where world.nodes[0].holds("n1", desiredEntry.mark) {
                 let isHeld =
-                    world.nodes[1].horizon >= wish.stamp
-                    || world.holds(ChildID(rawValue: "c\(number)"), at: wish.stamp, on: 1)
+                    world.nodes[1].horizon >= desiredEntry.stamp
+                    || world.holds(ChildID(rawValue: "c\(number)"), at: desiredEntry.stamp, on: 1)
                 if !isHeld { untold += 1 }
             }
         }
-        #expect(untold == 0 && wishes.allSatisfy { world.nodes[0].holds("n1", $0.mark) })
+        #expect(untold == 0 && desiredEntries.allSatisfy { world.nodes[0].holds("n1", $0.mark) })
         #expect(world.nodes[0].counts.stopped == 2 && world.nodes[1].counts.running == 0)
     }
 
@@ -167,10 +168,11 @@ struct HorizonTests {
     func returningWithAChange() throws {
         var world = Self.absent()
         let slot = try #require(world.slot("a", on: 2))
-        let wish = try #require(world.nodes[2].wish(of: slot))
+        let desiredEntry = try #require(world.nodes[2].desiredEntry(of: slot))
         var actions: [RegistryAction] = []
-        _ = world.nodes[2].wish(
-            wish.content, since: wish.since, for: "a", origin: RegistryWorld.origin, at: world.now, into: &actions)
+        _ = world.nodes[2].setDesired(
+            desiredEntry.content, since: desiredEntry.since, for: "a", origin: RegistryWorld.origin, at: world.now,
+            into: &actions)
         #expect(world.nodes[2].stamp(of: slot) > world.nodes[0].horizon)
         world.cuts = []
         world.run(for: .seconds(20))
@@ -190,7 +192,7 @@ struct HorizonTests {
     }
 
     @Test("a wish that was written while away, later than the horizon, is taken")
-    func laterWish() {
+    func laterEntry() {
         var world = Self.absent()
         world.start("new", on: 2)
         world.cuts = []

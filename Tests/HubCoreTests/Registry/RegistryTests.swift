@@ -14,7 +14,8 @@ struct RegistryTests {
         return world
     }
 
-    private func wish(_ id: ChildID, _ time: UInt64, since: UInt64? = nil, running: Bool = true) -> DesiredChild {
+    private func desiredEntry(_ id: ChildID, _ time: UInt64, since: UInt64? = nil, running: Bool = true) -> DesiredChild
+    {
         let life = Incarnation(rawValue: 5)
         return DesiredChild(
             id: id, stamp: Stamp(time: time, incarnation: life),
@@ -29,14 +30,14 @@ struct RegistryTests {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
         for time in order {
-            _ = registry.take(wish("a", time, running: time != 3), from: "x", at: .zero, into: &actions)
+            _ = registry.take(desiredEntry("a", time, running: time != 3), from: "x", at: .zero, into: &actions)
         }
         let found = registry.slot(of: "a")
         let slot = try #require(found)
         #expect(registry.stamp(of: slot).time == 3 && registry.desired(of: slot) == .stopped)
         #expect(registry.counts.running == 0 && registry.counts.stopped == 1)
-        let same = registry.take(wish("a", 3, running: false), from: "x", at: .zero, into: &actions)
-        let older = registry.take(wish("a", 2), from: "x", at: .zero, into: &actions)
+        let same = registry.take(desiredEntry("a", 3, running: false), from: "x", at: .zero, into: &actions)
+        let older = registry.take(desiredEntry("a", 2), from: "x", at: .zero, into: &actions)
         #expect(same == .same(slot) && older == .older(slot))
     }
 
@@ -44,17 +45,19 @@ struct RegistryTests {
     func stopOutlastsChange(order: [UInt64]) throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        let wishes: [UInt64: DesiredChild] = [
-            1: wish("a", 1), 2: wish("a", 2, running: false), 3: wish("a", 3, since: 1),
+        let desiredEntries: [UInt64: DesiredChild] = [
+            1: desiredEntry("a", 1), 2: desiredEntry("a", 2, running: false), 3: desiredEntry("a", 3, since: 1),
         ]
-        for time in order { _ = registry.take(try #require(wishes[time]), from: "x", at: .zero, into: &actions) }
+        for time in order {
+            _ = registry.take(try #require(desiredEntries[time]), from: "x", at: .zero, into: &actions)
+        }
         let found = registry.slot(of: "a")
         let slot = try #require(found)
         #expect(registry.stamp(of: slot).time == 2 && registry.desired(of: slot) == .stopped)
-        let next = registry.take(wish("a", 5, since: 4), from: "x", at: .zero, into: &actions)
+        let next = registry.take(desiredEntry("a", 5, since: 4), from: "x", at: .zero, into: &actions)
         #expect(next == .newer(slot) && registry.desired(of: slot) == .running)
         #expect(registry.since(of: slot).time == 4 && registry.stamp(of: slot).time == 5)
-        let stale = registry.take(wish("a", 9, since: 1), from: "x", at: .zero, into: &actions)
+        let stale = registry.take(desiredEntry("a", 9, since: 1), from: "x", at: .zero, into: &actions)
         #expect(stale == .older(slot))
     }
 
@@ -62,17 +65,19 @@ struct RegistryTests {
     func decidedLate() throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        _ = registry.take(wish("a", 5), from: "x", at: .zero, into: &actions)
-        let lateStop = registry.take(wish("a", 9, since: 3, running: false), from: "x", at: .zero, into: &actions)
+        _ = registry.take(desiredEntry("a", 5), from: "x", at: .zero, into: &actions)
+        let lateStop = registry.take(
+            desiredEntry("a", 9, since: 3, running: false), from: "x", at: .zero, into: &actions)
         let found = registry.slot(of: "a")
         let slot = try #require(found)
         #expect(lateStop == .older(slot) && registry.desired(of: slot) == .running)
-        let stop = wish("a", 12, since: 8, running: false)
+        let stop = desiredEntry("a", 12, since: 8, running: false)
         let stopped = registry.take(stop, from: "x", at: .zero, into: &actions)
-        #expect(stopped == .newer(slot) && registry.wish(of: slot) == stop && registry.since(of: slot).time == 8)
-        let lateStart = registry.take(wish("a", 20, since: 7), from: "x", at: .zero, into: &actions)
+        #expect(
+            stopped == .newer(slot) && registry.desiredEntry(of: slot) == stop && registry.since(of: slot).time == 8)
+        let lateStart = registry.take(desiredEntry("a", 20, since: 7), from: "x", at: .zero, into: &actions)
         #expect(lateStart == .older(slot) && registry.desired(of: slot) == .stopped)
-        let start = registry.take(wish("a", 9), from: "x", at: .zero, into: &actions)
+        let start = registry.take(desiredEntry("a", 9), from: "x", at: .zero, into: &actions)
         #expect(start == .newer(slot) && registry.since(of: slot).time == 9)
     }
 
@@ -103,7 +108,7 @@ struct RegistryTests {
     func yearAhead() {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        let far = wish("a", 65_536 * 1_000 * 3_600 * 24 * 400)
+        let far = desiredEntry("a", 65_536 * 1_000 * 3_600 * 24 * 400)
         let taken = registry.take(far, from: "x", at: .zero, into: &actions)
         let slot = registry.slot(of: "a")
         #expect(taken == .refused && slot == nil && registry.counts.refusedStamps == 1)
@@ -114,8 +119,8 @@ struct RegistryTests {
     func tombstoneWithoutKind() throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        _ = registry.take(wish("a", 3, running: false), from: "x", at: .zero, into: &actions)
-        _ = registry.take(wish("b", 3), from: "x", at: .zero, into: &actions)
+        _ = registry.take(desiredEntry("a", 3, running: false), from: "x", at: .zero, into: &actions)
+        _ = registry.take(desiredEntry("b", 3), from: "x", at: .zero, into: &actions)
         let found = (registry.slot(of: "a"), registry.slot(of: "b"))
         #expect(registry.kind(of: try #require(found.0)) == nil)
         #expect(registry.kind(of: try #require(found.1)) == "k")
@@ -155,10 +160,10 @@ struct RegistryTests {
     func slots() throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
-        let wished = registry.wish(
+        let recorded = registry.setDesired(
             .running(Child(id: "a", kind: "k"), placedOn: []), for: "a", origin: RegistryWorld.origin, at: .zero,
             into: &actions)
-        let slot = try #require(wished).slot
+        let slot = try #require(recorded).slot
         registry.pin(slot)
         let changed = registry.takeDirty()
         #expect(changed == slot && !registry.hasDirty)
@@ -182,24 +187,24 @@ struct RegistryTests {
     func holders() {
         var world = exchanged(3)
         world.cuts = [[0, 2]]
-        let wished = world.start("a", on: 0)
-        #expect(world.nodes[0].holders(of: wished.mark) == 1)
+        let recorded = world.start("a", on: 0)
+        #expect(world.nodes[0].holders(of: recorded.mark) == 1)
         world.run(for: .milliseconds(10))
-        #expect(world.nodes[0].holders(of: wished.mark) == 2)
-        #expect(world.nodes[0].holds("n1", wished.mark) && !world.nodes[0].holds("n2", wished.mark))
-        #expect(world.notes[0].contains(.held("n1", upTo: wished.mark)))
+        #expect(world.nodes[0].holders(of: recorded.mark) == 2)
+        #expect(world.nodes[0].holds("n1", recorded.mark) && !world.nodes[0].holds("n2", recorded.mark))
+        #expect(world.notes[0].contains(.held("n1", upTo: recorded.mark)))
         world.cuts = []
         world.run(for: .seconds(5))
-        #expect(world.nodes[0].holders(of: wished.mark) == 3)
+        #expect(world.nodes[0].holders(of: recorded.mark) == 3)
     }
 
     @Test("the node that hears of a wish can tell at once that it holds it: one message")
     func asking() {
         var world = exchanged(3)
-        let wished = world.start("a", on: 0)
-        #expect(!world.holds("a", at: wished.stamp, on: 1))
+        let recorded = world.start("a", on: 0)
+        #expect(!world.holds("a", at: recorded.stamp, on: 1))
         world.run(for: .microseconds(150))
-        #expect(world.holds("a", at: wished.stamp, on: 1))
+        #expect(world.holds("a", at: recorded.stamp, on: 1))
     }
 
     @Test("nobody sees a wish without the start its owner ordered, also when what went before was lost")
@@ -245,13 +250,13 @@ struct RegistryTests {
         world.run(for: .seconds(3))
         var actions: [RegistryAction] = []
         // As if it had come from a node that is gone by now.
-        _ = world.nodes[0].take(wish("lonely", 70_000_000_000), from: "x", at: world.now, into: &actions)
+        _ = world.nodes[0].take(desiredEntry("lonely", 70_000_000_000), from: "x", at: world.now, into: &actions)
         world.sent.removeAll()
         world.run(for: .seconds(16))
         #expect(world.firstDifference() == nil)
-        let wishes = world.sent.reduce(0) { $0 + $1.desiredCount }
+        let desiredEntries = world.sent.reduce(0) { $0 + $1.desiredCount }
         let keys = world.sent.reduce(0) { $0 + $1.keyCount }
-        #expect(wishes == 1)
+        #expect(desiredEntries == 1)
         #expect(keys <= 20)
     }
 
@@ -332,10 +337,10 @@ struct RegistryTests {
     @Test("a hub that was stopped and started again on a living node is another life: what it held is not held")
     func restartedHub() {
         var world = exchanged(2)
-        let wished = world.start("a", on: 0)
+        let recorded = world.start("a", on: 0)
         world.start("b", on: 1)
         world.run(for: .seconds(1))
-        #expect(world.nodes[0].holds("n1", wished.mark))
+        #expect(world.nodes[0].holds("n1", recorded.mark))
         world.now.wallMilliseconds += 10
         world.nodes[1] = Registry(node: "n1", incarnation: world.nodes[1].life.incarnation, at: world.now)
         world.meet(version: 2)
@@ -384,9 +389,9 @@ struct RegistryTests {
         world.meet(version: 2)
         world.run(for: .seconds(1))
         world.act(0) { $0.linked("n1", old, at: $1, into: &$2) }
-        let wished = world.start("late", on: 0)
+        let recorded = world.start("late", on: 0)
         world.run(for: .seconds(3))
-        #expect(world.nodes[0].holds("n1", wished.mark) && world.firstDifference() == nil)
+        #expect(world.nodes[0].holds("n1", recorded.mark) && world.firstDifference() == nil)
     }
 
     @Test("a stamp is above every stamp that came from anywhere (S2)")
@@ -394,19 +399,19 @@ struct RegistryTests {
         var world = exchanged(2)
         world.nodes[0].clock = StampClock(incarnation: world.nodes[0].life.incarnation)
         _ = world.nodes[0].clock.observe(Stamp(time: 1 << 45, incarnation: Incarnation(rawValue: 1)), at: world.now)
-        let wished = world.start("a", on: 0)
+        let recorded = world.start("a", on: 0)
         world.run(for: .seconds(1))
         let minted = world.nodes[1].mint(at: world.now)
-        #expect(minted > wished.stamp)
+        #expect(minted > recorded.stamp)
     }
 }
 
 extension RegistryMessage {
     var desiredCount: Int {
         switch body {
-        case .delta(let delta): delta.wishes.count
-        case .differences(let differences): differences.wishes.count
-        case .wishes(let wishes): wishes.count
+        case .delta(let delta): delta.desiredEntries.count
+        case .differences(let differences): differences.desiredEntries.count
+        case .desiredEntries(let desiredEntries): desiredEntries.count
         default: 0
         }
     }

@@ -19,7 +19,7 @@ struct RegistryWorkTests {
             let id = ChildID(rawValue: "child-\(number)")
             world.act(0) { registry, now, actions in
                 guard
-                    let slot = registry.wish(
+                    let slot = registry.setDesired(
                         .running(Child(id: id, kind: "k"), placedOn: []), for: id, origin: RegistryWorld.origin,
                         at: now, into: &actions)?.slot
                 else { return }
@@ -97,7 +97,8 @@ struct RegistryWorkTests {
         var actions: [RegistryAction] = []
         for number in 0..<5_000 {
             let id = ChildID(rawValue: "c\(number)")
-            _ = world.nodes[0].wish(.stopped, for: id, origin: RegistryWorld.origin, at: world.now, into: &actions)
+            _ = world.nodes[0].setDesired(
+                .stopped, for: id, origin: RegistryWorld.origin, at: world.now, into: &actions)
         }
         actions = []
         var left = 100

@@ -158,27 +158,27 @@ extension RegistryWorld {
     static let origin = RequestID(caller: Incarnation(rawValue: 9), sequence: 9)
 
     @discardableResult
-    mutating func start(_ id: ChildID, on node: Int, isStarting: Bool = true, child: Child? = nil) -> Wished {
-        var wished: Wished?
+    mutating func start(_ id: ChildID, on node: Int, isStarting: Bool = true, child: Child? = nil) -> RecordedEntry {
+        var recorded: RecordedEntry?
         act(node) { registry, now, actions in
             let child = child ?? Child(id: id, kind: "k", arguments: [1, 2, 3])
-            wished = registry.wish(
+            recorded = registry.setDesired(
                 .running(child, placedOn: []), for: id, origin: Self.origin, at: now, into: &actions)
-            if isStarting, let slot = wished?.slot {
+            if isStarting, let slot = recorded?.slot {
                 registry.set(HubCore.Copy(epoch: registry.mintEpoch(at: now), status: .starting), of: slot)
             }
         }
-        return wished!
+        return recorded!
     }
 
     @discardableResult
-    mutating func stop(_ id: ChildID, on node: Int) -> Wished {
-        var wished: Wished?
+    mutating func stop(_ id: ChildID, on node: Int) -> RecordedEntry {
+        var recorded: RecordedEntry?
         act(node) { registry, now, actions in
-            wished = registry.wish(.stopped, for: id, origin: Self.origin, at: now, into: &actions)
-            if let slot = wished?.slot { registry.removeCopy(of: slot) }
+            recorded = registry.setDesired(.stopped, for: id, origin: Self.origin, at: now, into: &actions)
+            if let slot = recorded?.slot { registry.removeCopy(of: slot) }
         }
-        return wished!
+        return recorded!
     }
 
     func slot(_ id: ChildID, on node: Int) -> Slot? {
@@ -204,7 +204,9 @@ extension RegistryWorld {
         var steps = Int.max
         while let slot = registry.nextSlot(from: &index, steps: &steps) {
             var facts: [String] = []
-            if let wish = registry.wish(of: slot), tombstones || wish.isRunning { facts.append("\(wish)") }
+            if let desiredEntry = registry.desiredEntry(of: slot), tombstones || desiredEntry.isRunning {
+                facts.append("\(desiredEntry)")
+            }
             for copy in registry.copies(of: slot) { facts.append("\(copy.node) \(copy.copy)") }
             if !facts.isEmpty { known[registry.id(of: slot)] = facts }
         }

@@ -34,7 +34,7 @@ enum HubMessageSamples {
             tags: ["billing", "eu"], restart: .temporary, shutdown: .milliseconds(1_500))
     }
 
-    static let wishes = [
+    static let desiredEntries = [
         DesiredChild(id: "c-1", stamp: stamp(1), origin: origin, content: .running(plain, placedOn: [])),
         DesiredChild(id: "c-2", stamp: stamp(2), origin: origin, content: .running(rich, placedOn: ["n-1", "n-2"])),
         DesiredChild(
@@ -111,7 +111,7 @@ enum HubMessageSamples {
             registry(
                 .delta(
                     Delta(
-                        number: 700, wishes: wishes,
+                        number: 700, desiredEntries: desiredEntries,
                         slice: SliceRange(life: hubLife, from: 99, to: 500, top: 9_000, trimmed: 3, rows: rows),
                         loose: [rows[0]])))
         ),
@@ -145,10 +145,11 @@ enum HubMessageSamples {
             registry(
                 .differences(
                     BucketDifferences(
-                        round: 5, equal: [0, 4_095], unequal: [7], wishes: [wishes[2]], wanted: ["c-1", "c-9"],
+                        round: 5, equal: [0, 4_095], unequal: [7], desiredEntries: [desiredEntries[2]],
+                        wanted: ["c-1", "c-9"],
                         covered: [keys[0]])))
         ),
-        ("wishes", registry(.wishes(wishes))),
+        ("wishes", registry(.desiredEntries(desiredEntries))),
         ("a completed exchange", registry(.completed(round: 5, horizon: stamp(2)))),
         ("a slice is wanted", registry(.sliceWanted(hubLife, from: 1_000))),
         ("a relay is asked for", registry(.relayAsked("n-3"))),
@@ -156,7 +157,10 @@ enum HubMessageSamples {
             "a start",
             asked(
                 .start(
-                    [StartItem(place: 0, child: wishes[0].child!), StartItem(place: 200, child: wishes[1].child!)],
+                    [
+                        StartItem(place: 0, child: desiredEntries[0].child!),
+                        StartItem(place: 200, child: desiredEntries[1].child!),
+                    ],
                     .keep
                 ))
         ),

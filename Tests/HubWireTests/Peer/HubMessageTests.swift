@@ -32,16 +32,16 @@ import Testing
     @Test("two fields of a newer version are skipped at the end of each column (S18)")
     func columns() throws {
         var writer = ByteWriter()
-        try writer.names(HubMessageSamples.wishes.map(\.id))
+        try writer.names(HubMessageSamples.desiredEntries.map(\.id))
         let names = Self.extended(try Self.content(writer.bytes))
-        let ids = try ByteReaderTests.read(names) { try $0.names(HubMessageSamples.wishes.count) as [ChildID] }
-        #expect(ids == HubMessageSamples.wishes.map(\.id))
+        let ids = try ByteReaderTests.read(names) { try $0.names(HubMessageSamples.desiredEntries.count) as [ChildID] }
+        #expect(ids == HubMessageSamples.desiredEntries.map(\.id))
         writer = ByteWriter()
-        try writer.stamps(HubMessageSamples.wishes.map(\.stamp))
+        try writer.stamps(HubMessageSamples.desiredEntries.map(\.stamp))
         let stamps = Self.extended(try Self.content(writer.bytes))
         #expect(
-            try ByteReaderTests.read(stamps) { try $0.stamps(HubMessageSamples.wishes.count) }
-                == HubMessageSamples.wishes.map(\.stamp))
+            try ByteReaderTests.read(stamps) { try $0.stamps(HubMessageSamples.desiredEntries.count) }
+                == HubMessageSamples.desiredEntries.map(\.stamp))
         for list in [HubMessageSamples.rows, []] {
             writer = ByteWriter()
             try writer.rows(list)
@@ -49,20 +49,21 @@ import Testing
             #expect(try ByteReaderTests.read(rows) { try $0.rows() } == list)
         }
         writer = ByteWriter()
-        try writer.wishes(HubMessageSamples.wishes)
-        let wishes = Self.extended(try Self.content(writer.bytes))
-        #expect(try ByteReaderTests.read(wishes) { try $0.wishes() } == HubMessageSamples.wishes)
+        try writer.desiredEntries(HubMessageSamples.desiredEntries)
+        let desiredEntries = Self.extended(try Self.content(writer.bytes))
+        #expect(
+            try ByteReaderTests.read(desiredEntries) { try $0.desiredEntries() } == HubMessageSamples.desiredEntries)
     }
 
     @Test("a stop that was decided late crosses with the stamp from which it counts, as a wish and as a key")
     func lateStop() throws {
-        let samples = HubMessageSamples.wishes
+        let samples = HubMessageSamples.desiredEntries
         var stop = samples[0]
         (stop.content, stop.since) = (.stopped, Stamp(time: 1, incarnation: stop.stamp.incarnation))
         for list in [[stop], [stop] + samples, samples + [stop, stop]] {
             var writer = ByteWriter()
-            try writer.wishes(list)
-            #expect(try ByteReaderTests.read(writer.bytes) { try $0.wishes() } == list)
+            try writer.desiredEntries(list)
+            #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == list)
             let keys = list.map {
                 DesiredKey(id: $0.id, version: $0.version, desired: $0.isRunning ? .running : .stopped)
             }
@@ -158,7 +159,7 @@ import Testing
     func lyingCounts() {
         for lie: [UInt8] in [[0xFF, 0xFF, 0xFF, 0xFF, 0x0F], [0xFF, 0x7F]] {
             let bytes = Self.prefixed(lie + [0, 0, 0])
-            #expect(throws: WireFault.self) { try ByteReaderTests.read(bytes) { try $0.wishes() } }
+            #expect(throws: WireFault.self) { try ByteReaderTests.read(bytes) { try $0.desiredEntries() } }
             #expect(throws: WireFault.self) { try ByteReaderTests.read(bytes) { try $0.rows() } }
             #expect(throws: WireFault.self) { try ByteReaderTests.read(bytes) { try $0.keys() } }
         }
@@ -203,7 +204,7 @@ import Testing
 
     @Test("a thousand wishes of one kind take few bytes each")
     func compact() throws {
-        let wishes = (0..<1_000).map { number in
+        let desiredEntries = (0..<1_000).map { number in
             DesiredChild(
                 id: ChildID(rawValue: "child-\(100_000 + number)"), stamp: HubMessageSamples.stamp(UInt64(number) * 2),
                 origin: RequestID(caller: HubMessageSamples.life, sequence: 7),
@@ -214,7 +215,7 @@ import Testing
                     placedOn: []))
         }
         var writer = ByteWriter()
-        try writer.wishes(wishes)
+        try writer.desiredEntries(desiredEntries)
         #expect(writer.count < 20 * 1_000)
     }
 

@@ -18,7 +18,7 @@ struct RegistryWatchTests {
     }
 
     private func row(_ hosts: Route..., isComing: Bool = false) -> [RegistryNews] {
-        let content = ReadRow.Content.wished("ok", metadata: [:], tags: [], hosts: hosts)
+        let content = ReadRow.Content.desired("ok", metadata: [:], tags: [], hosts: hosts)
         return watch.news(in: [ReadRow(child: "c", content: content, isComing: isComing)]) { _ in [] }
     }
 
@@ -49,7 +49,7 @@ struct RegistryWatchTests {
 
     @Test("who begins to listen late hears of changes only")
     func late() {
-        let content = ReadRow.Content.wished("ok", metadata: [:], tags: [], hosts: [at("a", 1)])
+        let content = ReadRow.Content.desired("ok", metadata: [:], tags: [], hosts: [at("a", 1)])
         let news = watch.news(in: [ReadRow(child: "c", content: content)]) { _ in [Host(at("a", 1))] }
         #expect(news.isEmpty)
     }

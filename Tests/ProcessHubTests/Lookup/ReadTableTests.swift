@@ -11,25 +11,25 @@ struct ReadTableTests {
     private func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))) }
     private func route(_ node: NodeName, _ time: UInt64) -> Route { Route(node: node, epoch: epoch(time)) }
 
-    private func wished(
+    private func desired(
         at hosts: Route..., kind: ProcessKind = "k", tags: Set<String> = [], metadata: [String: MetadataValue] = [:]
-    ) -> ReadRow.Content { .wished(kind, metadata: metadata, tags: tags, hosts: hosts) }
+    ) -> ReadRow.Content { .desired(kind, metadata: metadata, tags: tags, hosts: hosts) }
 
     @Test("ids of other bytes are other children, also where Unicode calls them equal", arguments: [("é", "e\u{301}")])
     func unicode(one: String, other: String) {
         let table = ReadTable()
-        table.publish(wished(), of: id(one))
+        table.publish(desired(), of: id(one))
         #expect(table[id(one)]?.kind == "k" && table[id(other)] == nil)
-        table.publish(wished(kind: "l"), of: id(other))
+        table.publish(desired(kind: "l"), of: id(other))
         #expect(table[id(one)]?.kind == "k" && table[id(other)]?.kind == "l" && table.listings(of: "h").count == 2)
     }
 
     @Test("a child is found on whatever node, however many came and went")
     func nodes() {
         let table = ReadTable()
-        table.publish(wished(at: route("stays", 1)), of: id("other"))
+        table.publish(desired(at: route("stays", 1)), of: id("other"))
         for time in 1...70_000 as ClosedRange<UInt64> {
-            table.publish(wished(at: route(NodeName("n\(time)"), time)), of: id("c"))
+            table.publish(desired(at: route(NodeName("n\(time)"), time)), of: id("c"))
             guard table[id("c")]?.route == route(NodeName("n\(time)"), time) else {
                 Issue.record("not found on n\(time)")
                 return
@@ -41,11 +41,11 @@ struct ReadTableTests {
     @Test("children are counted by node and kind, each copy on its own, and those that fail")
     func counts() {
         let table = ReadTable()
-        for number in 0..<200 { table.publish(wished(at: route("a", 1), tags: ["t"]), of: id("a\(number)")) }
-        table.publish(wished(at: route("b", 1), route("a", 2), kind: "l"), of: id("copied"))
-        table.publish(wished(), of: id("waiting"))
-        table.publish(wished(), of: id("failing"), failures: 3)
-        table.publish(wished(at: route("a", 1)), of: id("other", hub: "i"))
+        for number in 0..<200 { table.publish(desired(at: route("a", 1), tags: ["t"]), of: id("a\(number)")) }
+        table.publish(desired(at: route("b", 1), route("a", 2), kind: "l"), of: id("copied"))
+        table.publish(desired(), of: id("waiting"))
+        table.publish(desired(), of: id("failing"), failures: 3)
+        table.publish(desired(at: route("a", 1)), of: id("other", hub: "i"))
         table.publish(.gone, of: id("a0"))
         var counts = ChildCounts()
         table.tally("h", into: &counts)
@@ -56,7 +56,7 @@ struct ReadTableTests {
     @Test("children of one id in two hubs are two children")
     func hubs() {
         let table = ReadTable()
-        table.publish(wished(tags: ["t"]), of: id("c", hub: "a"))
+        table.publish(desired(tags: ["t"]), of: id("c", hub: "a"))
         #expect(table[id("c", hub: "b")] == nil)
         #expect(table.listings(of: "a").count == 1 && table.listings(of: "b").isEmpty)
         #expect(table.listings(of: "a", tagged: "t").count == 1 && table.listings(of: "b", tagged: "t").isEmpty)
@@ -77,7 +77,7 @@ struct ReadTableTests {
                 model[child] = nil
             } else {
                 let tags: Set<String> = time % 5 == 0 ? ["t\(time % 3)"] : []
-                table.publish(wished(at: route("n", time), tags: tags), of: id(child))
+                table.publish(desired(at: route("n", time), tags: tags), of: id(child))
                 model[child] = (time, tags)
             }
         }
@@ -98,14 +98,14 @@ struct ReadTableTests {
         let table = ReadTable()
         let child = id("c")
         #expect(!table.raise(child, to: route("b", 5)))
-        table.publish(wished(at: route("a", 1)), of: child)
+        table.publish(desired(at: route("a", 1)), of: child)
         #expect(table.raise(child, to: route("b", 5)))
         #expect(!table.raise(child, to: route("c", 4)))
-        table.publish(wished(at: route("c", 4)), of: child)
+        table.publish(desired(at: route("c", 4)), of: child)
         #expect(table[child]?.route == route("b", 5))
-        table.publish(wished(at: route("d", 6)), of: child)
+        table.publish(desired(at: route("d", 6)), of: child)
         #expect(table[child]?.route == route("d", 6))
-        table.publish(wished(), of: child)
+        table.publish(desired(), of: child)
         #expect(table[child]?.route == nil && table[child]?.kind == "k")
     }
 
@@ -113,10 +113,10 @@ struct ReadTableTests {
     func survivor() {
         let table = ReadTable()
         let child = id("c")
-        table.publish(wished(at: route("a", 1)), of: child)
+        table.publish(desired(at: route("a", 1)), of: child)
         #expect(table.raise(child, to: route("b", 5)))
-        table.publish(wished(at: route("b", 5), route("a", 1)), of: child)
-        table.publish(wished(at: route("a", 1)), of: child)
+        table.publish(desired(at: route("b", 5), route("a", 1)), of: child)
+        table.publish(desired(at: route("a", 1)), of: child)
         #expect(table[child]?.route == route("a", 1))
     }
 
@@ -125,12 +125,12 @@ struct ReadTableTests {
         let table = ReadTable()
         let child = id("c")
         table.publish(
-            wished(at: route("a", 2), route("b", 1), tags: ["x", "y"], metadata: ["n": 1]), of: child)
+            desired(at: route("a", 2), route("b", 1), tags: ["x", "y"], metadata: ["n": 1]), of: child)
         let entry = table.listing(child)
         #expect(entry?.hosts == [Host(route("a", 2)), Host(route("b", 1))])
         #expect(entry?.tags == ["x", "y"] && entry?.metadata == ["n": 1] && entry?.kind == "k")
         #expect(table.listings(of: "h", on: "b").count == 1 && table.listings(of: "h", on: "c").isEmpty)
-        table.publish(wished(at: route("a", 2), tags: ["y"]), of: child)
+        table.publish(desired(at: route("a", 2), tags: ["y"]), of: child)
         #expect(table.listings(of: "h", tagged: "x").isEmpty && table.listings(of: "h", tagged: "y").count == 1)
         #expect(table.listing(child)?.metadata == [:] && table.listing(child)?.hosts.count == 1)
     }

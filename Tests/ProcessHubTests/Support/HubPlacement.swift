@@ -61,7 +61,7 @@ extension Hub {
     /// more than a year ahead.
     func learn(_ id: ChildID, kind: ProcessKind, at route: Route?) {
         if let route, !node.observe(route.epoch) { return }
-        let content = ReadRow.Content.wished(kind, metadata: [:], tags: [], hosts: route.map { [$0] } ?? [])
+        let content = ReadRow.Content.desired(kind, metadata: [:], tags: [], hosts: route.map { [$0] } ?? [])
         node.calls.publish([ReadRow(child: id, content: content)], of: self.id)
     }
 

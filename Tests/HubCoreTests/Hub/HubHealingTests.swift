@@ -62,9 +62,9 @@ struct RaggedHealing {
     }
 }
 
-@Suite("Healing", .computing)
-struct HealingTests {
-    /// `PHUB_HEALING_SEEDS=300 swift test --filter HealingTests` runs more.
+@Suite("Healing of hubs", .computing)
+struct HubHealingTests {
+    /// `PHUB_HEALING_SEEDS=300 swift test --filter HubHealingTests` runs more.
     static let seeds = ProcessInfo.processInfo.environment["PHUB_HEALING_SEEDS"].flatMap(UInt64.init) ?? 4
 
     @Test("both states are merged exactly once, in whatever order the members meet", arguments: 1...seeds)
