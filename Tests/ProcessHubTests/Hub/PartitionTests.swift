@@ -95,6 +95,7 @@ struct PartitionTests {
         try await Cluster.run(2) {
             $0.processes = [Ticking.self]
             $0.partition = Switched(cut: cut)
+            $0.authority = nil  // With one, the epoch stays, so there is nothing to wait for.
         } body: { cluster in
             let (hub, caller, host) = (cluster.hubs[0], cluster.nodes[0], cluster.nodes[1])
             let ticking = try await hub.start(Ticking.self, id: "t")
