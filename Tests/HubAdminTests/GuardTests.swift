@@ -9,7 +9,7 @@ import Testing
 @Suite("Guards")
 struct GuardTests {
     @Test(
-        "a request for a name that a stranger may own is not let in",
+        "a request for an unknown host name is refused",
         arguments: [
             ("127.0.0.1:80", true), ("localhost", true), ("LOCALHOST:9", true), ("[::1]:80", true), ("10.1.2.3", true),
             ("a:80", true), ("hub.example", true), ("evil.example:80", false), ("127.0.0.1.evil.example", false),
@@ -20,7 +20,7 @@ struct GuardTests {
         #expect(!HostNames([], isSecure: false).contains(nil))
     }
 
-    @Test("only pages of this very server may ask it")
+    @Test("only pages from the server's own origin may send requests")
     func origin() {
         let names = HostNames([], isSecure: false)
         #expect(names.isOwn("http://127.0.0.1:80", of: "127.0.0.1:80"))
@@ -29,7 +29,7 @@ struct GuardTests {
         }
     }
 
-    @Test("a bucket lets so many through at once, and then so many a second")
+    @Test("the rate limiter allows a burst, then a fixed number of requests a second")
     func bucket() {
         var bucket = TokenBucket(rate: 2, burst: 3)
         let start = ContinuousClock.now
@@ -38,7 +38,7 @@ struct GuardTests {
         #expect(answers == [true, true, true, false, true, false, true, true, true, false])
     }
 
-    @Test("the token is made once, for its owner alone, and one that others can read is refused")
+    @Test("the token is created once with owner-only permissions, and is refused if others can read it")
     func token() throws {
         let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
         defer { try? FileManager.default.removeItem(atPath: directory.path) }
@@ -55,7 +55,7 @@ struct GuardTests {
         #expect(try FileManager.default.contentsOfDirectory(atPath: directory.path) == ["token"])
     }
 
-    @Test("a token lets in to what it is for, and a directory without one that only reads is enough")
+    @Test("a token grants only its own access level, and the read-only token is optional")
     func access() throws {
         let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
         defer { try? FileManager.default.removeItem(atPath: directory.path) }
@@ -69,7 +69,7 @@ struct GuardTests {
         #expect(texts.map { rest.access(by: $0) } == [nil, .all])
     }
 
-    @Test("beyond this machine there is no API without TLS")
+    @Test("the API requires TLS on addresses other than loopback")
     func loopback() throws {
         let node = Node(name: "a")
         for host in ["0.0.0.0", "10.0.0.1", "::"] {

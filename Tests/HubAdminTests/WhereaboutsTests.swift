@@ -9,7 +9,7 @@ struct WhereaboutsTests {
     typealias Facts = Whereabouts.Facts
 
     @Test(
-        "the reason is told in words that name what matters",
+        "each explanation names the relevant details",
         arguments: [
             (Facts(id: "c", node: "a", place: "a", takers: ["a", "b"]), .hashed, "(a, b)"),
             (Facts(id: "c", node: "a", place: "a", recorded: ["a"]), .placed, "was moved there"),

@@ -31,7 +31,7 @@ struct EtcdClientTests {
         #expect(try await Set(store.read(records.map(\.key))) == Set(records))
     }
 
-    @Test("what is too much for an etcd with lower limits goes in parts")
+    @Test("a request that exceeds a server's lower limits is split")
     func limits() async throws {
         let etcd = try await EtcdServer(flags: ["--max-txn-ops=10", "--max-request-bytes=20000"])
         let store = EtcdStore(etcd.endpoints)
@@ -45,7 +45,7 @@ struct EtcdClientTests {
         #expect(try await store.read([record("small").key]).count == 1)
     }
 
-    @Test("a user who may touch the prefix alone does everything, also after the token has expired")
+    @Test("a user restricted to the prefix can do everything, even after the token expires")
     func users() async throws {
         let etcd = try await EtcdServer(flags: ["--auth-token-ttl=2", "--bcrypt-cost=4"])
         let range = ["/process-hub/", "/process-hub0"].map { Data($0.utf8).base64EncodedString() }
@@ -116,7 +116,7 @@ struct EtcdClientTests {
         return (pem, key)
     }
 
-    @Test("who gave up on a member that stands still asks another one next")
+    @Test("after giving up on a stalled member, the client tries another one")
     func frozen() async throws {
         let (frozen, etcd) = (try await EtcdServer(), try await EtcdServer())
         defer { for server in [frozen, etcd] { server.end() } }

@@ -27,7 +27,7 @@ struct EtcdLeaseTests {
         (0..<count).map { OwnershipClaim(child: "c-\($0)", epoch: epoch(time), predecessor: after.map(epoch)) }
     }
 
-    @Test("of two leases one owns a child, until it lets go of it; epochs only grow")
+    @Test("only one of two leases owns a child until it releases it, and epochs only grow")
     func exclusive() async throws {
         let etcd = try await EtcdServer()
         let (a, b) = (try await lease("a", at: etcd.endpoints), try await lease("b", at: etcd.endpoints))
@@ -81,7 +81,7 @@ struct EtcdLeaseTests {
         #expect(await changes.next() == .leaseEnded)
     }
 
-    @Test("a lease that is not renewed ends, and what it had is free")
+    @Test("a lease that is not renewed expires and frees its children")
     func expiry() async throws {
         let etcd = try await EtcdServer()
         let (a, b) = (try await lease("a", at: etcd.endpoints, seconds: 2), try await lease("b", at: etcd.endpoints))
@@ -98,7 +98,7 @@ struct EtcdLeaseTests {
         #expect(try await next.claim(claims(2, 10)) == [.outdated(by: epoch(20)), .granted])
     }
 
-    @Test("a member that stands still or is gone is passed over")
+    @Test("a stalled or lost member is skipped")
     func members() async throws {
         let etcd = try await EtcdServer(members: 3)
         let a = try await lease(at: etcd.endpoints, seconds: 12)

@@ -22,7 +22,7 @@ struct EtcdStoreTests {
         try EtcdClient(etcd.endpoints, tls: nil, user: nil, patience: .seconds(5))
     }
 
-    @Test("it keeps all rules of a store, for each cluster by itself")
+    @Test("the store satisfies the store contract, separately for each cluster")
     func rules() async throws {
         let etcd = try await EtcdServer()
         let store = EtcdStore(etcd.endpoints)
@@ -70,7 +70,7 @@ struct EtcdStoreTests {
         #expect(found == large)
     }
 
-    @Test("children come in the order of their bytes, whatever these are")
+    @Test("children are listed in byte order, for any bytes")
     func order() async throws {
         let etcd = try await EtcdServer()
         let store = EtcdStore(etcd.endpoints)
@@ -128,7 +128,7 @@ struct EtcdStoreTests {
         #expect(try await store.write([record("full", version: [2], value: [])]).isEmpty)
     }
 
-    @Test("a member that stands still is passed over")
+    @Test("a stalled member is skipped")
     func members() async throws {
         let etcd = try await EtcdServer(members: 3)
         let store = EtcdStore(etcd.endpoints)
@@ -140,7 +140,7 @@ struct EtcdStoreTests {
         #expect(try await store.read([record("c").key]).count == 1)
     }
 
-    @Test("a full etcd says so, and can be read")
+    @Test("a full etcd is reported as full and can still be read")
     func full() async throws {
         let etcd = try await EtcdServer(quotaBytes: 4 << 20)
         let store = EtcdStore(etcd.endpoints)

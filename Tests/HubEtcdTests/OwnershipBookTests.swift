@@ -5,7 +5,7 @@ import Testing
 
 @testable import HubEtcd
 
-@Suite("Ownership book")
+@Suite("Ownership records")
 struct OwnershipBookTests {
     private func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 7))) }
 
@@ -20,7 +20,7 @@ struct OwnershipBookTests {
         return book.verdict(on: claim, of: "mine")
     }
 
-    @Test("a child that nobody has is granted above everything that was released")
+    @Test("an unowned child is granted only above all released epochs")
     func free() {
         #expect(verdict(on: 5) == .write(isNew: true))
         #expect(verdict(on: 5, floor: 4) == .write(isNew: true))
@@ -28,7 +28,7 @@ struct OwnershipBookTests {
         #expect(verdict(on: 5, floor: 9) == .outdated(by: epoch(9)))
     }
 
-    @Test("a child of a lease that holds is its own, until that gave it away or has ended")
+    @Test("a lease owns its child until it transfers the child or expires")
     func taken() {
         #expect(verdict(on: 5, last: (3, "other")) == .taken(by: "other"))
         #expect(verdict(on: 5, after: 2, last: (3, "other")) == .taken(by: "other"))
@@ -37,20 +37,20 @@ struct OwnershipBookTests {
         #expect(verdict(on: 5, last: (3, "mine")) == .write(isNew: true))
     }
 
-    @Test("no epoch goes back, whoever asks")
+    @Test("no request can lower an epoch")
     func order() {
         #expect(verdict(on: 5, last: (6, "mine")) == .outdated(by: epoch(6)))
         #expect(verdict(on: 5, after: 6, last: (6, "other")) == .outdated(by: epoch(6)))
         #expect(verdict(on: 5, last: (6, "gone")) == .outdated(by: epoch(6)))
     }
 
-    @Test("what was granted last is granted once more, also under a later lease")
+    @Test("the latest grant can be repeated, even under a later lease")
     func again() {
         #expect(verdict(on: 5, last: (5, "mine"), floor: 9) == .granted)
         #expect(verdict(on: 5, last: (5, "gone"), floor: 9) == .write(isNew: false))
     }
 
-    @Test("records and epochs are texts whose order is theirs")
+    @Test("records and epochs are encoded as text that preserves their order")
     func texts() {
         let epochs = [0, 1, 255, 256, 1 << 40, UInt64.max].map(epoch)
         #expect(epochs.map(\.digits) == epochs.map(\.digits).sorted())

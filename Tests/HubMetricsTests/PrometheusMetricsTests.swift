@@ -59,7 +59,7 @@ struct PrometheusMetricsTests {
         #expect(lines(of: "_2_gr__e").last == "_2_gr__e 1")
     }
 
-    @Test("one metric, however often it is made and in whichever order its dimensions come")
+    @Test("a metric is registered once, however often it is created and in any order of dimensions")
     func identity() {
         for dimensions in [[("a", "1"), ("b", "2")], [("b", "2"), ("a", "1"), ("c", "")]] {
             Counter(label: "events", dimensions: dimensions, factory: metrics).increment()
@@ -72,7 +72,7 @@ struct PrometheusMetricsTests {
         #expect(lines(of: "gone").isEmpty)
     }
 
-    @Test("past the limit, and under a name that another type has, a metric works and is counted as refused")
+    @Test("a metric over the limit or with a conflicting type stays usable and is counted as refused")
     func refusal() {
         let metrics = PrometheusMetrics(limit: 2)
         let timer = Timer(label: "took", factory: metrics)
@@ -114,7 +114,7 @@ struct PrometheusMetricsTests {
         #expect(!lines(of: #"process_hub_membership_events_total{event="died"} 0"#).isEmpty)
     }
 
-    @Test("the guide says of each metric, and of each event of membership, what to do")
+    @Test("the guide says what to do about each metric and membership event")
     func guide() throws {
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()

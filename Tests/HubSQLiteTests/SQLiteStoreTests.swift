@@ -9,7 +9,7 @@
 
     @Suite("SQLiteStore")
     struct SQLiteStoreTests {
-        @Test("it keeps all rules of a store, and the next one finds what it kept")
+        @Test("the store satisfies the store contract and keeps its records when reopened")
         func rules() async throws {
             let path = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).sqlite").path
             defer { for ending in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + ending) } }

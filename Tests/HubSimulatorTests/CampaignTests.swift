@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Campaign", .serialized, .computing)
 struct CampaignTests {
-    @Test("some seeds of every sort of trouble keep every promise", arguments: Profile.allCases)
+    @Test("sample seeds for each type of fault keep every promise", arguments: Profile.allCases)
     func profiles(profile: Profile) async {
         var events: UInt64 = 0
         for seed in Thorough.extent(1...4, otherwise: 1...1) as ClosedRange<UInt64> {
@@ -19,7 +19,7 @@ struct CampaignTests {
         #expect(events > 500)
     }
 
-    @Test("some seeds that draw their own mixture keep every promise")
+    @Test("sample seeds with a random mix of faults keep every promise")
     func mixtures() async {
         var campaign = Campaign(nodes: 3...5, duration: .seconds(10))
         for seed in 110...112 as ClosedRange<UInt64> {
@@ -64,7 +64,7 @@ struct CampaignTests {
         }
     }
 
-    @Test("one message in a hundred is lost and one node gets a twentieth of its time: nobody is called dead")
+    @Test("no node is declared dead at 1 % loss with one node at a twentieth of its speed")
     func steadyLoss() async {
         for seed in Thorough.extent(1...200, otherwise: 1...5) as ClosedRange<UInt64> {
             var plan = Plan(seed: seed, nodes: 5, duration: .seconds(60))
@@ -79,7 +79,7 @@ struct CampaignTests {
         }
     }
 
-    @Test("two processes have one name: one runs after 8 s, and the other one gave way by itself (S14)")
+    @Test("of two nodes with the same name, one runs after 8 s and the other has exited by itself (S14)")
     func twins() async {
         var judged: UInt64 = 0
         let seeds = Thorough.extent(1...300, otherwise: 1...12) as ClosedRange<UInt64>
@@ -97,7 +97,7 @@ struct CampaignTests {
         #expect(judged * 3 >= seeds.count * 2, "most climates are mild enough to be judged within the time of a twin")
     }
 
-    @Test("one seed gives one trace, whoever listens to it, and another seed another one")
+    @Test("a trace depends on its seed and not on its observers")
     func listening() {
         let plan = PlanMaker.plan(seed: 5, nodes: 3, duration: .seconds(3))
         var lines: [[String]] = [[], []]
@@ -110,7 +110,7 @@ struct CampaignTests {
         #expect(Simulation.run(PlanMaker.plan(seed: 6, nodes: 3, duration: .seconds(3))).traceHash != hashes[0])
     }
 
-    @Test("the seeds that once found something are clean")
+    @Test("regression seeds pass")
     func regressions() async throws {
         let lines = try SimulationFiles.text(of: "Regressions/seeds.txt").split(separator: "\n")
             .filter { !$0.hasPrefix("#") }

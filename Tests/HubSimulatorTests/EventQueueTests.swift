@@ -7,7 +7,7 @@ import Testing
 
 @Suite("EventQueue")
 struct EventQueueTests {
-    @Test("what is due first comes first, and what is due together in the order it was put in")
+    @Test("events are ordered by due time, then by insertion")
     func order() {
         var queue = EventQueue<Int>()
         var chance = SeededGenerator(seed: 1)
@@ -30,7 +30,7 @@ struct EventQueueTests {
 @Suite("NodeClock")
 struct NodeClockTests {
     @Test(
-        "a clock that is wrong by one in a hundred shows an instant first at the time that it names",
+        "a clock with up to 1 % drift computes when it first reaches an instant",
         arguments: [-10_000, -100, 0, 7, 10_000] as [Int64])
     func inverse(perMillion: Int64) throws {
         let clock = NodeClock(origin: 123_456, perMillion: perMillion, wallOffset: 0)

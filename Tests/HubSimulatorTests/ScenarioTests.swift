@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Scenario", .serialized, .computing)
 struct ScenarioTests {
-    @Test("every scenario comes out as it says", arguments: SimulationFiles.scenarios)
+    @Test("every scenario meets its expectations", arguments: SimulationFiles.scenarios)
     func scenarios(name: String) async throws {
         let plan = try Scenario.plan(of: SimulationFiles.scenario(name))
         #expect(!plan.expectations.isEmpty)
@@ -16,7 +16,7 @@ struct ScenarioTests {
         await Task.yield()
     }
 
-    @Test("the scenarios that every change of membership is tried against are there")
+    @Test("the required membership scenarios exist")
     func completeness() {
         let needed = [
             "join", "graceful-leave", "crash", "two-crash-together", "two-of-three-restart-together", "split-and-heal",
@@ -37,7 +37,7 @@ struct ScenarioTests {
     }
 
     @Test(
-        "what is no scenario is refused, with its line",
+        "an invalid scenario is refused with its line number",
         arguments: [
             "nodes many", "at 3: crash b", "at 3s crash b", "at 3s: crash B", "at 3s: explode b", "at 3s: cut a",
             "at 3s: lose 120% for 1s", "at -3s: crash b", "at 3s: expect b", "at 3s: expect b is happy", "climate hot",
@@ -68,7 +68,7 @@ struct ScenarioTests {
         #expect(Simulation.run(plan).violation?.rule == .expectation)
     }
 
-    @Test("more twins than there are seats for are refused")
+    @Test("a scenario with too many twins is refused")
     func manyTwins() {
         let lines = String(repeating: "at 3s: twin a\n", count: 65)
         #expect(throws: Scenario.Fault.self) { try Scenario.plan(of: lines) }

@@ -6,7 +6,7 @@ internal import Testing
 @Suite("Checksum")
 struct ChecksumTests {
     @Test(
-        "sums are those of the library that the specification comes with",
+        "checksums match the reference implementation",
         arguments: [
             (0, 0xEF46_DB37_51D8_E999), (1, 0x1F25_C8D0_BC1F_4BB6), (3, 0x31D2_363F_52E5_64C9),
             (4, 0x9BB6_4B7D_66EE_9FDA), (8, 0xDAB9_9D95_C6F9_0092), (31, 0xA2AA_5F33_CC4A_6119),

@@ -42,7 +42,7 @@ struct DamageTests {
         return (files, found, problems.all)
     }
 
-    @Test("a journal that is cut off anywhere has what was written before, and is named")
+    @Test("a journal truncated at any point keeps its earlier records and is reported")
     func cutJournal() throws {
         let (bytes, ends) = try written(merged: false)
         for count in stride(from: 0, through: bytes.count, by: Thorough.extent(1, otherwise: 23)) {
@@ -56,7 +56,7 @@ struct DamageTests {
         }
     }
 
-    @Test("a table that is cut off anywhere has the records before, and is set aside")
+    @Test("a table truncated at any point keeps its earlier records and is set aside")
     func cutTable() throws {
         let (bytes, _) = try written(merged: true)
         for count in stride(from: 0, to: bytes.count, by: Thorough.extent(1, otherwise: 53)) {
@@ -68,7 +68,7 @@ struct DamageTests {
         }
     }
 
-    @Test("a byte that changed anywhere costs the record that it is in, and no other", arguments: [false, true])
+    @Test("a corrupted byte loses only the record that contains it", arguments: [false, true])
     func changedByte(merged: Bool) throws {
         let (bytes, ends) = try written(merged: merged)
         let name = merged ? table : journal

@@ -17,7 +17,7 @@ struct DirectoryStoreTests {
         try FileManager.default.moveItem(atPath: path, toPath: other)
     }
 
-    @Test("stores with one path are one, and the next one finds what they kept")
+    @Test("stores with the same path share their records, which survive reopening")
     func samePath() async throws {
         var stores: [any HubStore] = [DirectoryStore(folder.path), .directory("\(folder.path)/")]
         _ = try await stores[0].write([record("a")])
@@ -27,7 +27,7 @@ struct DirectoryStoreTests {
         #expect(try await DirectoryStore(folder.path).read([record("a").key]) == [record("a")])
     }
 
-    @Test("what it makes is for this user alone, with the directories above")
+    @Test("created files and parent directories are accessible only to their owner")
     func permissions() async throws {
         let store = DirectoryStore("\(folder.path)/in/side")
         _ = try await store.write([record("a")])
@@ -38,7 +38,7 @@ struct DirectoryStoreTests {
         #expect(modes == [0o700, 0o700, 0o700, 0o600, 0o600])
     }
 
-    @Test("calls that come together are all answered, each with what of its own was refused")
+    @Test("concurrent calls are all answered, each with its own refused records")
     func manyCalls() async throws {
         let store = DirectoryStore(folder.path)
         _ = try await store.write([record("late", 9)])
@@ -57,7 +57,7 @@ struct DirectoryStoreTests {
         #expect(try await store.children(of: "h", after: nil, limit: 1_000).count == 201)
     }
 
-    @Test("a directory that vanishes is named in the error, and all goes on when it is back")
+    @Test("a missing directory is named in the error, and the store recovers when it returns")
     func vanished() async throws {
         let store = DirectoryStore(folder.path)
         _ = try await store.write([record("a")])
@@ -72,7 +72,7 @@ struct DirectoryStoreTests {
         #expect(try await store.children(of: "h", after: nil, limit: 9) == [record("a"), record("b")])
     }
 
-    @Test("a path where no directory can be is named in the error, until one can be there")
+    @Test("a path where no directory can be created is named in the error until it is fixed")
     func noDirectory() async throws {
         try folder.hold(only: "file", [1])
         let store = DirectoryStore("\(folder.path)/file/store")
@@ -92,7 +92,7 @@ struct DirectoryStoreTests {
         #expect(try await store.read([record("a").key, long.key]).isEmpty)
     }
 
-    @Test("a damaged file is told and set aside, and what can be read in it is kept", .timeLimit(.minutes(1)))
+    @Test("a damaged file is reported and set aside, and its readable records are kept", .timeLimit(.minutes(1)))
     func damage() async throws {
         let journal = "0000000001.journal"
         let first = DirectoryStore(folder.path)

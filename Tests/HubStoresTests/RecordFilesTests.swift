@@ -9,7 +9,7 @@ internal import Testing
 @Suite("RecordFiles")
 struct RecordFilesTests {
     @Test(
-        "whatever was written, merged and opened again reads as from a dictionary",
+        "reads match a dictionary after any writes, merges and reopening",
         arguments: 0..<Thorough.extent(500, otherwise: 3) as Range<UInt64>)
     func likeADictionary(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
@@ -73,7 +73,7 @@ struct RecordFilesTests {
         }
     }
 
-    @Test("what has no value any more is dropped after 30 days, with all that it kept out")
+    @Test("a tombstone is dropped after 30 days, with the older records that it hid")
     func oldEmptyRecords() throws {
         let folder = TestFolder()
         let key = StoredRecord.Key(hub: "h", part: .state, child: "c")
@@ -115,7 +115,7 @@ struct RecordFilesTests {
             version: [1, UInt8(number)], value: Array("state \(number)".utf8))
     }
 
-    @Test("what version 1 wrote is read")
+    @Test("files written in format version 1 can be read")
     func firstVersion() throws {
         let folder = TestFolder()
         try FileManager.default.copyItem(at: Self.firstFolder, to: URL(filePath: folder.path))
@@ -128,7 +128,7 @@ struct RecordFilesTests {
 
     private static let firstFolder = URL(filePath: #filePath).deletingLastPathComponent().appending(path: "Format1")
 
-    @Test("what is written is version 1, byte for byte")
+    @Test("written files match format version 1 byte for byte")
     func newestVersion() throws {
         let folder = TestFolder()
         let files = try RecordFiles(path: folder.path) { 1_800_000_000 }

@@ -34,7 +34,7 @@ struct StoreProcessTests {
         try await wait { !process.isRunning }
     }
 
-    @Test("all that was written before its process was killed is there, each time")
+    @Test("every completed write survives when the process is killed")
     func killed() async throws {
         for run in 1...2 as ClosedRange<UInt8> {
             let process = try start("\(run)")
@@ -62,7 +62,7 @@ struct StoreProcessTests {
         #expect(problems.all.allSatisfy { $0.contains("is truncated") })
     }
 
-    @Test("while one process has the directory, another is told which")
+    @Test("a second process is told which process has locked the directory")
     func inUse() async throws {
         let process = try start("1")
         try await wait { try !said.isEmpty || !process.isRunning }
@@ -71,7 +71,7 @@ struct StoreProcessTests {
         try await end(process)
     }
 
-    @Test("a full disk is told to each writer, loses nothing, and is forgotten when there is room")
+    @Test("a full disk is reported to each writer and loses nothing, and writes resume when there is room")
     func full() async throws {
         let process = try start("fill")
         try await wait { !process.isRunning }

@@ -14,7 +14,7 @@ internal import Testing
 struct FirstFlightTests {
     private static let flights: UInt64 = 400
 
-    @Test("changed greetings are refused or mean something, and the node stays up")
+    @Test("mutated handshakes are either refused or valid, and the node stays up")
     func greetings() async throws {
         let a = try await TestNode.start("a") { $0.limits.handshakeTime = .milliseconds(500) }
         let flight =
@@ -28,7 +28,7 @@ struct FirstFlightTests {
         await a.stop()
     }
 
-    @Test("changed greetings of TLS are refused, and the node stays up")
+    @Test("mutated TLS handshakes are refused, and the node stays up")
     func tls() async throws {
         let flight = try await Self.firstFlightOfTLS()
         #expect(flight.first == 22 && flight.count > 100, "a handshake record: \(flight.prefix(5))")

@@ -9,7 +9,7 @@ internal import Testing
 /// What happens when more is to be written than is read.
 @Suite("Flow", .serialized, .live)
 struct FlowTests {
-    @Test("a reader that never reads is cut off, and callers hear overloaded before")
+    @Test("a peer that never reads is disconnected, and callers first get overloaded")
     func slowReader() async throws {
         let a = try await TestNode.start("a") {
             $0.limits.silence = .seconds(6)
@@ -111,7 +111,7 @@ struct FlowTests {
         await a.stop()
     }
 
-    @Test("a method is defined once, before its first use, and a definition that was taken back is made anew")
+    @Test("a method is defined once before its first use, and again if the definition was rolled back")
     func methods() async throws {
         let a = try await TestNode.start("a")
         let b = try await TestNode.start("b") { $0.seeds = [a.address] }
@@ -131,7 +131,7 @@ struct FlowTests {
         await a.stop()
     }
 
-    @Test("the bulk connection opens when first needed, from either end, and calls are not behind it")
+    @Test("the bulk connection opens on demand from either end and does not delay calls")
     func bulk() async throws {
         let a = try await TestNode.start("a")
         let b = try await TestNode.start("b") { $0.seeds = [a.address] }

@@ -23,7 +23,7 @@ struct HostilePeerTests {
         ("a ping instead of a hello", RawClient.frame(.ping, PingEnvelope(1, sentNanoseconds: 0))),
     ]
 
-    @Test("whoever sends garbage first is cut off, and what is reported of it is printable", arguments: garbage)
+    @Test("a peer that opens with garbage is disconnected, and the report is printable", arguments: garbage)
     func garbageFirst(name: String, bytes: [UInt8]) async throws {
         let a = try await TestNode.start("a") { $0.limits.handshakeTime = .milliseconds(300) }
         let client = try await RawClient.connect(to: a.address)
@@ -59,7 +59,7 @@ struct HostilePeerTests {
         await a.stop()
     }
 
-    @Test("an admitted peer that sends what is no frame is cut off")
+    @Test("an admitted peer that sends an invalid frame is disconnected")
     func garbageLater() async throws {
         let a = try await TestNode.start("a")
         for bytes in [
@@ -93,7 +93,7 @@ struct HostilePeerTests {
         await a.stop()
     }
 
-    @Test("who is silent, or drips bytes, loses its place after the time for handshakes")
+    @Test("a silent or trickling peer is disconnected after the handshake timeout")
     func silent() async throws {
         let a = try await TestNode.start("a") { $0.limits.handshakeTime = .milliseconds(300) }
         let silent = try await RawClient.connect(to: a.address)
@@ -109,7 +109,7 @@ struct HostilePeerTests {
         await a.stop()
     }
 
-    @Test("a hello in single bytes is as good as one in a piece")
+    @Test("a hello that arrives one byte at a time is accepted")
     func bytewise() async throws {
         let a = try await TestNode.start("a")
         let client = try await RawClient.connect(to: a.address)

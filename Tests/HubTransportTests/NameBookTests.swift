@@ -22,12 +22,12 @@ private final class Server: Sendable {
     }
 }
 
-@Suite("Name book", .live)
+@Suite("Name resolution", .live)
 struct NameBookTests {
     private let name = PeerAddress(host: "some.name", port: 7)
     private let found = [PeerAddress(host: "10.0.0.1", port: 7)]
 
-    @Test("a name is asked for once for all who want to know")
+    @Test("concurrent lookups of a name share one query")
     func together() async throws {
         let server = Server()
         let book = NameBook(limit: .seconds(600), lookup: server.ask)
@@ -38,7 +38,7 @@ struct NameBookTests {
         #expect(answers.withLock { $0 } == [.success(found), .success(found), .success(found)])
     }
 
-    @Test("who asks waits for so long and no longer; an answer that comes too late is for who asks next")
+    @Test("a lookup times out, and a late answer serves the next lookup")
     func late() async throws {
         let server = Server()
         let book = NameBook(limit: .milliseconds(1), lookup: server.ask)
@@ -50,7 +50,7 @@ struct NameBookTests {
         #expect(server.asked == 1)
     }
 
-    @Test("while no name server answers, plain addresses are dialed at once, and listened on")
+    @Test("IP addresses can be dialed and bound at once while no name server answers")
     func silent() async throws {
         let server = Server()
         let a = try await TestNode.start("a") { $0.names = NameBook(lookup: server.ask) }
@@ -65,7 +65,7 @@ struct NameBookTests {
         await a.stop()
     }
 
-    @Test("a name leads to its node, by whichever of its addresses")
+    @Test("a name reaches its node through any of its addresses")
     func named() async throws {
         let a = try await TestNode.start("a")
         let others = [PeerAddress(host: "::1", port: a.address.port), a.address]

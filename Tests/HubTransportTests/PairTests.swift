@@ -9,7 +9,7 @@ internal import Testing
 /// Which connection of two nodes stays, and who may have a name.
 @Suite("Pairs", .serialized, .live)
 struct PairTests {
-    @Test("a newcomer with the name of a living node is refused, and both ends say so")
+    @Test("a newcomer with the name of a live node is refused, and both ends report it")
     func nameTaken() async throws {
         let a = try await TestNode.start("a") { $0.limits.nameClashAnswer = .seconds(120) }
         let first = try await TestNode.start("b") { $0.seeds = [a.address] }
@@ -51,7 +51,7 @@ struct PairTests {
         await one.stop()
     }
 
-    @Test("a node that is its own seed stops dialing it and says nothing of it")
+    @Test("a node that is its own seed silently stops dialing it")
     func ownSeed() async throws {
         let a = try await TestNode.start("a")
         a.switchboard.add(seed: a.address)
@@ -96,7 +96,7 @@ struct PairTests {
         await a.stop()
     }
 
-    @Test("who dials a name refuses another node that answers there")
+    @Test("a dial by name refuses any other node that answers")
     func wrongNode() async throws {
         let a = try await TestNode.start("a")
         let b = try await TestNode.start("b")

@@ -12,7 +12,7 @@ internal import Testing
 
 @Suite("ReadRound", .live)
 struct ReadRoundTests {
-    @Test("what had arrived while the loops stood still is handed on first", arguments: [1, 2])
+    @Test("data that arrived while the event loops were stalled is delivered first", arguments: [1, 2])
     func readsFirst(threads: Int) async throws {
         let (near, far) = (MultiThreadedEventLoopGroup(numberOfThreads: threads), MultiThreadedEventLoopGroup.singleton)
         let a = try await TestNode.start("a") { $0.eventLoops = near }
@@ -46,7 +46,7 @@ struct ReadRoundTests {
         try await near.shutdownGracefully()
     }
 
-    @Test("a round ends also when nothing is to be read, again and again")
+    @Test("repeated rounds finish even when there is nothing to read")
     func nothing() async throws {
         for _ in 0..<20 {
             let ended = Mutex(false)

@@ -10,7 +10,7 @@ internal import Testing
 
 @Suite("Switchboard", .live)
 struct SwitchboardTests {
-    @Test("an end of a connection knows where the peer can be dialed: where it was, or the port it told")
+    @Test("each end knows the peer's listening address, from the dial or from the advertised port")
     func listening() async throws {
         let a = try await TestNode.start("a")
         let b = try await TestNode.start("b") { $0.seeds = [a.address] }
@@ -24,7 +24,7 @@ struct SwitchboardTests {
         for node in [a, b, c] { await node.stop() }
     }
 
-    @Test("a dial in vain is told with its address: nobody listens, another cluster, the node itself")
+    @Test("a failed dial is reported with its address: no listener, another cluster or the node itself")
     func failedDials() async throws {
         let a = try await TestNode.start("a")
         let other = try await TestNode.start("o") { $0.identity.cluster = "other" }
@@ -47,7 +47,7 @@ struct SwitchboardTests {
         await other.stop()
     }
 
-    @Test("a seed at which nobody answers is told with its address and the reason")
+    @Test("an unresponsive seed is reported with its address and the reason")
     func missedSeeds() async throws {
         let other = try await TestNode.start("o") { $0.identity.cluster = "other" }
         let gone = try await TestNode.start("g")
@@ -72,7 +72,7 @@ struct SwitchboardTests {
         await other.stop()
     }
 
-    @Test("a listener that the system closed is opened again where it was, and both is told")
+    @Test("a listener that the system closed is reopened at the same address, and both events are reported")
     func reopened() async throws {
         let a = try await TestNode.start("a")
         try await a.switchboard.listener?.close()

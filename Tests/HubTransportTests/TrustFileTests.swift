@@ -96,7 +96,7 @@ struct TrustFileTests {
         #expect(throws: Never.self) { _ = try TrustContexts(files: folder.files, of: nil) }
     }
 
-    @Test("a file that is not what it should be is named, with what it holds")
+    @Test("a file with the wrong contents is reported with what it contains")
     func contents() throws {
         let good = try Folder()
         let (certificate, key) = (try good.text("node.pem"), try good.text("node.key"))
@@ -168,7 +168,7 @@ struct CertificateFaultTests {
         #expect(fault([facts("a", by: "b"), facts("b", by: "a")], []) != nil)
     }
 
-    @Test("what is cut off or garbled is no certificate, and reading it ends")
+    @Test("a truncated or garbled certificate is refused without hanging")
     func damaged() throws {
         let text = try String(contentsOfFile: Certificates.path("b-server-only.pem"), encoding: .utf8)
         let lines = text.split(separator: "\n").dropFirst().dropLast()

@@ -73,7 +73,8 @@ struct TrustTests {
     }
 
     @Test(
-        "a listener with a bad certificate is refused by who dials it, by name or not", arguments: cases, [true, false])
+        "a dialer refuses a listener with a bad certificate, whether or not it dials by name", arguments: cases,
+        [true, false])
     func badListener(_ bad: Case, isNamed: Bool) async throws {
         let b = try await TestNode.start("b") { $0.tls = Certificates.files(bad.file) }
         let a = try await TestNode.start("a") { $0.tls = Certificates.files("a") }
@@ -104,7 +105,7 @@ struct TrustTests {
         await a.stop()
     }
 
-    @Test("a node without TLS does not get in where TLS is spoken")
+    @Test("a node without TLS cannot connect to a node that uses TLS")
     func plainDialer() async throws {
         let a = try await TestNode.start("a") { $0.tls = Certificates.files("a") }
         let b = try await TestNode.start("b") { $0.seeds = [a.address] }
@@ -145,7 +146,7 @@ struct TrustTests {
         await a.stop()
     }
 
-    @Test("files that hold no certificate, or a key of another, are refused with the code untrusted")
+    @Test("a missing certificate or a mismatched key is refused with the code untrusted")
     func badFiles() async throws {
         let broken = [
             TLSFiles(
@@ -166,7 +167,7 @@ struct TrustTests {
         }
     }
 
-    @Test("certificates read anew serve later connections, bad ones leave the old in use")
+    @Test("reloaded certificates apply to later connections, and invalid ones leave the old ones in use")
     func reload() async throws {
         let directory = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
         try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)

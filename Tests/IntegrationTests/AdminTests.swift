@@ -74,7 +74,7 @@ struct AdminTests {
         }
     }
 
-    @Test("wrong input is refused with a fitting status and a word about it, and nothing is done")
+    @Test("invalid input is refused with a suitable status and message, and changes nothing")
     func wrong() async throws {
         let cases: [(HTTPMethod, String, String?, Int, String)] = [
             (.GET, "/nowhere", nil, 404, "no such path"), (.PUT, "/v1/nodes", "", 405, "GET"),
@@ -118,7 +118,7 @@ struct AdminTests {
     }
 
     @Test(
-        "an address that cannot be asked is refused with a word about what is missing",
+        "an unusable address is refused with a message that says what is missing",
         arguments: [
             ("https://127.0.0.1:1", "--via"), ("https://a:1", "/nowhere/ca.pem"), ("ftp://a", "https://host:port"),
             ("http://127.0.0.1:99999", "host:port"),
@@ -168,7 +168,7 @@ struct AdminTests {
         }
     }
 
-    @Test("the token that only reads shows everything and changes nothing")
+    @Test("the read-only token shows everything and changes nothing")
     func reading() async throws {
         try await asking(.read) { client in
             for path in ["/v1/nodes", "/v1/processes", "/metrics"] {
@@ -216,7 +216,7 @@ struct AdminTests {
         }
     }
 
-    @Test("silent clients make room for a probe")
+    @Test("idle clients are evicted to make room for a probe")
     func silent() async throws {
         try await asking { client in
             var channels: [any Channel] = []

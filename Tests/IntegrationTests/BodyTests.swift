@@ -10,7 +10,7 @@ struct BodyTests {
     private static let program = Program.folder.appending(path: "body-program")
 
     @Test(
-        "SIGTERM and control-C end it in good order: exit code 0, and no warning",
+        "SIGTERM and control-C shut the program down gracefully, with exit code 0 and no warning",
         arguments: [SIGTERM, SIGINT], ["sleeps", "calls"])
     func signals(signal: Int32, role: String) async throws {
         let end = try await run(role, signal)
@@ -19,7 +19,7 @@ struct BodyTests {
         #expect(!end.output.contains("warning") && !end.output.contains("error"), "\(end.output)")
     }
 
-    @Test("what its body throws by itself comes out", arguments: [("throws", nil), ("fails late", SIGTERM)])
+    @Test("an error that the body throws is propagated", arguments: [("throws", nil), ("fails late", SIGTERM)])
     func errors(role: String, signal: Int32?) async throws {
         let end = try await run(role, signal)
         #expect(end.status != 0 && end.output.contains("Mishap"), "\(end.output)")

@@ -49,7 +49,7 @@ struct CertificatesTests {
         }
     }
 
-    @Test("nothing is overwritten, and an authority that is not whole signs nothing; the reason is told")
+    @Test("nothing is overwritten, an incomplete authority signs nothing, and the reason is reported")
     func refusals() throws {
         defer { remove() }
         try folder.make(["a"])

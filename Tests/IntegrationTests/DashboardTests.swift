@@ -18,7 +18,7 @@ import Testing
 struct DashboardTests {
     private static let folder = "Sources/HubAdmin/Dashboard"
 
-    @Test("a node serves the page to everybody, and its numbers to who knows the token")
+    @Test("the page is public, but its data requires the token")
     func served() async throws {
         let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
         defer { try? FileManager.default.removeItem(atPath: directory.path) }

@@ -39,7 +39,7 @@ struct TallyTests {
     private let layout = TallyLayout(members: 2, clients: 2)
     private let failure = Tally.Failure(HubError(.connectionLost, "", outcome: .unknown))
 
-    @Test("the rows of all clients are summed, and no two cells are one")
+    @Test("the rows of all clients are summed, and no two cells overlap")
     func sums() {
         var cells = Array(repeating: Int64(0), count: layout.bytes / 8)
         cells[TallyLayout.share] = 1_000
@@ -85,20 +85,20 @@ struct AuditTests {
 
     private func count(_ sum: Int) -> Counter.Count { Counter.Count(sum: sum, since: .none) }
 
-    @Test("counts between what was acknowledged and that plus what is unknown add up")
+    @Test("a count may exceed the acknowledged updates by at most those with an unknown outcome")
     func agrees() {
         let audit = Audit(plan, updates, [[0: count(6), 2: count(9)], [1: count(7)]])
         #expect(audit.lost == 0 && audit.faults.isEmpty)
     }
 
-    @Test("a lost or a doubled update is told with the id", arguments: [(4, Int64(2)), (10, 0)])
+    @Test("a lost or duplicated update is reported with the id", arguments: [(4, Int64(2)), (10, 0)])
     func differs(sum: Int, lost: Int64) {
         let audit = Audit(plan, updates, [[0: count(6), 1: count(sum), 2: count(6)]])
         #expect(audit.lost == lost)
         #expect(audit.faults.count == 1 && audit.faults[0].contains("counter-1 counted \(sum)"))
     }
 
-    @Test("a process that runs nowhere or twice is told with the id, and what only it held is lost")
+    @Test("a missing or duplicated process is reported with the id, and updates only it held count as lost")
     func miscounted() {
         let audit = Audit(plan, updates, [[0: count(6), 1: count(6)], [1: count(6)]])
         #expect(audit.faults == ["counter-1 runs on 2 nodes", "counter-2 runs on 0 nodes"])
@@ -156,7 +156,7 @@ struct DemoTextTests {
         #expect(table(coloured: true).lines[2].contains("\u{1B}"))
     }
 
-    @Test("what the kill cost is no fault; a call that failed in join and leave is one, and is told by its error")
+    @Test("calls may fail during the kill, but failures during join and leave are reported as faults")
     func report() {
         let plan = DemoPlan(processes: 3, clients: 1)
         let zero = Counter.Count(sum: 0, since: .none)
@@ -184,7 +184,7 @@ struct DemoTextTests {
 
 @Suite("JSONLine")
 struct JSONLineTests {
-    @Test("facts and news survive their line")
+    @Test("facts and news round-trip through a JSON line")
     func roundTrip() throws {
         let epoch = Epoch(Stamp(time: .max, incarnation: Incarnation(rawValue: 7)))
         for fact in [DemoFact.start, .begin, .finish, .audit, .settle(["x"])] {

@@ -59,7 +59,7 @@ struct DeploymentTests {
         #expect(values("minReadySeconds").first.flatMap { Int($0) } ?? 0 >= 30)
     }
 
-    @Test("the tokens lie where the image's user looks for it")
+    @Test("the tokens are mounted where the image's user looks for them")
     func user() throws {
         let user = try #require(values("runAsUser").first)
         #expect(image.contains("\nUSER \(user):\(user)\n"))

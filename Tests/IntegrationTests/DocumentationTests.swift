@@ -223,7 +223,7 @@ struct DocumentationTests {
     /// The manifest of a package.
     private static var manifest: Regex<Substring> { #/```swift\n// swift-tools-version(?:.|\n)*?```/# }
 
-    @Test("the manifest of the first guide is that of an example, but for names and places")
+    @Test("the first guide's manifest matches an example's, except for names and paths")
     func firstManifest() throws {
         let guide = try Repository.text(of: "\(catalog)/GettingStarted.md")
         let found = try #require(guide.firstMatch(of: Self.manifest)).output.split(separator: "\n")

@@ -14,7 +14,7 @@ struct FloodTests {
     /// The time for handshakes, and a moment.
     private static let freedIn: Duration = Strict.limit(.seconds(6), otherwise: .seconds(60))
 
-    @Test("3 000 connections at once leave a node up, within 16 MiB, and their places are free in 6 s")
+    @Test("a node survives 3 000 connections at once within 16 MiB, and frees their slots in 6 s")
     func connections() async throws {
         let town = Town()
         let a = try RunningNode("a", in: town)

@@ -7,9 +7,7 @@ import Testing
 /// Programs that hand numbers over to each other while they are replaced and killed.
 @Suite("Programs that hand over", .live)
 struct HandoffProgramTests {
-    @Test(
-        "numbers go through a rolling restart with kills: each is completed once, and only a death has one merged again"
-    )
+    @Test("in a rolling restart with kills each number is completed once, and merged again only after a kill")
     func rollingRestart() async throws {
         let count = Thorough.extent(1_000, otherwise: 30)
         let cast = Cast()

@@ -50,7 +50,7 @@ struct MeshTests {
         return ids
     }
 
-    @Test("four nodes with one seed work as one cluster, and do when the seed is killed")
+    @Test("four nodes with one seed work as one cluster, even after the seed is killed")
     func seedKilled() async throws {
         let town = Town()
         let seed = try RunningNode(

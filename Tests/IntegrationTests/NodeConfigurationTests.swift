@@ -16,7 +16,7 @@ struct NodeConfigurationTests {
         try configuration.node { _ in SwiftLogNoOpLogHandler() }
     }
 
-    @Test("a file says what flags say")
+    @Test("a file and flags give the same configuration")
     func file() throws {
         let read = try parse(
             """
@@ -40,7 +40,7 @@ struct NodeConfigurationTests {
     }
 
     @Test(
-        "what means nothing is refused, and the fault names it",
+        "an invalid setting is refused and named in the error",
         arguments: [
             ("", "empty"), ("\n \r\n", "empty"), ("[]", "expected a JSON object"), ("\u{0}\u{1}", "line 1"),
             ("{\"name\": \"a\",\n \"zone\"\n", "line 2: unexpected end of file"),
@@ -57,7 +57,7 @@ struct NodeConfigurationTests {
         }
     }
 
-    @Test("an address of IPv6 stands in brackets")
+    @Test("an IPv6 address is written in brackets")
     func brackets() throws {
         _ = try node(NodeConfiguration(name: "a", listen: "[::1]:0"))
         #expect(throws: NodeConfiguration.Fault.self) { try node(NodeConfiguration(name: "a", listen: "::1")) }
@@ -89,7 +89,7 @@ struct SurveyTests {
         #expect(survey.rows.map(\.seenBy) == [["a", "b"], ["a", "b"]])
     }
 
-    @Test("who differs is named, and who does not serve")
+    @Test("nodes that disagree or are not serving are named")
     func differing() {
         let survey = Survey(
             of: "c",
@@ -104,7 +104,7 @@ struct SurveyTests {
         #expect(lines.contains("no agreed view") && lines.contains("  c: c (1)") && lines.contains("  d is joining"))
     }
 
-    @Test("the word of a process that is stopped or gone does not count; what the others say of it does")
+    @Test("a paused or exited process is described by its peers' reports, not its own")
     func silent() {
         let known = [("b", "suspected"), ("c", "dead")]
         let survey = Survey(
@@ -118,7 +118,7 @@ struct SurveyTests {
         #expect(survey.rows[2].process == nil && survey.rows[1].process == 1)
     }
 
-    @Test("a successor speaks for the name of a dead process; a file alone says that its process is gone")
+    @Test("a successor replaces a dead process of its name, and a leftover file is shown as gone")
     func successor() {
         let survey = Survey(of: "c", [voice("a", sees: ["a"], .gone, process: 1), voice("a", sees: ["a"], process: 2)])
         #expect(survey.rows.map(\.process) == [2] && survey.isAgreed)
@@ -126,7 +126,7 @@ struct SurveyTests {
         #expect(left.rows.map(\.state) == ["gone"] && !left.isAgreed)
     }
     @Test(
-        "what a name holds does not reach the terminal unescaped (S17)",
+        "names are escaped before they reach the terminal (S17)",
         arguments: [["a", "x\u{202E}y"], ["z\u{2028}"]])
     func printable(names: [String]) {
         for view in [names, ["other"]] {

@@ -48,7 +48,7 @@ struct NodesTests {
     }
 
     @Test(
-        "of three processes, two that are killed and started again together are back within moments",
+        "two of three processes that are killed and restarted together rejoin quickly",
         arguments: [true, false])
     func twoRestarted(atTheirAddresses isSame: Bool) async throws {
         let town = Town()
@@ -71,9 +71,7 @@ struct NodesTests {
         withExtendedLifetime(nodes) {}
     }
 
-    @Test(
-        "S15: a process that stands still is suspected, then dead, and comes back under a new incarnation, accusing nobody"
-    )
+    @Test("S15: a paused process is suspected, declared dead and rejoins as a new incarnation, suspecting no peer")
     func pause() async throws {
         let town = Town()
         let nodes = try await three(in: town)
@@ -107,7 +105,7 @@ struct NodesTests {
         #expect(!log.contains(" is dead"), "\(log)")
     }
 
-    @Test("a node that is killed and started again and again is there once in the end")
+    @Test("a node that is repeatedly killed and restarted ends up as exactly one member")
     func restartStorm() async throws {
         let town = Town()
         let nodes = try await three(in: town)
@@ -125,7 +123,7 @@ struct NodesTests {
         withExtendedLifetime(nodes) {}
     }
 
-    @Test("S14: of two nodes with one name one stays, the other ends with the code for it")
+    @Test("S14: of two nodes with the same name one stays, and the other exits with the matching code")
     func oneName() async throws {
         let town = Town()
         let nodes = try await three(in: town)
@@ -176,7 +174,7 @@ struct NodesTests {
     }
 
     @Test(
-        "what cannot be is refused before anything starts, with the code and a word about it",
+        "invalid settings are refused before anything starts, with an exit code and a message",
         arguments: [
             ([], "needs a name", Int32(64)), (["--name", "a", "--listen", "nowhere"], "listen", 64),
             (["--name", "a", "--seed", "nowhere"], "nowhere", 64), (["--name", "a", "--seed", "a:0"], "a:0", 64),
@@ -194,7 +192,7 @@ struct NodesTests {
         #expect(end.output.contains(word), "\(end.output)")
     }
 
-    @Test("an address that is taken has a code of its own")
+    @Test("an address in use has its own exit code")
     func addressTaken() async throws {
         let town = Town()
         let node = try RunningNode("a", in: town)

@@ -15,7 +15,7 @@ struct PeerDeathTests {
     /// The deadline of 5 s and the second that is promised.
     private static let latest: Duration = Strict.limit(.seconds(6), otherwise: .seconds(30))
 
-    @Test("kill -9 in the middle of 1 000 calls: each ends by its deadline and says what is known")
+    @Test("after kill -9 during 1 000 calls, each call ends by its deadline with an accurate outcome")
     func killed() async throws {
         let peer = try await RunningPeer()
         defer { peer.end(SIGKILL) }
@@ -31,7 +31,7 @@ struct PeerDeathTests {
         }
     }
 
-    @Test("a peer that stands still for longer than the deadline: each call ends in time, and the numbers add up")
+    @Test("when a peer is paused beyond the deadline, each call ends in time and the counts add up")
     func stopped() async throws {
         let peer = try await RunningPeer()
         defer { peer.end(SIGKILL) }

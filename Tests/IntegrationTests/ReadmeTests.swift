@@ -41,7 +41,7 @@ enum Readme {
 @Suite("README", .live)
 struct ReadmeTests {
     @Test(
-        "its program runs, on the very ports that it names, and another node joins it",
+        "the README's program runs on the ports that it names, and another node joins it",
         .enabled(if: Strict.isOn, "a node of the README may be running on this machine"), .timeLimit(.minutes(1)))
     func program() async throws {
         let program = Task { try await Readme.program() }

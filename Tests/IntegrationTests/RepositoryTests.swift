@@ -22,7 +22,7 @@ struct RepositoryTests {
         }
     }
 
-    @Test("nothing is left to be done later in the sources")
+    @Test("the sources contain no to-do markers")
     func noLeftovers() throws {
         let words = ["TO" + "DO", "FIX" + "ME", "XX" + "X:"]
         for file in Repository.swiftFiles(in: Repository.folders) {
@@ -31,7 +31,7 @@ struct RepositoryTests {
         }
     }
 
-    @Test("what the compiler cannot check has a comment beside it that says why it is safe")
+    @Test("each unchecked construct has a comment that says why it is safe")
     func unchecked() throws {
         let words = ["@unchecked Sendable", "nonisolated(unsafe)", "try" + "! "]
         for file in Repository.swiftFiles(in: ["Sources"]) {
@@ -115,7 +115,7 @@ struct RepositoryTests {
     }
 
     @Test(
-        "the packages beside this one link its sources in and have no copies of them",
+        "sibling packages use symbolic links to the sources, not copies",
         arguments: [
             "Benchmarks/Sources/CSwiftRuntime", "Benchmarks/Sources/HubCore", "Benchmarks/Sources/HubTransport",
             "Benchmarks/Sources/HubStores",
@@ -164,7 +164,7 @@ struct RepositoryTests {
         #expect("importDistributedimportProcessHub\(compiled.joined().filter { !$0.isWhitespace })" == code)
     }
 
-    @Test("no document is longer than people read", arguments: [("README.md", 120), ("ARCHITECTURE.md", 100)])
+    @Test("documents stay within their line limits", arguments: [("README.md", 120), ("ARCHITECTURE.md", 100)])
     func length(document: String, lines: Int) throws {
         #expect(try Repository.text(of: document).count { $0 == "\n" } <= lines)
     }

@@ -20,7 +20,7 @@ struct StormTests {
         return book
     }
 
-    @Test("what a caller was told must be so on every node")
+    @Test("a result reported to a caller must hold on every node")
     func told() {
         let book = book(.done(holders: 3), .notDone, .unknown)
         let good = Self.survey(["w-0"], knows: ["w-0": "a"])
@@ -37,7 +37,7 @@ struct StormTests {
         #expect(book.faults(in: ["a": unheard]).count == 1)
     }
 
-    @Test("a stop that was refused leaves the child running, one of which nobody learned leaves it open")
+    @Test("a refused stop leaves the child running, and an unanswered stop leaves its fate unknown")
     func stops() {
         var book = book(.done(holders: 3), .done(holders: 3), .done(holders: 3))
         book.stop(["w-0", "w-1", "w-2"])
@@ -47,7 +47,7 @@ struct StormTests {
         #expect(book.fates == ["w-0": .runs, "w-1": .isGone, "w-2": .unknown])
     }
 
-    @Test("what no more nodes held than were killed together may be forgotten, until all know the same")
+    @Test("until all nodes agree, an entry may be lost if as many nodes are killed as held it")
     func holders() {
         var book = book(.done(holders: 2), .done(holders: 3))
         book.kill(2)

@@ -58,7 +58,7 @@ struct TracingContextTests {
         #expect(try await process.lastNoted() == headers)
     }
 
-    @Test("each call and cast runs in its caller's tracing context, on any node; too long a header stays behind")
+    @Test("each call and cast runs in its caller's tracing context on any node; oversized headers are dropped")
     func crosses() async throws {
         InstrumentationSystem.bootstrap(HeaderInstrument())
         let a = Node(name: "a", cluster: "tracing")

@@ -34,9 +34,9 @@ private func doubtfulCall(idempotent: Bool = false) -> OutgoingCall {
     return call
 }
 
-@Suite("OutgoingCall: beginning")
+@Suite("OutgoingCall: starting")
 struct OutgoingCallBeginTests {
-    @Test("a call goes where the registry says, as a first")
+    @Test("a call is sent to the registry's route as a first attempt")
     func route() {
         var call = sentCall()
         #expect(call.sentTo == "A")
@@ -46,13 +46,13 @@ struct OutgoingCallBeginTests {
         #expect(call.wakeAt == .distantFuture)
     }
 
-    @Test("without a wish it fails at once, and was not executed")
+    @Test("a call to a child that is not desired fails at once as not executed")
     func unknownProcess() {
         var call = OutgoingCall(request: request(1), deadline: deadline)
         #expect(call.begin(.unknownProcess, at: .zero) == fail(.unknownProcess, .notExecuted))
     }
 
-    @Test("without a host it waits for one until its deadline")
+    @Test("a call without a host waits for one until its deadline")
     func noHost() {
         var call = OutgoingCall(request: request(1), deadline: deadline)
         #expect(call.begin(.noHost, at: .zero) == .waitForRoute(above: .none))
@@ -64,14 +64,14 @@ struct OutgoingCallBeginTests {
         #expect(call.routeChanged(.route(at("A", 1)), at: deadline) == .none)
     }
 
-    @Test("it ends when the wish goes while it waits")
+    @Test("a waiting call fails when its child is no longer desired")
     func stoppedWhileWaiting() {
         var call = OutgoingCall(request: request(1), deadline: deadline)
         _ = call.begin(.noHost, at: .zero)
         #expect(call.routeChanged(.unknownProcess, at: .zero) == fail(.unknownProcess, .notExecuted))
     }
 
-    @Test("a route below what this node has seen is not taken")
+    @Test("a route with a lower epoch than this node has seen is ignored")
     func neverBack() {
         var call = OutgoingCall(request: request(1), deadline: deadline, seen: epoch(5))
         #expect(call.begin(.route(at("A", 4)), at: .zero) == .waitForRoute(above: .none))
@@ -88,7 +88,7 @@ struct OutgoingCallBeginTests {
 
 @Suite("OutgoingCall: sending")
 struct OutgoingCallSendingTests {
-    @Test("what was never written was not executed: it waits for a link and goes as a first")
+    @Test("a call that was never written waits for a link and still counts as a first attempt")
     func noLink() {
         var call = sentCall()
         #expect(call.notSent(.noLink, sending: 1) == .waitForLink("A"))
@@ -99,7 +99,7 @@ struct OutgoingCallSendingTests {
     }
 
     @Test(
-        "a sending that finds no room says nothing about an earlier one",
+        "an attempt that cannot be queued leaves an earlier unknown outcome unknown",
         arguments: [
             (.overloaded, .overloaded), (.tooLarge, .tooLarge),
         ] as [(NotSent, HubError.Code)])
@@ -117,7 +117,7 @@ struct OutgoingCallSendingTests {
         #expect(call.routeChanged(.noHost, at: .zero) == .none)
     }
 
-    @Test("while it waits for a link, a higher route is taken instead, a lower one is not")
+    @Test("a call that waits for a link switches only to a route with a higher epoch")
     func otherRoute() {
         var call = sentCall()
         _ = call.notSent(.noLink, sending: 1)
@@ -125,7 +125,7 @@ struct OutgoingCallSendingTests {
         #expect(call.routeChanged(.route(at("B", 2)), at: .zero) == first("B", 2, 2))
     }
 
-    @Test("a lost connection leaves doubt: it goes again, naming the epoch of the first doubtful sending for ever")
+    @Test("a call is resent after a lost connection, always with the epoch of its first unanswered attempt")
     func lost() {
         var call = doubtfulCall()
         #expect(call.routeChanged(.route(at("B", 2)), at: seconds(1)) == .none)
@@ -136,14 +136,14 @@ struct OutgoingCallSendingTests {
         #expect(call.refused(.redirect(at("C", 3)), sending: 5, at: seconds(2)) == again("C", 1, 3, 6))
     }
 
-    @Test("doubt begins with the first sending that was not answered, not with those that were")
+    @Test("only an unanswered attempt makes the outcome unknown")
     func doubtBegins() {
         var call = sentCall()
         #expect(call.refused(.redirect(at("B", 2)), sending: 1, at: .zero) == first("B", 2, 2))
         #expect(call.connectionLost(sending: 2, at: .zero) == again("B", 2, 2, 3))
     }
 
-    @Test("an again goes out at most one call deadline after the first doubtful sending")
+    @Test("a retry is sent at most one call deadline after the first unanswered attempt")
     func againTime() {
         var call = doubtfulCall()
         _ = call.notSent(.noLink, sending: 2)
@@ -157,7 +157,7 @@ struct OutgoingCallSendingTests {
         #expect(waiting.timePassed(at: waiting.wakeAt) == fail(.connectionLost, .unknown))
     }
 
-    @Test("what an older sending or its connection says is recognised")
+    @Test("events from an older attempt or its connection are recognised as old")
     func oldAnswers() {
         var call = doubtfulCall()
         let before = call
@@ -169,7 +169,7 @@ struct OutgoingCallSendingTests {
         #expect(call.replied(epoch(1), sending: 1, at: .zero) == .deliver)
     }
 
-    @Test("a reply of a lower epoch than was seen is ignored, and the request goes again to the higher one")
+    @Test("a reply from a stale epoch is ignored, and the request is resent to the higher epoch")
     func lowReply() {
         var call = sentCall()
         _ = call.routeChanged(.route(at("B", 2)), at: .zero)
@@ -181,7 +181,7 @@ struct OutgoingCallSendingTests {
 @Suite("OutgoingCall: refusals")
 struct OutgoingCallRefusalTests {
     @Test(
-        "what a refusal says about a first and about an again",
+        "each refusal gives the right result for a first attempt and for a retry",
         arguments: [
             (.overloaded, fail(.overloaded, .notExecuted), fail(.overloaded, .unknown)),
             (.stopped, fail(.processStopped, .notExecuted), fail(.processStopped, .unknown)),
@@ -202,7 +202,7 @@ struct OutgoingCallRefusalTests {
     }
 
     @Test(
-        "an error that came as an answer keeps its outcome, unless an earlier sending is in doubt",
+        "an error reply keeps its outcome, unless an earlier attempt may have been executed",
         arguments: [
             (.executed, .deliver, .deliver),
             (.unknown, .deliverFailure(.unknown), .deliverFailure(.unknown)),
@@ -215,7 +215,7 @@ struct OutgoingCallRefusalTests {
         #expect(doubtful.failed(outcome, epoch: epoch(1), sending: 2, at: .zero) == ofAgain)
     }
 
-    @Test("not here: it waits for an entry above the one it tried, or goes there at once if there is one")
+    @Test("after notHere a call takes a route with a higher epoch, waiting for one if necessary")
     func notHere() {
         var call = sentCall()
         var informed = call
@@ -226,7 +226,7 @@ struct OutgoingCallRefusalTests {
         #expect(informed.refused(.notHere, sending: 1, at: .zero) == first("B", 2, 2))
     }
 
-    @Test("who comes before the new activation goes there again as soon as it is said to run, and only once")
+    @Test("a call that arrives before the new instance runs is resent once, as soon as it runs")
     func early() {
         for refusal in [Refusal.notHere, .redirect(at("A", 1))] {
             var call = sentCall()
@@ -242,7 +242,7 @@ struct OutgoingCallRefusalTests {
         }
     }
 
-    @Test("a redirect outranks a lower entry of the registry, a higher entry outranks the redirect")
+    @Test("between a redirect and a registry entry, the higher epoch wins")
     func hints() {
         var call = sentCall()
         _ = call.routeChanged(.route(at("C", 2)), at: .zero)
@@ -252,14 +252,14 @@ struct OutgoingCallRefusalTests {
         #expect(call.refused(.redirect(at("B", 5)), sending: 3, at: .zero) == first("C", 6, 4))
     }
 
-    @Test("a redirect below what was seen is not followed")
+    @Test("a redirect to a stale epoch is not followed")
     func redirectBack() {
         var call = OutgoingCall(request: request(1), deadline: deadline)
         _ = call.begin(.route(at("A", 5)), at: .zero)
         #expect(call.refused(.redirect(at("B", 4)), sending: 1, at: .zero) == .waitForRoute(above: epoch(5)))
     }
 
-    @Test("two nodes that redirect to each other are left after three redirects, until the registry knows more")
+    @Test("a call leaves a redirect loop after three redirects and waits for a newer route")
     func redirectLoop() {
         var call = sentCall()
         #expect(call.refused(.redirect(at("B", 1)), sending: 1, at: .zero) == first("B", 1, 2))
@@ -272,7 +272,7 @@ struct OutgoingCallRefusalTests {
     }
 }
 
-@Suite("OutgoingCall: ends")
+@Suite("OutgoingCall: completion")
 struct OutgoingCallEndTests {
     @Test("a cancelled call that was never sent was not executed")
     func cancelledEarly() {
@@ -282,21 +282,21 @@ struct OutgoingCallEndTests {
         #expect(call.cancelled() == .none)
     }
 
-    @Test("one that was sent may have been executed, and its node is told to cancel")
+    @Test("a call cancelled after it was sent has an unknown outcome, and its host is told to cancel")
     func cancelledLate() {
         var call = sentCall()
         #expect(call.cancelled() == fail(.cancelled, .unknown, cancel: "A"))
         #expect(call.replied(epoch(1), sending: 1, at: .zero) == .none)
     }
 
-    @Test("one that waits after a doubtful sending may have been executed")
+    @Test("a call that waits after an unanswered attempt may have been executed")
     func cancelledInDoubt() {
         var call = doubtfulCall()
         _ = call.notSent(.noLink, sending: 2)
         #expect(call.cancelled() == fail(.cancelled, .unknown))
     }
 
-    @Test("a sending gets a moment beyond the deadline, in which its host can say that it was not executed")
+    @Test("the host gets a grace period after the deadline to report that a call was not executed")
     func grace() {
         var call = sentCall()
         #expect(call.wakeAt == deadline.advanced(by: Limits.answerGrace))
@@ -308,7 +308,7 @@ struct OutgoingCallEndTests {
         #expect(call.timePassed(at: call.wakeAt) == fail(.deadlineExceeded, .unknown, cancel: "A"))
     }
 
-    @Test("nothing happens any more once it ended")
+    @Test("a finished call ignores further events")
     func ended() {
         var call = sentCall()
         _ = call.replied(epoch(1), sending: 1, at: .zero)
@@ -322,9 +322,11 @@ struct OutgoingCallEndTests {
     }
 }
 
-@Suite("OutgoingCall: methods that may be executed twice")
+@Suite("OutgoingCall: idempotent methods")
 struct OutgoingCallRepeatTests {
-    @Test("a doubtful end becomes a new request, sent as a first", arguments: [Refusal.expired, .unknown, .replyGone])
+    @Test(
+        "an unknown outcome causes a new request, sent as a first attempt",
+        arguments: [Refusal.expired, .unknown, .replyGone])
     func repeats(refusal: Refusal) {
         var call = doubtfulCall(idempotent: true)
         #expect(call.refused(refusal, sending: 2, at: seconds(1)) == .repeatRequest)
@@ -333,7 +335,7 @@ struct OutgoingCallRepeatTests {
         #expect(call.request == request(2))
     }
 
-    @Test("after a repetition nobody says not executed any more")
+    @Test("a repeated call is never reported as not executed")
     func outcome() {
         var call = doubtfulCall(idempotent: true)
         _ = call.refused(.expired, sending: 2, at: .zero)
@@ -341,7 +343,7 @@ struct OutgoingCallRepeatTests {
         #expect(call.refused(.overloaded, sending: 3, at: .zero) == fail(.overloaded, .unknown))
     }
 
-    @Test("when the time for an again is over, a new request waits where the old one did")
+    @Test("when the retry window closes, a new request waits for the same route as the old one")
     func afterTime() {
         var call = doubtfulCall(idempotent: true)
         #expect(call.refused(.notHere, sending: 2, at: seconds(2)) == .waitForRoute(above: epoch(1)))
@@ -351,7 +353,7 @@ struct OutgoingCallRepeatTests {
         #expect(call.routeChanged(.route(at("B", 2)), at: seconds(6)) == first("B", 2, 3))
     }
 
-    @Test("it is repeated a few times, and not beyond the deadline")
+    @Test("a call is repeated a limited number of times, and never after its deadline")
     func bounded() {
         var call = sentCall(idempotent: true)
         for count in 1...UInt64(Limits.repeatedRequests) {

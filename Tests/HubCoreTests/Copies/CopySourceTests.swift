@@ -7,7 +7,7 @@ import Testing
 struct CopySourceTests {
     private var now = Instant.zero
 
-    @Test("an answer may leave once every node that is to have a copy has the state")
+    @Test("a reply is released once every replica has the state")
     func holds() {
         var source = CopySource(every: .zero, version: 0)
         source.choose(["b", "c"], present: ["b", "c"])
@@ -30,7 +30,7 @@ struct CopySourceTests {
         #expect(source.isHeld(1))
     }
 
-    @Test("answers wait for a silent holder while it is awaited, and what waits counts for nothing in a conflict")
+    @Test("replies wait for an awaited silent replica, and their state counts as unconfirmed")
     func silentHolder() {
         var source = CopySource(every: .zero, version: 4)
         source.choose(["b"], present: ["b", "c"])
@@ -46,7 +46,7 @@ struct CopySourceTests {
         #expect(source.isHeld(5) && source.confirmed == 5)
     }
 
-    @Test("the holder of an earlier host gets nothing, and is dismissed once the new one has the state")
+    @Test("a previous host's replica gets no updates and is dismissed once the new one has the state")
     func inherited() {
         var source = CopySource(every: .zero, version: 0)
         source.choose(["b"], present: ["b", "c"])
@@ -58,7 +58,7 @@ struct CopySourceTests {
         #expect(source.next(at: now).dismissed == ["c"])
     }
 
-    @Test("who is slow gets the newest next, and not all in between")
+    @Test("a slow replica gets the newest state and skips those in between")
     func newest() {
         var source = CopySource(every: .zero, version: 0)
         source.choose(["b"], present: ["b"])
@@ -74,7 +74,7 @@ struct CopySourceTests {
         #expect(source.isHeld(4))
     }
 
-    @Test("states are taken no more often than the interval, and again after it if something changed")
+    @Test("a snapshot is taken at most once per interval, and only if the state changed")
     func pace() {
         var source = CopySource(every: .milliseconds(100), version: 0)
         source.choose(["b"], present: ["b"])
@@ -90,7 +90,7 @@ struct CopySourceTests {
         #expect(source.next(isRestless: true, at: later.advanced(by: .seconds(1))).takes)
     }
 
-    @Test("a copy goes only once the one in its place is there, and a lost node is waited for no longer")
+    @Test("a copy is dropped only once its replacement exists, and a lost node is not awaited")
     func changes() {
         var source = CopySource(every: .zero, version: 3)
         source.choose(["b"], present: ["b", "c"])
@@ -116,7 +116,7 @@ struct CopySearchTests {
             state: HandedState(bytes: [], gate: GateCopy(epoch: epoch, version: number, since: epoch)), number: number)
     }
 
-    @Test("of all copies the one of the latest activation counts, then the last that it gave")
+    @Test("the newest copy from the latest activation wins")
     func best() {
         let start = Stamp(time: 4, incarnation: Incarnation(rawValue: 1))
         var search = CopySearch(asking: ["b", "c", "d", "e"], since: start)
@@ -128,7 +128,7 @@ struct CopySearchTests {
         #expect(search.isOver && !search.isComplete)
     }
 
-    @Test("a copy of before the child was stopped and started again counts for nothing")
+    @Test("a copy from before the child was stopped and started again is ignored")
     func earlierLife() {
         var search = CopySearch(asking: ["b"], since: Stamp(time: 7, incarnation: Incarnation(rawValue: 1)))
         search.heard(copy(6, 2), from: "b")

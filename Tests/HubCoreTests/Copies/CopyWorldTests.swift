@@ -154,7 +154,7 @@ private struct CopyWorld {
 struct CopyWorldTests {
     private static let seeds = Thorough.extent(0..<2_000, otherwise: 0..<15) as Range<UInt64>
 
-    @Test("what was answered survives the death of its node (S4)")
+    @Test("acknowledged updates survive the loss of their node (S4)")
     func keeps() {
         for seed in Self.seeds {
             var world = CopyWorld(seed: seed, .none)

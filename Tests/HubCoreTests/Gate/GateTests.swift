@@ -42,7 +42,7 @@ extension Ended {
 
 @Suite("Gate: turns")
 struct GateTurnTests {
-    @Test("a call from this node runs at once and nobody follows it")
+    @Test("a local call runs at once, with no call queued behind it")
     func localCall() {
         var gate = Gate(epoch: epoch(1))
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
@@ -52,7 +52,7 @@ struct GateTurnTests {
         #expect(gate.isQuiet)
     }
 
-    @Test("one turn at a time: the others run in the order they came, from wherever")
+    @Test("turns run one at a time in arrival order, whether local or remote")
     func oneAtATime() {
         var gate = Gate(epoch: epoch(1))
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
@@ -76,7 +76,7 @@ struct GateTurnTests {
         #expect(gate.local(2) == .run)
     }
 
-    @Test("a concurrent kind runs its calls beside each other")
+    @Test("a concurrent kind runs its calls concurrently")
     func concurrent() {
         var gate = Gate(epoch: epoch(1), concurrent: true)
         #expect(gate.admitLocal(turn: turn(1), chain: []) == .run)
@@ -98,7 +98,7 @@ struct GateTurnTests {
         #expect(gate == Gate(epoch: epoch(1)))
     }
 
-    @Test("a full mailbox and a full park refuse, for a concurrent kind its running turns count")
+    @Test("calls are refused when the mailbox or park is full; a concurrent kind counts running turns too")
     func bounds() {
         let limits = GateLimits(mailbox: 2, parked: 1)
         var gate = Gate(epoch: epoch(1), limits: limits)
@@ -121,7 +121,7 @@ struct GateTurnTests {
         #expect(gate.admitLocal(turn: turn(1), chain: [], hint: epoch(1)) == .run)
     }
 
-    @Test("a call whose deadline has passed is not taken in, one that was executed is answered all the same")
+    @Test("an expired call is refused, but one that was already executed still gets its reply")
     func lateArrival() {
         var gate = Gate(epoch: epoch(1))
         #expect(gate.wire(1, request(1), deadline: .zero) == .refuse(.deadlinePassed))
@@ -132,7 +132,7 @@ struct GateTurnTests {
 
 @Suite("Gate: call chains")
 struct GateChainTests {
-    @Test("a call of a running turn's chain passes the gate, any other waits")
+    @Test("a call in the running turn's call chain passes the gate, and other calls wait")
     func passesGate() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -142,7 +142,7 @@ struct GateChainTests {
         #expect(gate.runningTurns == [turn(1), turn(2), turn(4)])
     }
 
-    @Test("it passes the seal too, and the seal is complete when all of them have ended")
+    @Test("a call chain passes a seal, which completes when all turns of the chain have ended")
     func passesSeal() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -155,7 +155,7 @@ struct GateChainTests {
         #expect(gate.admitLocal(turn: turn(4), chain: [turn(1)]) == .wait)
     }
 
-    @Test("a turn that ended gives no pass any more")
+    @Test("the call chain of a finished turn no longer passes the gate")
     func ended() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -197,7 +197,7 @@ struct GatePhaseTests {
         #expect(gate.isOpen)
     }
 
-    @Test("without quorum it refuses who waits and who comes, answers what was executed, and lets turns end")
+    @Test("without quorum the gate refuses waiting and new calls, serves cached replies and lets turns finish")
     func suspend() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
@@ -215,7 +215,7 @@ struct GatePhaseTests {
         #expect(gate.local(8) == .run)
     }
 
-    @Test("after a redirect nobody is left in the park and everybody is sent on, whatever the sending")
+    @Test("a redirect applies to all parked and later calls, first attempts and retries alike")
     func redirect() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
@@ -246,7 +246,7 @@ struct GatePhaseTests {
         #expect(gate.redirect(to: elsewhere) == [])
     }
 
-    @Test("a stop refuses what waits, names what runs, and lets it end")
+    @Test("a stop refuses waiting calls, lists the running turns and lets them finish")
     func stop() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
@@ -270,7 +270,7 @@ struct GatePhaseTests {
         #expect(gate.admitLocal(turn: turn(2), chain: [turn(1)]) == .refuse(.stopped))
     }
 
-    @Test("a higher epoch is taken in place, with the old line or a new one; a lower one is ignored")
+    @Test("a gate adopts a higher epoch, with or without its history, and ignores a lower one")
     func takesEpoch() {
         var gate = Gate(epoch: epoch(2))
         gate.take(epoch(1), as: .newLine)
@@ -297,7 +297,7 @@ struct GateWithdrawalTests {
         #expect(gate.wire(5, request(1)) == .waiting)
     }
 
-    @Test("one that was answered already is not withdrawn again")
+    @Test("an answered call cannot be withdrawn")
     func gone() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
@@ -306,7 +306,7 @@ struct GateWithdrawalTests {
         #expect(gate.withdraw(turn(1)) == nothing)
     }
 
-    @Test("one that runs is cancelled, ends by itself and is remembered")
+    @Test("a running call is cancelled, finishes by itself and has its reply cached")
     func runs() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
@@ -315,7 +315,7 @@ struct GateWithdrawalTests {
         #expect(gate.wire(2, request(1), .again(first: epoch(1), hint: epoch(1))) == .answer(reply(1)))
     }
 
-    @Test("an older sending that goes leaves the request to the newer one, in its place in the queue")
+    @Test("withdrawing an older attempt keeps the request's place in the queue for the newer one")
     func olderGoes() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -329,7 +329,7 @@ struct GateWithdrawalTests {
                 == Ended(starts: [Turn(id: turn(3), request: nil)]))
     }
 
-    @Test("the newest sending decides: with it the whole request leaves")
+    @Test("withdrawing the newest attempt removes the whole request")
     func newestGoes() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -341,7 +341,7 @@ struct GateWithdrawalTests {
         #expect(gate.end(1) == nil)
     }
 
-    @Test("of a request that runs, the newest sending cancels the turn and an older one does not")
+    @Test("only withdrawing the newest attempt cancels a running turn")
     func runningWithJoined() {
         var gate = Gate(epoch: epoch(1))
         let again = CallMode.again(first: epoch(1), hint: epoch(1))

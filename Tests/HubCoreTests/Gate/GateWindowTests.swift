@@ -10,7 +10,7 @@ struct GateWindowTests {
         .again(first: epoch(first), hint: epoch(hint ?? first))
     }
 
-    @Test("a request that was executed is answered with its reply, a failure too, and never executed twice")
+    @Test("a duplicate of an executed request gets the cached reply or failure and does not run again")
     func answered() {
         var gate = Gate(epoch: epoch(1))
         let failure = StoredReply(bytes: [7], isFailure: true)
@@ -22,7 +22,7 @@ struct GateWindowTests {
         #expect(gate.version == 2)
     }
 
-    @Test("a request that waits or runs is joined; every sending gets the reply, also two of one connection")
+    @Test("duplicates join a pending request and each gets the reply, even on the same connection")
     func joined() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -34,7 +34,7 @@ struct GateWindowTests {
         #expect(gate.end(2)?.answered == [turn(3), turn(4)])
     }
 
-    @Test("a joined sending is told nothing that its caller could take as proof, however many there are")
+    @Test("duplicates beyond the join limit are refused with an unknown outcome")
     func joinedBound() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.wire(1, request(1))
@@ -44,7 +44,7 @@ struct GateWindowTests {
         #expect(gate.wire(1_000, request(1), again()) == .refuse(.unknown))
     }
 
-    @Test("calls from this node are not remembered")
+    @Test("replies to local calls are not cached")
     func localCalls() {
         var gate = Gate(epoch: epoch(1))
         _ = gate.admitLocal(turn: turn(1), chain: [])
@@ -52,7 +52,7 @@ struct GateWindowTests {
         #expect(gate.windowCount == 0)
     }
 
-    @Test("an again of a request never seen is executed inside the line, and of unknown fate outside")
+    @Test("a retry of an unseen request runs if the gate's history covers it, and is otherwise unknown")
     func lines() {
         let copy = GateCopy(epoch: epoch(3), version: 4, since: epoch(2))
         func gate(_ continuation: Continuation) -> Gate {
@@ -71,20 +71,20 @@ struct GateWindowTests {
         #expect(fresh.wire(1, request(1), again(5)) == .run)
     }
 
-    @Test("an again that was first sent to a higher epoch than the own is not executed")
+    @Test("a retry that was first sent to a higher epoch than the gate's is not executed")
     func olderCopy() {
         var gate = Gate(epoch: epoch(5))
         #expect(gate.wire(1, request(1), .again(first: epoch(6), hint: epoch(5))) == .refuse(.unknown))
     }
 
-    @Test("a first from before the line is sent here once more, and then runs")
+    @Test("a first attempt for an epoch before the gate's history is redirected here, then runs")
     func firstBeforeLine() {
         var gate = Gate(epoch: epoch(5))
         #expect(gate.wire(1, request(1), .first(hint: epoch(4))) == .redirectHere)
         #expect(gate.wire(2, request(1), .first(hint: epoch(5))) == .run)
     }
 
-    @Test("a first at or below the caller's watermark runs only if it expects the own epoch")
+    @Test("a first attempt at or below the caller's watermark runs only if it expects the gate's epoch")
     func firstBelowWatermark() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(7))
@@ -96,7 +96,7 @@ struct GateWindowTests {
         #expect(gate.wire(4, request(6, of: 4), .first(hint: epoch(1))) == .waiting)
     }
 
-    @Test("what is forgotten is expired for an again: the request itself and all below it of that caller")
+    @Test("a retry of an evicted request, or of an earlier one from the same caller, fails as expired")
     func forgotten() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(7))
@@ -120,7 +120,7 @@ struct GateWindowTests {
         #expect(gate.wire(4, request(3), again()) == .answer(reply(3)))
     }
 
-    @Test("replies beyond the process's bytes are dropped, oldest first; that they were executed is kept")
+    @Test("replies over the process's byte limit are dropped oldest first, but stay marked as executed")
     func replyBytes() {
         var gate = Gate(epoch: epoch(1), limits: GateLimits(windowReplyBytes: 4))
         gate.run(1, request(1), reply(1, 1))
@@ -147,7 +147,7 @@ struct GateWindowTests {
         #expect(gate.replyBytes == 0)
     }
 
-    @Test("everything of a caller that left counts as forgotten once anything of it was, but not what is remembered")
+    @Test("after one eviction, all uncached requests of a departed caller count as expired")
     func callerLeft() {
         var gate = Gate(epoch: epoch(1))
         gate.run(1, request(1))
@@ -159,7 +159,7 @@ struct GateWindowTests {
         #expect(gate.wire(3, request(99, of: 4), again()) == .run)
     }
 
-    @Test("when there are too many callers, those without a mark count as forgotten, and the departed make room")
+    @Test("over the caller limit, departed callers are evicted and retries without a watermark expire")
     func manyCallers() {
         var gate = Gate(epoch: epoch(1), limits: GateLimits(windowCallers: 2))
         for caller in 1...2 as ClosedRange<UInt64> {
@@ -177,7 +177,7 @@ struct GateWindowTests {
         #expect(gate.wire(5, request(8, of: 3), again()) == .run)
     }
 
-    @Test("a copy carries window, watermarks and line, and the activation that begins with it knows them all")
+    @Test("a copy carries the reply window, watermarks and history to the next activation")
     func copies() throws {
         var gate = Gate(epoch: epoch(1))
         for number in 1...3 as ClosedRange<UInt64> { gate.run(number, request(number)) }
@@ -207,7 +207,7 @@ struct GateWindowTests {
         #expect(gate.copy() == nil)
     }
 
-    @Test("a copy with more requests than the limits allow is cut, oldest first, and leaves a mark")
+    @Test("a copy with too many requests drops the oldest and records a watermark")
     func longCopy() {
         let replies = (1...5 as ClosedRange<UInt64>).map { number in
             RememberedReply(request: request(number), reply: .whole(reply(1)))

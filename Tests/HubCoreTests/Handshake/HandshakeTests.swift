@@ -56,7 +56,7 @@ struct HandshakeTests {
         #expect((verdict == .refuse(.protocolVersion)) == !fits)
     }
 
-    @Test("features are those of both")
+    @Test("only features that both ends support are used")
     func features() {
         let mine = identity("a") { $0.features = Features(rawValue: 0b110) }
         var listener = Handshake(identity: mine, side: .listener)
@@ -88,14 +88,14 @@ struct HandshakeTests {
         #expect(dialer.received(Hello(identity: identity("a"))) == .refuse(.wrongCertificateName))
     }
 
-    @Test("a dialer that means a name says nothing to a certificate of another name")
+    @Test("a dialer sends nothing if the certificate lacks the name that it dialed")
     func meantName() {
         var dialer = Handshake(identity: identity("b"), side: .dialer(.main, expecting: "a"))
         #expect(dialer.established(certificateNames: ["c"]) == .wrongCertificateName)
         #expect(dialer.greet(generation: 0) == nil)
     }
 
-    @Test("who dialed a name refuses another node")
+    @Test("a dialer that expects a name refuses any other node")
     func otherNode() {
         var dialer = Handshake(identity: identity("b"), side: .dialer(.main, expecting: "a"))
         _ = dialer.established(certificateNames: nil)
@@ -103,7 +103,7 @@ struct HandshakeTests {
         #expect(dialer.received(Hello(identity: identity("c"))) == .refuse(.wrongDestination))
     }
 
-    @Test("a generation is worth nothing unless the hello names its destination")
+    @Test("a generation is ignored unless the hello names its destination")
     func generation() {
         guard case .offer(let meant) = verdict("b"),
             case .offer(let unmeant) = verdict("b", { $0.destination = nil })
@@ -111,7 +111,7 @@ struct HandshakeTests {
         #expect(meant.generation == 3 && unmeant.generation == 0)
     }
 
-    @Test("a second hello, or one before its time, is garbage")
+    @Test("a second or premature hello is a protocol violation")
     func order() {
         var listener = listener()
         _ = listener.received(Hello(identity: identity("b")))

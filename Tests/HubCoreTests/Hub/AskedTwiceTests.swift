@@ -4,7 +4,7 @@ import HubCore
 import TestSupport
 import Testing
 
-@Suite("HubMachine, asked twice by its own callers", .computing)
+@Suite("HubMachine, duplicate local requests", .computing)
 struct AskedTwiceTests {
     /// `a` keeps what runs on it, and waits for a majority to hold it; meanwhile it hears from `c`, which was alone, that all
     /// of it was stopped.
@@ -32,7 +32,7 @@ struct AskedTwiceTests {
         return (cluster, start, children)
     }
 
-    @Test("what is asked once more while its answer is on its way is not decided anew, and begins nothing again (S9)")
+    @Test("a request repeated while its answer is in flight is not decided again and starts nothing (S9)")
     func answeredMeanwhile() {
         let (cluster, start, children) = waiting()
         #expect(!children.isEmpty)

@@ -4,7 +4,7 @@ import HubCore
 import TestSupport
 import Testing
 
-@Suite("HubMachine, children of configurations", .computing)
+@Suite("HubMachine, declared children", .computing)
 struct DeclaredTests {
     private var declaration: StartOptions {
         var options = StartOptions(existing: .keep)
@@ -24,7 +24,7 @@ struct DeclaredTests {
         return cluster
     }
 
-    @Test("a child that was stopped stays so, whichever node begins anew and however late, until somebody starts it")
+    @Test("a stopped declared child stays stopped across node restarts until it is started explicitly")
     func stopped() {
         let child = Child(id: "x", kind: "ok")
         let cluster = cluster(child)
@@ -48,7 +48,7 @@ struct DeclaredTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a higher revision takes the place of what runs, whoever names it, and a lower one of nothing")
+    @Test("a higher revision from any node replaces the running instance, and a lower one does not")
     func revised() {
         var child = Child(id: "x", kind: "ok")
         let cluster = cluster(child)
@@ -79,7 +79,7 @@ struct DeclaredTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that an update left out is stopped once no member has named it for a while, if that is wished")
+    @Test("a child that no member declares any more is stopped after the configured delay")
     func leftOut() {
         let (old, kept) = (Child(id: "x", kind: "ok"), Child(id: "y", kind: "ok"))
         let cluster = HubCluster()

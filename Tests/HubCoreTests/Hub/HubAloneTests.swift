@@ -28,7 +28,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("an instance of which the machine knows nothing is ended: nobody else would (S9)")
+    @Test("an instance that the hub does not know is stopped, so it cannot leak (S9)")
     func stray() {
         let cluster = cluster()
         let instance = InstanceID(child: "c", epoch: Epoch(Stamp(time: 7, incarnation: Incarnation(rawValue: 1))))
@@ -43,7 +43,7 @@ struct HubAloneTests {
         #expect(effects.isEmpty)
     }
 
-    @Test("what is asked before the node serves waits for it")
+    @Test("requests wait until the node is serving")
     func beforeServing() {
         let cluster = HubCluster()
         cluster.boot("a")
@@ -55,7 +55,7 @@ struct HubAloneTests {
         #expect(HubCluster.started(cluster.answers[start]?["c"]))
     }
 
-    @Test("what never becomes possible fails at its deadline")
+    @Test("a request that can never proceed fails at its deadline")
     func never() {
         let cluster = HubCluster()
         cluster.boot("a")
@@ -105,7 +105,7 @@ struct HubAloneTests {
         #expect(cluster.runsOnceEverywhere(["good"]))
     }
 
-    @Test("one failure takes the whole batch back, and only the batch")
+    @Test("one failure rolls back the whole batch, and only the batch")
     func rollback() {
         let cluster = cluster()
         cluster.start([Child(id: "before", kind: "ok")], on: "a")
@@ -122,7 +122,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that is never made ends at the deadline of its operation and keeps nothing else waiting")
+    @Test("a hanging initializer fails at its operation's deadline and blocks nothing else")
     func hanging() {
         let cluster = cluster()
         let start = cluster.start([Child(id: "hang", kind: "hang"), Child(id: "good", kind: "ok")], on: "a")
@@ -172,7 +172,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that asks to be stopped is, whatever its restart policy", arguments: RestartPolicy.allCases)
+    @Test("a child that asks to stop is stopped regardless of its restart policy", arguments: RestartPolicy.allCases)
     func normalEnd(policy: RestartPolicy) {
         let cluster = cluster()
         let start = cluster.start([Child(id: "c", kind: "exit", restart: policy)], on: "a")
@@ -196,7 +196,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that takes the place of one that has just gone is not taken for it (S13, S11)")
+    @Test("a new child is not mistaken for the removed child that it replaces (S13, S11)")
     func reusedSlot() throws {
         var settings = HubSettings()
         settings.registry.tombstoneLife = .zero
@@ -235,7 +235,7 @@ struct HubAloneTests {
         }
     }
 
-    @Test("no more initializers are under way than a hub may have at a time")
+    @Test("concurrent initializers stay within the hub's limit")
     func parallelStarts() {
         var settings = HubSettings()
         settings.parallelStarts = 4

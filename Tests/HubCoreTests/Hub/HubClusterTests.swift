@@ -21,7 +21,7 @@ struct HubClusterTests {
         (0..<count).map { Child(id: ChildID("\(prefix)-\($0)"), kind: kind) }
     }
 
-    @Test("what is started on one node is found on all, and is gone on all once it is stopped (S12, L1, S9)")
+    @Test("a child started on one node is visible on all until it is stopped (S12, L1, S9)")
     func everywhere() {
         let cluster = cluster(3)
         let all = children(200)
@@ -46,7 +46,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "nobody waits for an acknowledgement that may come later: one round trip is enough",
+        "operations take one round trip and never wait for a delayed acknowledgement",
         arguments: 1...8 as ClosedRange<UInt64>)
     func promptly(seed: UInt64) {
         let cluster = cluster(3, seed: seed)
@@ -63,7 +63,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("what a joiner hears before its first view waits, so that its readers see nothing come and go (S12)")
+    @Test("a joiner buffers messages until its first view, so lookups do not flicker (S12)")
     func heardBeforeTheFirstView() {
         let cluster = cluster(2)
         let all = children(50)
@@ -80,7 +80,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("what a life that is over said before the first view counts for nothing once the next one speaks (S12)")
+    @Test("messages buffered before the first view are dropped once their sender has a new incarnation (S12)")
     func formerLifeHeardBeforeTheFirstView() {
         let cluster = cluster(2)
         let all = children(50)
@@ -96,7 +96,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that is ready long after its view came starts what is its own (L1)")
+    @Test("a node that becomes ready long after its first view starts the children it owns (L1)")
     func readyLate() {
         let cluster = cluster(3)
         let all = children(50)
@@ -149,7 +149,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("of two starts of one id on two nodes, one starts it and the other hears where it runs")
+    @Test("when two nodes start the same id, one succeeds and the other learns where it runs")
     func concurrentStarts() async {
         for seed in 1...20 as ClosedRange<UInt64> {
             let cluster = cluster(3, seed: seed)
@@ -196,7 +196,7 @@ struct HubClusterTests {
         #expect(cluster.runsOnceEverywhere(all.map(\.id).filter { !lost.contains($0) }))
     }
 
-    @Test("a node that has yet to see another one leaves that one's temporary children alone until it is gone")
+    @Test("temporary children on a node that is not yet in the view are kept until that node is gone")
     func temporaryOnStranger() {
         let cluster = cluster(1)
         cluster.boot("b")
@@ -216,7 +216,7 @@ struct HubClusterTests {
         #expect(all.allSatisfy { cluster["b"].rows[$0.id] == .gone } && cluster.faults == [])
     }
 
-    @Test("the end of a temporary child's one life leaves a later start alone that its node knew nothing of (S8)")
+    @Test("a late report that a temporary child was lost does not undo a newer start (S8)")
     func endOfAnEarlierLife() {
         let cluster = cluster(3)
         var all = children(30)
@@ -241,7 +241,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("an owner that crashes during the operation is asked no more, the next one is", arguments: [0, 1, 2, 5])
+    @Test("an operation goes to the next owner if the first one crashes", arguments: [0, 1, 2, 5])
     func ownerCrash(afterMilliseconds: Int64) {
         let cluster = cluster(3)
         let all = children(60)
@@ -256,7 +256,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("one failure takes back what the batch did on all nodes, and nothing else")
+    @Test("one failure rolls back the batch on all nodes, and nothing else")
     func rollback() {
         let cluster = cluster(3)
         let before = children(20, prefix: "before")
@@ -272,7 +272,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("nodes that each take the other for the owner give up when there is no more time to agree")
+    @Test("a start eventually fails if two nodes each keep treating the other as the owner")
     func hopLimit() {
         let cluster = cluster(2)
         cluster.view(of: ["a", "b"], for: ["a"], draining: [])
@@ -340,7 +340,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "a joiner amid loss, repetition and delay",
+        "a node joins despite lost, duplicated and delayed messages",
         arguments: Thorough.extent(1...80, otherwise: 1...2) as ClosedRange<UInt64>)
     func joinInWeather(seed: UInt64) {
         let cluster = cluster(2, seed: seed)
@@ -355,7 +355,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("who waits in line to move and is stopped leaves its turn to the next")
+    @Test("stopping a child that is queued to move lets the next one move")
     func turnsThatNobodyTakes() {
         var settings = HubSettings()
         settings.parallelMoves = 1
@@ -396,7 +396,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a drained node gives everything away and says so")
+    @Test("a drained node moves all its children away and reports it")
     func drain() {
         let cluster = cluster(3)
         let all = children(300)
@@ -415,7 +415,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that was declared dead while it leaves moves on what nobody took (S11)")
+    @Test("a node declared dead while leaving still moves the children that were not taken over (S11)")
     func drainOfAnotherLife() {
         let cluster = cluster(3)
         let all = children(90)
@@ -432,7 +432,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("an instance that ended before it was to go on under another epoch is started again (L1, S13)")
+    @Test("an instance that ends just before its epoch is renewed is restarted (L1, S13)")
     func endedBeforeItsRenewal() throws {
         let cluster = cluster(3)
         let all = children(30)
@@ -453,7 +453,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a drain stops at once what no member takes, though members are there")
+    @Test("a drain immediately stops children that no remaining member accepts")
     func drainAmongThoseWhoTakeNothing() {
         let cluster = cluster(2)
         cluster.view(of: ["a", "b"], idle: ["b"])
@@ -472,7 +472,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a drain with nobody to take anything stops everything at once and names it")
+    @Test("a drain with no target node immediately stops all children and lists them")
     func drainAlone() {
         let cluster = cluster(1)
         let all = children(30)
@@ -484,7 +484,7 @@ struct HubClusterTests {
         #expect(cluster["a"].instances.isEmpty)
     }
 
-    @Test("what both sides of a split started runs once after it heals, under a new epoch")
+    @Test("a child started on both sides of a partition runs once after healing, under a new epoch")
     func split() {
         let cluster = cluster(4)
         cluster.weather.delay = 100_000...5_000_000
@@ -505,7 +505,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a member that gives way to a node which is in no view yet does not hide where the child runs (S12)")
+    @Test("a child stays visible when its host yields to a node that is not yet in the view (S12)")
     func givesWayToAStranger() {
         let cluster = cluster(3)
         let all = children(30)
@@ -537,7 +537,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a stop that races a node that was cut off holds when the node returns (S9)")
+    @Test("a stop issued while a node is cut off still applies when the node returns (S9)")
     func stopAndReturn() {
         let cluster = cluster(3)
         let all = children(60)
@@ -561,7 +561,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("who takes over what a living member let go of hears first whether it was stopped (S9)")
+    @Test("before taking over a child that a live member released, a node learns whether it was stopped (S9)")
     func letGoOf() {
         var settings = HubSettings()
         (settings.registry.messageRows, settings.registry.windowRows) = (2, 4)
@@ -584,7 +584,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "a joiner that begins to leave while children are on their way to it passes them on (L1)",
+        "a joiner that starts leaving passes on the children that were moving to it (L1)",
         arguments: [5, 15, 25, 35, 45, 55, 65, 75])
     func leavesWhileTaking(afterMilliseconds: Int64) {
         let cluster = cluster(2)
@@ -614,7 +614,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "a kind that no member can run is refused once all said so, and no wish is left",
+        "a kind that no member can run is refused once all report that, and leaves no desired entry",
         arguments: [1, 2, 3, 5], 1...4 as ClosedRange<UInt64>)
     func kindsOfNobody(members: Int, seed: UInt64) {
         var settings = HubSettings()
@@ -632,7 +632,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("of more kinds than members take note of, each is refused all the same")
+    @Test("unsupported kinds are still refused when the table that tracks them is full")
     func manyKindsOfNobody() {
         var settings = HubSettings()
         settings.kinds = ["ok"]
@@ -651,7 +651,7 @@ struct HubClusterTests {
     }
 
     @Test(
-        "that a member cannot run a kind may show only when it is to run it", arguments: [1, 2, 3, 5],
+        "a member may reveal that it lacks a kind only when asked to run it", arguments: [1, 2, 3, 5],
         1...4 as ClosedRange<UInt64>)
     func kindsOfNobodyShownLate(members: Int, seed: UInt64) {
         let cluster = cluster(members, seed: seed)
@@ -667,7 +667,7 @@ struct HubClusterTests {
         if case .failed(.startFailed(.unknownKind, _)) = outcome { true } else { false }
     }
 
-    @Test("a child whose kind no member can run any more is stopped all the same")
+    @Test("a child can be stopped even if no member can run its kind any more")
     func stopOfKindOfNobody() {
         let cluster = cluster(3)
         let all = children(6, kind: "only-c")

@@ -46,16 +46,16 @@ struct HubGossipTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("starts and stops are known everywhere in a moment, by way of a few")
+    @Test("starts and stops reach all nodes quickly with a small fanout")
     func news() { expectNews(cluster(.gossip(fanout: 3))) }
 
-    @Test("so are they by a strategy of a user's own")
+    @Test("starts and stops reach all nodes with a custom strategy")
     func ownStrategy() { expectNews(cluster(ByZone())) }
 
-    @Test("nodes that tell everybody and nodes that tell a few form one cluster")
+    @Test("broadcasting nodes and gossiping nodes form one cluster")
     func mixed() { expectNews(cluster(.gossip(fanout: 2), pubSub: 4)) }
 
-    @Test("what is lost is told again")
+    @Test("lost updates are resent")
     func loss() { expectNews(cluster(.gossip(fanout: 2), loss: 0.2), within: .seconds(10)) }
 
     @Test("children move to a node that joins, with their states, as quickly as ever")

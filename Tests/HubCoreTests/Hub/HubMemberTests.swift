@@ -5,7 +5,7 @@ import TestSupport
 import Testing
 
 /// What a hub's machine tells of members that come and go.
-@Suite("HubMachine, telling of members", .computing)
+@Suite("HubMachine, member events", .computing)
 struct HubMemberTests {
     /// What a node told since `start`; what was told of many children stands there once.
     private func told(_ cluster: HubCluster, on node: NodeName, since start: Int) -> [String] {
@@ -38,7 +38,7 @@ struct HubMemberTests {
         return cluster
     }
 
-    @Test("a member that joins is told before children go there, and settled once they are there")
+    @Test("a join is reported before children move to the member, and as settled once they arrive")
     func join() {
         let cluster = cluster(["a", "b"], children: 60)
         let start = cluster.nodes["a"]?.notes.count ?? 0
@@ -53,7 +53,7 @@ struct HubMemberTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a member that is lost is told before its children are taken over, and settled once they run")
+    @Test("a lost member is reported before its children are taken over, and as settled once they run")
     func crash() {
         let cluster = cluster(["a", "b", "c"], children: 60)
         let start = cluster.nodes["a"]?.notes.count ?? 0
@@ -68,7 +68,7 @@ struct HubMemberTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("where nothing has to move all is told at once")
+    @Test("all member events are reported at once if nothing has to move")
     func empty() {
         let cluster = cluster(["a", "b"], children: 0)
         let start = cluster.nodes["a"]?.notes.count ?? 0

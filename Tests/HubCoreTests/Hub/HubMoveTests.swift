@@ -46,7 +46,7 @@ struct HubMoveTests {
     /// So many milliseconds, or steps, into a move something happens.
     private static let moments = Thorough.extent(Array(0...12), otherwise: [0, 4, 8, 11])
 
-    @Test("who offers more than a node takes at once waits for a place, and everything moves within moments")
+    @Test("moves beyond the target's concurrency limit wait for a slot, and all finish quickly")
     func manyByHand() {
         let cluster = cluster(4)
         let all = carts(210)
@@ -119,7 +119,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that takes children again before it was empty runs at once what the others leave to it")
+    @Test("a node that is uncordoned during a drain takes over children again at once")
     func takenBack() {
         let cluster = cluster(3)
         let all = carts(60)
@@ -164,7 +164,7 @@ struct HubMoveTests {
     }
 
     @Test(
-        "a target that dies in the middle of moves takes nothing with it that it never ran (S3)",
+        "a target that dies during moves loses no state of children that it never ran (S3)",
         arguments: Self.moments)
     func targetDies(after milliseconds: Int) {
         let cluster = cluster(2)
@@ -203,7 +203,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a source that dies and is back at once takes no state along that had arrived (S3)")
+    @Test("state that reached its target survives a quick restart of the source (S3)")
     func sourceIsBack() {
         let cluster = cluster(2)
         let all = carts(60)
@@ -233,7 +233,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that leaves does not begin again what it stopped because nobody takes it")
+    @Test("a leaving node does not restart children that it stopped for lack of a target")
     func nobodyTakes() {
         let cluster = HubCluster()
         cluster.settings.handovers = ["cart"]
@@ -256,7 +256,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a process that is sent on and on serves between its moves for as long as callers waited")
+    @Test("a process that is moved repeatedly serves between moves for as long as its callers waited")
     func sentOn() {
         let cluster = cluster(3)
         cluster.weather.delay = 60_000_000...60_000_000
@@ -276,7 +276,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that began alone leaves what it hears of to those that it is about to meet")
+    @Test("a node that started alone does not take over the children of members it is about to join")
     func beganAlone() {
         let cluster = cluster(2)
         let all = carts(40)
@@ -297,7 +297,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that cannot be made on the new node stays where it is, with its state")
+    @Test("a child that fails to initialize on the new node stays where it is, with its state")
     func cannotBeMade() {
         let cluster = cluster(1)
         cluster.settings.handovers = ["cart", "only-a"]
@@ -328,7 +328,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("after a split the instance with lived state goes on, not the one that began anew")
+    @Test("after a partition the instance with updated state survives, not the fresh one")
     func split() {
         let cluster = cluster(2)
         let all = carts(30)
@@ -346,7 +346,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("after a split what both sides counted comes together in the instance that goes on")
+    @Test("after a partition the counts of both sides are merged into the surviving instance")
     func merged() {
         let cluster = cluster(2)
         let all = carts(30)

@@ -63,7 +63,7 @@ struct HubPartitionTests {
         }
     }
 
-    @Test("a minority seals what it runs and refuses starts; the others take over when it must have noticed")
+    @Test("a minority seals its processes and refuses starts; the majority takes over after a safe delay")
     func minority() {
         let cluster = cluster(["a", "b", "c"], .majority)
         let cutOff = running(cluster, on: "c")
@@ -87,7 +87,7 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("two halves cost time and no state")
+    @Test("an even split delays processes but loses no state")
     func halves() {
         let cluster = cluster(["a", "b", "c", "d"], .majority)
         split(cluster, [["a", "b"], ["c", "d"]])
@@ -100,7 +100,7 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a living node that was declared dead goes on with what it sealed")
+    @Test("a live node that was declared dead resumes its sealed processes")
     func declaredDead() {
         let cluster = cluster(["a", "b", "c", "d"], .majority)
         split(cluster, [["a", "b"], ["c", "d"]])
@@ -113,7 +113,7 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("what a node ran whose process ended is taken over at once, and so is what one leaves behind")
+    @Test("the children of a node that exited or left are taken over at once")
     func ended() {
         let cluster = cluster(["a", "b", "c"], .majority)
         cluster.departures = [Departure("c", cluster["c"].incarnation, .ended)]
@@ -126,7 +126,7 @@ struct HubPartitionTests {
         #expect(cluster.run(.seconds(2)) { cluster.runsOnceEverywhere(ids) })
     }
 
-    @Test("a side goes on once its operator says that nobody is missing")
+    @Test("a side resumes once its operator declares that no member is missing")
     func reset() {
         let cluster = cluster(["a", "b", "c", "d"], .majority)
         cluster.kill("c")

@@ -18,7 +18,7 @@ struct OutageTests {
         return (cluster, children)
     }
 
-    @Test("children are back within seconds of the end of an outage, however long each was to wait")
+    @Test("children restart within seconds after an outage ends, however long their backoff was")
     func recovery() {
         let (cluster, children) = outage(60)
         #expect(cluster.live.allSatisfy { $0.running.isEmpty })
@@ -48,7 +48,7 @@ struct OutageTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a restart of a child that runs ends its instance and makes another, wherever it is asked")
+    @Test("a restart requested on any node replaces a running child's instance")
     func restartRunning() {
         let cluster = HubClusterTests().cluster(3)
         let children = HubClusterTests().children(6)
@@ -72,7 +72,7 @@ struct OutageTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("an initializer may take as long as whoever started it waits")
+    @Test("an initializer may run until the deadline of the start request")
     func deadline() {
         let cluster = HubClusterTests().cluster(1)
         let start = cluster.start([Child(id: "h", kind: "hang")], on: "a", StartOptions(deadline: .seconds(30)))

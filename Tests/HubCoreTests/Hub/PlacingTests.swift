@@ -58,7 +58,7 @@ struct PlacingTests {
         }
     }
 
-    @Test("a strategy is asked once for a start, and its answer holds whoever joins")
+    @Test("a strategy is asked once per start, and its answer still applies after nodes join")
     func once() {
         let cluster = cluster(3, AtRandom())
         let all = children(120)
@@ -76,7 +76,9 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("of a lost node's children each is placed anew by one of those left", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test(
+        "each child of a lost node is placed again by exactly one remaining node",
+        arguments: 1...3 as ClosedRange<UInt64>)
     func lost(seed: UInt64) {
         let cluster = cluster(4, AtRandom(), seed: seed)
         let all = children(80)
@@ -99,7 +101,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that leaves gives its children where the strategy says")
+    @Test("a leaving node moves its children where the strategy says")
     func leaving() {
         let cluster = cluster(3, AtRandom(), handovers: ["cart"])
         let all = children(60, kind: "cart")
@@ -114,7 +116,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("nodes leave and join in the middle of a start, and all of it runs", arguments: 1...3 as ClosedRange<UInt64>)
+    @Test("all children of a start run even if nodes leave and join during it", arguments: 1...3 as ClosedRange<UInt64>)
     func middle(seed: UInt64) {
         let cluster = cluster(4, AtRandom(), seed: seed)
         let all = children(120)
@@ -132,7 +134,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("one child that two nodes start at once, for different places, is started once (I01)")
+    @Test("a child that two nodes start at once with different placements is started once (I01)")
     func atOnce() {
         let cluster = cluster(3, AtRandom())
         // What one node tells another arrives in order, as it does on a connection.
@@ -189,7 +191,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a start that the strategy refuses, or answers with nonsense, starts nothing")
+    @Test("nothing starts if the strategy refuses or returns an invalid placement")
     func refused() {
         for strategy in [Nonsense.few, .none, .strange] {
             let cluster = cluster(2, strategy)
@@ -201,7 +203,7 @@ struct PlacingTests {
         }
     }
 
-    @Test("a strategy without an answer for lost children leaves them to its owners")
+    @Test("lost children fall back to the strategy's owners if it returns no placement")
     func fallback() {
         let cluster = cluster(3, Nonsense.later)
         let all = children(30)
@@ -213,7 +215,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("owners by a rule of a user's own are asked away from the machine, and followed when members come and go")
+    @Test("a custom owner rule runs outside the state machine and is applied on membership changes")
     func owners() {
         let cluster = cluster(3, ByName(), handovers: ["cart"])
         let all = children(40, kind: "cart")

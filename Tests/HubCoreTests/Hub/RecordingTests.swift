@@ -4,7 +4,7 @@ import HubCore
 import TestSupport
 import Testing
 
-@Suite("HubMachine, whose wishes outlive it", .serialized, .computing)
+@Suite("HubMachine, persisted desired state", .serialized, .computing)
 struct RecordingTests {
     private static let names: [NodeName] = ["a", "b", "c"]
 
@@ -23,7 +23,7 @@ struct RecordingTests {
         return (cluster, Array(all.dropFirst(10)), Array(all.prefix(10)))
     }
 
-    @Test("all nodes end at once: what should run does again, and nothing that was stopped", arguments: 1...5)
+    @Test("after all nodes stop at once, desired children run again and stopped ones do not", arguments: 1...5)
     func allGone(seed: Int) {
         let (cluster, runs, stopped) = cluster(seed: UInt64(seed))
         for name in Self.names { cluster.kill(name) }
@@ -35,7 +35,7 @@ struct RecordingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("who comes back first waits for the others, for a while")
+    @Test("the first node to restart waits a limited time for the others")
     func first() {
         let (cluster, runs, _) = cluster()
         for name in Self.names { cluster.kill(name) }
@@ -50,7 +50,7 @@ struct RecordingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("where somebody lives on nobody waits for who is gone")
+    @Test("a restarted node does not wait for missing nodes if a member stayed up")
     func alive() {
         let (cluster, runs, _) = cluster()
         cluster.kill("a")
@@ -74,7 +74,7 @@ struct RecordingTests {
         }
     }
 
-    @Test("what sleeps runs nowhere, is soon forgotten, and begins again when it is started")
+    @Test("a sleeping child runs nowhere, soon leaves the registry and runs again when started")
     func sleeps() {
         let (cluster, runs, _) = cluster()
         let stopped = cluster["a"].machine.registry.counts.stopped

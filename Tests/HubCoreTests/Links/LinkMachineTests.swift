@@ -60,7 +60,7 @@ struct LinkMachineTests {
         #expect(Set(world.sent) == Set(world.delivered))
     }
 
-    @Test("after breaks that each end notices in its own time there is one connection again", arguments: 0..<400)
+    @Test("one connection is restored after breaks that the two ends notice at different times", arguments: 0..<400)
     func breaks(seed: Int) async {
         await Task.yield()
         let named = [seed & 1 == 0, seed & 2 == 0]
@@ -71,7 +71,7 @@ struct LinkMachineTests {
         #expect(Set(world.delivered).count == world.delivered.count)
     }
 
-    @Test("a restarted node is admitted again once its old life was found dead", arguments: 0..<400)
+    @Test("a restarted node is admitted once its old incarnation is declared dead", arguments: 0..<400)
     func restarts(seed: Int) async {
         await Task.yield()
         let world = run(

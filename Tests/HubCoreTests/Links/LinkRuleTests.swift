@@ -49,7 +49,7 @@ struct LinkRuleTests {
         return id
     }
 
-    @Test("of a seed that is expected, and at which nobody of the cluster answers in time, is told once")
+    @Test("an expected seed is reported once if no node of the cluster answers there in time")
     func missedSeed() throws {
         let expected = Duration.seconds(3)
         /// When it is told that nobody answered, if `answer` is what comes of every dial.
@@ -80,7 +80,7 @@ struct LinkRuleTests {
         #expect(try missed(false) { _, _, _ in }.isEmpty)
     }
 
-    @Test("a bulk connection goes where its peer was dialed, or says that it is, or else came from")
+    @Test("a bulk connection uses the peer's dialed, advertised or source address, in that order")
     func bulkAddress() throws {
         for (said, goes) in [(there as PeerAddress?, there), (nil, PeerAddress(host: "10.0.0.9", port: 9))] {
             var machine = machine()
@@ -132,7 +132,7 @@ struct LinkRuleTests {
         #expect(pauses(1) == pauses(1) && pauses(1) != pauses(2))
     }
 
-    @Test("while a peer is connected nobody dials it, and its loss wakes the dial")
+    @Test("a connected peer is not dialed until its connection is lost")
     func restsWhileConnected() throws {
         var machine = machine()
         let id = accept(&machine, 1, greeting("b"))
@@ -142,7 +142,7 @@ struct LinkRuleTests {
         _ = try dialed(actions)
     }
 
-    @Test("a dial by name claims one more than the generation that was lost, one by address claims nothing")
+    @Test("a dial by name claims the next generation, and a dial by address claims none")
     func claims() throws {
         var machine = machine()
         let lost = accept(&machine, 1, greeting("b", generation: 6))
@@ -190,7 +190,7 @@ struct LinkRuleTests {
                 == [.answer(next, generation: .max)])
     }
 
-    @Test("the owner of a name that answers keeps it; the newcomer is refused")
+    @Test("a node that still answers keeps its name, and the newcomer is refused")
     func nameKept() {
         var machine = machine()
         let old = accept(&machine, 1, greeting("b", incarnation: 2))
@@ -202,7 +202,7 @@ struct LinkRuleTests {
         #expect(machine.nextTick == nil)
     }
 
-    @Test("the owner of a name that does not answer in a second loses it")
+    @Test("a node that does not answer within a second loses its name")
     func nameLost() {
         var machine = machine()
         let old = accept(&machine, 1, greeting("b", incarnation: 2))
@@ -214,7 +214,7 @@ struct LinkRuleTests {
         #expect(machine.closed(old, at: start) == [.answer(new, generation: 2)])
     }
 
-    @Test("who comes while the old connection is being closed waits until it is gone")
+    @Test("a new connection waits until the old one has finished closing")
     func waitsForClosing() {
         var machine = machine()
         let old = accept(&machine, 1, greeting("b", incarnation: 2))
@@ -262,7 +262,7 @@ struct LinkRuleTests {
         #expect(machine.answered(old, at: start) == [.refuse(new, .duplicate)])
     }
 
-    @Test("the own name with another incarnation is refused, the own address is remembered and never dialed again")
+    @Test("a node refuses another incarnation of its name, and never dials its own address twice")
     func ownName() throws {
         var machine = machine()
         let stranger = LinkID(isDialed: false, number: 1)
@@ -294,7 +294,7 @@ struct LinkRuleTests {
         #expect(actions == [.dial(id, there, expecting: nil, .main)])
     }
 
-    @Test("beyond the limit of unfinished handshakes the oldest makes room; beyond that of peers a new one is refused")
+    @Test("the handshake limit evicts the oldest handshake, and the peer limit refuses new peers")
     func limits() {
         var machine = machine {
             $0.pendingHandshakes = 2
@@ -316,7 +316,7 @@ struct LinkRuleTests {
         #expect(machine.offered(next, greeting("d"), from: nil, at: start) == [.answer(next, generation: 1)])
     }
 
-    @Test("a bulk connection lives beside a main one of the same incarnation only")
+    @Test("a bulk connection requires a main connection of the same incarnation")
     func bulk() throws {
         var machine = machine()
         let early = LinkID(isDialed: false, number: 1)
@@ -379,7 +379,7 @@ struct LinkForgettingTests {
 
     private struct NotDialed: Error {}
 
-    @Test("what is open to that life is closed, and nobody dials it any more")
+    @Test("connections to the forgotten incarnation are closed, and it is no longer dialed")
     func forgets() throws {
         var machine = machine()
         let id = try firstDial(machine.want("b", at: there, now: .zero))
@@ -399,7 +399,7 @@ struct LinkForgettingTests {
         #expect(machine.nextTick == nil)
     }
 
-    @Test("its next life keeps its connection and stays wanted")
+    @Test("the node's next incarnation keeps its connection and remains a dial target")
     func keepsNextLife() throws {
         var machine = machine()
         let id = try firstDial(machine.want("b", at: there, now: .zero))
@@ -409,7 +409,7 @@ struct LinkForgettingTests {
         #expect(machine.nextTick != nil)
     }
 
-    @Test("a seed goes on being dialed, whoever is there")
+    @Test("a seed is still dialed, whichever node is at its address")
     func keepsSeeds() throws {
         var machine = machine()
         let id = try firstDial(machine.add(seed: there, at: .zero))
@@ -421,7 +421,7 @@ struct LinkForgettingTests {
         #expect(machine.dialed(again)?.address == there && machine.dialed(again)?.node == nil)
     }
 
-    @Test("a node that comes back is admitted and can be wanted again")
+    @Test("a node that returns is admitted and can become a dial target again")
     func returns() throws {
         var machine = machine()
         let id = try firstDial(machine.want("b", at: there, now: .zero))
@@ -439,9 +439,7 @@ struct LinkForgettingTests {
         #expect(machine.nextTick != nil)
     }
 
-    @Test(
-        "a steady connection that breaks is dialed anew at once, then with pauses; one that broke soon with pauses only"
-    )
+    @Test("a stable connection is redialed at once, and a short-lived one only after a backoff")
     func redial() throws {
         var machine = machine()
         let now = Instant.zero.advanced(by: .seconds(9))
@@ -491,7 +489,7 @@ struct HeartbeatTests {
         #expect((15...30).contains(pings))
     }
 
-    @Test("whatever arrives puts the limit off")
+    @Test("any incoming data resets the timeout")
     func hears() {
         var heartbeat = Heartbeat(at: .zero, isDialer: true)
         var now = Instant.zero
@@ -502,7 +500,7 @@ struct HeartbeatTests {
         }
     }
 
-    @Test("a node that stood still itself concludes nothing from the silence")
+    @Test("a node that was itself paused does not time out its peers")
     func pause() {
         var heartbeat = Heartbeat(at: .zero, isDialer: true)
         #expect(heartbeat.beat(at: Instant.zero.advanced(by: .seconds(60))) == .nothing)
@@ -519,7 +517,7 @@ struct PeerAddressTests {
     }
 
     @Test(
-        "what is no address is refused",
+        "an invalid address is refused",
         arguments: [
             "", ":", "a", "a:", ":1", "a:0", "a:65536", "a:-1", "a b:1", "::1:80", "[::1:80", "a\n:1", "[]:1", "ä:1",
             "a:1:2", String(repeating: "a", count: 300) + ":1",

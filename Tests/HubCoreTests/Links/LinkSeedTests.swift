@@ -24,7 +24,7 @@ struct LinkSeedTests {
         return nil
     }
 
-    @Test("a seed that leads to a new process of a node that was known is dialed as that node, not refused for ever")
+    @Test("a seed that leads to a restarted known node is dialed by that name, not refused for ever")
     func newProcess() throws {
         var machine = LinkMachine(node: "a", incarnation: Incarnation(rawValue: 1), seed: 1)
         var now = Instant.zero

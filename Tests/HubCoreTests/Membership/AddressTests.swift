@@ -36,7 +36,7 @@ import Testing
         return nil
     }
 
-    @Test("four nodes that are told no address and know one seed are all connected, and stay so without the seed")
+    @Test("four nodes with one seed and no advertised address all connect, and stay connected without the seed")
     func mesh() {
         var town = Town()
         let names: [NodeName] = ["a", "b", "c", "d"]
@@ -50,7 +50,7 @@ import Testing
         #expect(town.agrees && town.seen(by: "b") == ["b", "c", "d"])
     }
 
-    @Test("where a node comes from is kept and told to others, if it says no address itself")
+    @Test("a node's source address is recorded and shared if it advertises none")
     func seen() {
         var stage = Stage(peers: ["a"])
         meet(&stage, "b", at: far)
@@ -63,7 +63,7 @@ import Testing
         #expect(stage.record("b")?.statement.version == 9 && stage.record("b")?.statement.address == far)
     }
 
-    @Test("what a node was told to say counts before what its connections show")
+    @Test("a configured advertised address takes precedence over an observed one")
     func said() {
         var stage = Stage(peers: ["a"])
         stage.meet("b")
@@ -75,7 +75,7 @@ import Testing
         #expect(stage.membership.own.address == Town.address("m"))
     }
 
-    @Test("a node says where its connections show it to be; an address of loopback gives way to one that others reach")
+    @Test("a node advertises its observed address, preferring a reachable one to loopback")
     func own() {
         var stage = Stage(address: nil)
         stage.act { $0.shown(at: near, at: $1) }
@@ -89,7 +89,7 @@ import Testing
         #expect(told(stage, of: "m") == far)
     }
 
-    @Test("each dials where its own connection led, and tells others what leads there from other machines")
+    @Test("a node dials the address that worked for it, but shares one that other machines can reach")
     func better() {
         var stage = Stage(peers: ["a", "c"])
         meet(&stage, "b", at: near)
@@ -117,7 +117,7 @@ import Testing
     }
 
     @Test(
-        "that nothing listens where a node was seen is no proof of its end, unless it was dialed there or sees itself there",
+        "a refused dial proves an exit only at an address that was dialed before or that the node reports",
         arguments: [(false, false, false), (true, false, true), (false, true, true)])
     func refusal(isDialed: Bool, seesItself: Bool, isProof: Bool) {
         var stage = Stage()

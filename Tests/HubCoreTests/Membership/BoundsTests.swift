@@ -22,7 +22,7 @@ import Testing
         return statements
     }
 
-    @Test("absurd statements of a peer are dropped (S16)", arguments: absurd)
+    @Test("implausible statements from a peer are dropped (S16)", arguments: absurd)
     func absurdStatements(statement: Statement) {
         var stage = Stage(peers: ["a"])
         stage.rumour(.alive(statement), from: "a")
@@ -34,7 +34,7 @@ import Testing
         #expect(stage.record("x")?.isPresent != true)
     }
 
-    @Test("a peer cannot push a count to its end (S16)")
+    @Test("a peer cannot push a counter to its maximum (S16)")
     func counts() {
         var stage = Stage(peers: ["a"])
         stage.rumour(.suspected(stage.membership.own.life, refutation: .max, by: "a"), from: "a")
@@ -72,7 +72,7 @@ import Testing
         #expect(stage.membership.pendingProbes.count < 5)
     }
 
-    @Test("what rides along on a message is bounded, in number and in bytes (S16)")
+    @Test("data piggybacked on a message is bounded in count and in bytes (S16)")
     func pickyBack() {
         var stage = Stage(peers: ["a", "b", "c"])
         for index in 0..<100 { stage.meet(NodeName(String(repeating: "x", count: 150) + "\(index)")) }

@@ -8,7 +8,7 @@ import Testing
 /// Anything may happen for a while; then nothing more does, and everyone agrees soon.
 @Suite(.serialized, .computing) struct MembershipChaosTests {
     @Test(
-        "after any faults all agree again (L1), no life returns and versions grow (S15)",
+        "after any faults all nodes agree again (L1), no dead incarnation returns and versions grow (S15)",
         arguments: Thorough.extent(0..<400, otherwise: 0..<12) as Range<UInt64>)
     func chaos(seed: UInt64) async {
         await Task.yield()

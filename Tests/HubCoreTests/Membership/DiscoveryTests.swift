@@ -24,7 +24,7 @@ import Testing
         #expect(stage.actions.contains(.dialSeed(pod)), "it came back")
     }
 
-    @Test("however many addresses come and go, the newest find room, and what leads to a member stays (S16)")
+    @Test("the address table always has room for the newest addresses and keeps those of members (S16)")
     func muchChurn() {
         let given = Town.address("s")
         var stage = Stage(seeds: [given])

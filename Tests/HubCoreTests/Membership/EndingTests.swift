@@ -13,7 +13,7 @@ import Testing
         stage.act { $0.dialFailed(Town.address(name), node: name, .refused, at: $1) }
     }
 
-    @Test("a connection that closes kills nobody, and one that is refused as well only if another member saw it too")
+    @Test("a closed connection marks a node dead only if a redial is refused and another member confirms it")
     func twoWitnesses() {
         var stage = Stage(peers: ["a", "b", "c"])
         lose(&stage, "b", refused: false)
@@ -27,7 +27,7 @@ import Testing
         #expect(stage.notes.contains(.died("b", stage.life("b").incarnation, .processEnded)))
     }
 
-    @Test("a connection that fell silent, was closed here, or is refused by something else ends nobody")
+    @Test("a silent or locally closed connection, or an unreachable address, is no evidence of an exit")
     func softEnds() {
         for end in [LinkEnd.silent, .ours] {
             var stage = Stage(peers: ["a", "b"])
@@ -40,14 +40,14 @@ import Testing
         #expect(stage.record("b")?.witnesses == [])
     }
 
-    @Test("the word of the only other member is enough")
+    @Test("one witness is enough if it is the only other member")
     func onlyWitness() {
         var stage = Stage(peers: ["b"])
         lose(&stage, "b", refused: true)
         #expect(stage.record("b")?.stage == .gone(.dead))
     }
 
-    @Test("a living node takes back what witnesses said about it")
+    @Test("a live node refutes reports that it has exited")
     func witnessesRefuted() {
         var stage = Stage(peers: ["a", "b", "c"])
         stage.rumour(.ended(stage.life("b"), refutation: 0, by: "a"), from: "a")
@@ -57,7 +57,7 @@ import Testing
         #expect(stage.record("b")?.stage == .alive)
     }
 
-    @Test("a killed process leaves all views within the settle time and a moment", arguments: [2, 3, 5, 9])
+    @Test("a killed node leaves all views shortly after the settle time", arguments: [2, 3, 5, 9])
     func killed(count: Int) {
         var town = Town()
         let names = (0..<count).map { NodeName("n\($0)") }
@@ -68,7 +68,7 @@ import Testing
         #expect(time.map { $0 < .seconds(1) } == true)
     }
 
-    @Test("a dead life never returns, whatever is said about it (S15), and its memory is bounded (S16)")
+    @Test("no rumour revives a dead incarnation (S15), and the record of dead ones is bounded (S16)")
     func finalDeath() {
         var settings = MembershipSettings()
         settings.deadRemembered = 10
@@ -89,7 +89,7 @@ import Testing
         #expect(stage.membership.endedLives.count == 10)
     }
 
-    @Test("a living node that was declared dead goes on at once under a new incarnation, on its connections (S15)")
+    @Test("a live node declared dead continues at once under a new incarnation and keeps its connections (S15)")
     func renewal() {
         var town = Town()
         for name in ["a", "b", "c"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -106,7 +106,7 @@ import Testing
         #expect(zip(versions, versions.dropFirst()).allSatisfy(<))
     }
 
-    @Test("each renewal is an incarnation the node never had")
+    @Test("a node never reuses an incarnation")
     func newIncarnations() {
         var stage = Stage(peers: ["a"])
         var had: Set<Incarnation> = [stage.membership.incarnation]
@@ -118,7 +118,7 @@ import Testing
         #expect(!had.insert(stage.membership.incarnation).inserted, "the death of a former life changes nothing")
     }
 
-    @Test("a life whose connection ended is dead once another one listens in its place, or beside it, by one witness")
+    @Test("one witness can declare a disconnected incarnation dead once its successor listens on that host")
     func replaced() {
         let later = Incarnation(rawValue: 77)
         let (same, beside) = (Town.address("b"), PeerAddress(host: "b", port: 2))
@@ -148,7 +148,7 @@ import Testing
         #expect(stage.record("b")?.isPresent == true)
     }
 
-    @Test("of three that lived, two that are killed and started again together are back within 2 s")
+    @Test("two of three nodes that are killed and restarted together are back within 2 s")
     func twoOfThreeRestarted() {
         var town = Town()
         for name in ["a", "b", "c"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -162,7 +162,7 @@ import Testing
         #expect(time.map { $0 < .seconds(2) } == true, "\(time as Any)")
     }
 
-    @Test("a restarted node comes in as a new life as soon as the old one is known to have ended (S14)")
+    @Test("a restarted node joins as a new incarnation as soon as the old one is known to have ended (S14)")
     func restart() {
         var town = Town()
         for name in ["a", "b", "c"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -174,7 +174,7 @@ import Testing
     }
 
     @Test(
-        "a pair that is cut apart stays in both views through a third node, and joins through it too",
+        "two nodes without a direct link join and stay in each other's views through a third node",
         arguments: [true, false])
     func cutPair(before: Bool) {
         var town = Town()
@@ -189,7 +189,7 @@ import Testing
         #expect(!town.has("a") { if case .died = $0 { true } else { false } })
     }
 
-    @Test("a one-way cut kills nobody")
+    @Test("a one-way link failure gets no node declared dead")
     func oneWay() {
         var town = Town()
         for name in ["a", "b", "c", "d"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -201,7 +201,7 @@ import Testing
     }
 
     @Test(
-        "after a split each side goes on, and they find each other again without seeds or a restart (L1)",
+        "both sides of a partition keep running and reconnect without seeds or a restart (L1)",
         arguments: [LinkEnd.silent, .broken, nil])
     func split(end: LinkEnd?) {
         var town = Town()
@@ -218,7 +218,7 @@ import Testing
         #expect(time.map { $0 < .seconds(5) } == true)
     }
 
-    @Test("nodes that were lost together are all dialed from then on, though each connection is closed (L1)")
+    @Test("nodes that were lost together are all redialed after their connections close (L1)")
     func lostTogether() {
         var stage = Stage(peers: ["a", "x", "y", "z"])
         for name in ["x", "y", "z"] as [NodeName] {
@@ -264,7 +264,7 @@ import Testing
         return stage
     }
 
-    @Test("of two living nodes with one name the one born later goes, whichever was known first (S14)")
+    @Test("of two live nodes with the same name the younger exits, whichever was known first (S14)")
     func clashes() {
         let first = clash(holder: older, claimant: younger)
         #expect(first.record("x")?.life == older.life)
@@ -279,7 +279,7 @@ import Testing
         #expect(second.notes.contains(.died("x", younger.life.incarnation, .nameTaken)))
     }
 
-    @Test("a node that hears that an older one has its name goes; if it is the older one, it stays (S14)")
+    @Test("a node that learns of another with its name exits only if it is the younger one (S14)")
     func ownName() {
         var stage = Stage(peers: ["a"])
         let own = stage.membership.own
@@ -293,7 +293,7 @@ import Testing
         #expect(stage.membership.standing == .left)
     }
 
-    @Test("an old node to which nobody is connected goes when its members go on to say that its name is taken (S14)")
+    @Test("an old node with no connections exits if members keep reporting that its name is taken (S14)")
     func disowned() {
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(60))
@@ -330,7 +330,7 @@ import Testing
         #expect(stage.membership.standing == .left)
     }
 
-    @Test("refusals that are long apart are not one, and a node that leaves is told nothing by them")
+    @Test("name refusals far apart do not add up, and a leaving node ignores them")
     func refusedLongAgo() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(60))
@@ -348,7 +348,7 @@ import Testing
         #expect(!stage.actions.contains(.nameTaken(by: nil)))
     }
 
-    @Test("a node that hears of a younger one with its name says so, of its own former lives it says nothing (S14)")
+    @Test("a node reports a younger node with its name, but not its own earlier incarnations (S14)")
     func namesake() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))
@@ -365,7 +365,7 @@ import Testing
         #expect(!stage.told.contains { if case .outranked(former.life, _, _) = $0 { true } else { false } })
     }
 
-    @Test("a claimant comes in once the life that held its name is dead; old answers of that one count for nothing")
+    @Test("a node joins once the previous holder of its name is dead, whose old replies are ignored")
     func claimantOfDead() {
         var stage = Stage(peers: ["a", "b"])
         stage.meet("x", 12, born: 200)
@@ -394,7 +394,7 @@ import Testing
         #expect(!town.has("a") { if case .died = $0 { true } else { false } })
     }
 
-    @Test("who comes while a node leaves is told that it does")
+    @Test("a leaving node tells newly connected peers that it is leaving")
     func newcomerIsTold() {
         var stage = Stage(peers: ["a"])
         stage.answering = []
@@ -409,7 +409,7 @@ import Testing
         stage.sent.compactMap { if case .leaving = $0.message.body { $0.to } else { nil } }
     }
 
-    @Test("whoever asks about a life that ended is told how")
+    @Test("a query about an ended incarnation is answered with how it ended")
     func relayedEpitaph() {
         var stage = Stage(peers: ["a", "b"])
         let gone = stage.life("b")
@@ -421,7 +421,7 @@ import Testing
         #expect(answer?.message.rumours == [.left(gone)])
     }
 
-    @Test("a node that was stopped and declared dead serves again only when a member has its new life in its view")
+    @Test("a paused node that was declared dead serves again only once a member sees its new incarnation")
     func renewedInDoubt() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))
@@ -443,7 +443,7 @@ import Testing
         #expect(stage.membership.standing == .serving)
     }
 
-    @Test("a connected node that is about to become a member may know better: doubt waits for it, for a while")
+    @Test("a node unsure of its membership waits a limited time for a peer that is about to join")
     func comersInDoubt() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))

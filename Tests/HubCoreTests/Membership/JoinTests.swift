@@ -36,7 +36,7 @@ import Testing
         #expect(stage.membership.standing == .serving)
     }
 
-    @Test("a node whose seeds are itself or refused twice is alone, one refusal is not enough")
+    @Test("a node is alone if each seed is itself or has refused twice, not just once")
     func vainSeeds() {
         let (own, other) = (Town.address("m"), Town.address("x"))
         var stage = Stage(seeds: [own, other])
@@ -133,7 +133,7 @@ import Testing
         #expect(stage.record("x")?.isPresent == true)
     }
 
-    @Test("which hubs run where is part of what a node says about itself")
+    @Test("a node's statement lists the hubs that it runs")
     func hubs() {
         var town = Town()
         for name in ["a", "b", "c"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -151,7 +151,7 @@ import Testing
 }
 
 @Suite(.computing) struct MembershipLeaveTests {
-    @Test("a node that leaves tells everyone, who drop it at once, and goes when all know")
+    @Test("a leaving node is dropped at once by all members, and exits when all know")
     func leave() {
         var town = Town()
         for name in ["a", "b", "c", "d"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -165,7 +165,7 @@ import Testing
         }
     }
 
-    @Test("it waits for those who do not answer for a second at most")
+    @Test("a leaving node waits at most a second for unresponsive members")
     func leaveUnheard() {
         var stage = Stage(peers: ["a", "b"])
         stage.answering.remove("b")
@@ -182,7 +182,7 @@ import Testing
         #expect(stage.actions.isEmpty, "it says nothing any more")
     }
 
-    @Test("a draining node is shown so by all, at once")
+    @Test("all members see at once that a node is draining")
     func drain() {
         var town = Town()
         for name in ["a", "b", "c"] as [NodeName] { town.boot(name, seeds: ["a"]) }
@@ -193,7 +193,7 @@ import Testing
         for name in ["a", "b", "c"] as [NodeName] { #expect(town.houses[name]?.view?["b"]?.service == .draining) }
     }
 
-    @Test("a node that never began leaves at once")
+    @Test("a node that never started leaves at once")
     func leaveEarly() {
         var stage = Stage(seeds: [Town.address("x")])
         stage.act { $0.leave(at: $1) }

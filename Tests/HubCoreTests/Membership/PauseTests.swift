@@ -17,7 +17,7 @@ import Testing
         town.houses[name]!.views.contains { $0.standing == .unsure }
     }
 
-    @Test("a node that was stopped serves nothing until a member says that it is still in its view")
+    @Test("a paused node serves nothing until a member confirms that it is still in the view")
     func confirmed() {
         var town = town(3)
         let life = town.incarnation("n1")
@@ -30,7 +30,7 @@ import Testing
         #expect(town.incarnation("n1") == life)
     }
 
-    @Test("members that were stopped together confirm each other", arguments: [2, 3, 5])
+    @Test("members that were paused together confirm each other's membership", arguments: [2, 3, 5])
     func together(count: Int) {
         var town = town(count)
         for name in town.names { town.stop(name, for: .seconds(20)) }
@@ -42,7 +42,7 @@ import Testing
         #expect(town.names.map(town.incarnation) == lives)
     }
 
-    @Test("of two that were stopped together for long, none believes the other: the rest declared them dead")
+    @Test("two nodes that were declared dead during a long pause do not confirm each other")
     func twoOfFive() {
         var town = town(5)
         for name in ["n1", "n2"] as [NodeName] { town.stop(name, for: .seconds(10)) }
@@ -63,7 +63,7 @@ import Testing
         #expect(town.has("n0") { if case .paused = $0 { true } else { false } })
     }
 
-    @Test("an answer from before the pause confirms nothing, nor does one who does not know this node")
+    @Test("neither a reply from before the pause nor a peer that does not know the node confirms membership")
     func staleAnswer() {
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(1))
@@ -79,7 +79,7 @@ import Testing
         #expect(stage.membership.standing == .serving)
     }
 
-    @Test("after a pause nobody is blamed for what this node did not hear")
+    @Test("a node suspects no peer because of its own pause")
     func noBlame() {
         var town = town(5)
         town.stop("n1", for: .milliseconds(2_400))
@@ -88,7 +88,7 @@ import Testing
         #expect(town.agrees)
     }
 
-    @Test("a gap shorter than a suspicion is no pause")
+    @Test("a gap shorter than the suspicion timeout does not count as a pause")
     func shortGap() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))

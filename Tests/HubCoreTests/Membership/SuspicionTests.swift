@@ -30,7 +30,7 @@ import Testing
     }
 
     @Test(
-        "one node at a twentieth of its speed dies not, and kills nobody, at 1 % loss",
+        "one node at a twentieth of its speed gets no node declared dead, at 1 % loss",
         arguments: Thorough.extent([3, 5, 12], otherwise: [3, 5]), [300, 700])
     func slow(count: Int, delay: Int) {
         var town = Town(seed: UInt64(count + delay))
@@ -64,7 +64,7 @@ import Testing
         #expect(alone > settings.suspicionMinimum && alone < settings.suspicionMaximum)
     }
 
-    @Test("a suspected node is told with the next message and answers with a higher count: it stays, in the same life")
+    @Test("a suspected node is notified with the next message, refutes it and keeps its incarnation")
     func refutation() {
         var stage = Stage(peers: ["a", "b", "c"])
         stage.rumour(.suspected(stage.life("b"), refutation: 0, by: "a"), from: "a")
@@ -80,7 +80,7 @@ import Testing
         #expect(stage.record("b")?.stage == .alive, "an old suspicion says nothing")
     }
 
-    @Test("a node that hears that it is suspected says at once that it lives, with a higher count")
+    @Test("a node refutes a suspicion at once with a higher count")
     func ownRefutation() {
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(1))
@@ -94,7 +94,7 @@ import Testing
         #expect(stage.told.contains(.alive(stage.membership.own)))
     }
 
-    @Test("nobody declares a death without having asked for itself")
+    @Test("a node never declares a peer dead without probing it first")
     func askFirst() {
         var stage = Stage(peers: ["a", "b", "c", "d"])
         for accuser in ["a", "c", "d"] as [NodeName] {
@@ -107,7 +107,7 @@ import Testing
         #expect(stage.record("b")?.stage == .gone(.dead))
     }
 
-    @Test("members are asked in rounds: each once before any a second time, beside those that are watched")
+    @Test("members are probed round-robin, in addition to the watched ones")
     func rounds() {
         var settings = MembershipSettings()
         settings.antiEntropyInterval = .seconds(600)
@@ -123,7 +123,7 @@ import Testing
         #expect(counts.values.sorted().suffix(2).allSatisfy { $0 >= 55 }, "two are watched: \(counts)")
     }
 
-    @Test("a node that hears nobody in time takes longer before it accuses, and recovers")
+    @Test("a node whose probes all time out becomes slower to suspect others, then recovers")
     func localHealth() {
         var stage = Stage(peers: ["a", "b", "c", "d"])
         stage.answering = []

@@ -19,7 +19,7 @@ struct ArrivalTests {
                 takesIn: true, mayStart: true, mayGoOn: true, movesToOwner: true))
     }
 
-    @Test("the target keeps its state until the source has decided, whoever else runs the child")
+    @Test("the target keeps its state until the source decides, even if another node runs the child")
     func keeps() {
         #expect(order(source: .moving(to: "b", epoch(2))) == .nothing)
         #expect(order(source: .moved(to: "b", epoch(2))) == .activate(isRestored: false))

@@ -27,7 +27,7 @@ struct StateTransferTests {
     }
 
     @Test(
-        "what left in pieces arrives whole, whatever its size",
+        "a state of any size that is sent in chunks arrives whole",
         arguments: [0, 1, Limits.bulkChunkBytes - 1, Limits.bulkChunkBytes, 3 * Limits.bulkChunkBytes + 7])
     func whole(bytes: Int) {
         let parcel = parcel(bytes)
@@ -39,7 +39,7 @@ struct StateTransferTests {
         #expect(arrivals.bytes == 0 && arrivals.due == nil)
     }
 
-    @Test("a piece that is missing, comes twice or tells another size ends the transfer, and its memory is free")
+    @Test("a missing, duplicate or inconsistent chunk aborts the transfer and frees its memory")
     func disorder() {
         let good = pieces(of: parcel(4 * Limits.bulkChunkBytes))
         var (other, long, empty) = (good[1], good[1], good[1])
@@ -55,7 +55,7 @@ struct StateTransferTests {
         }
     }
 
-    @Test("what is too large, or too much with what is on its way already, is refused at its first piece")
+    @Test("a transfer over the size limit or the in-flight limit is refused at its first chunk")
     func room() {
         func first(_ number: UInt64, _ bytes: Int) -> StatePiece {
             StatePiece(transfer: number, index: 0, totalBytes: bytes, isLast: false, bytes: [1])
@@ -76,7 +76,7 @@ struct StateTransferTests {
         #expect(many.count == Limits.stateBytes / Limits.bulkChunkBytes)
     }
 
-    @Test("transfers of which nothing more comes are dropped in time, those of other connections stay")
+    @Test("stalled transfers time out without affecting those of other connections")
     func silence() {
         let first = pieces(of: parcel(Limits.bulkChunkBytes * 2))[0]
         var arrivals = StateArrivals()
@@ -90,7 +90,7 @@ struct StateTransferTests {
         #expect(arrivals.bytes == 0 && arrivals.due == nil)
     }
 
-    @Test("few pieces are under way at a time, and a small state overtakes a large one")
+    @Test("few chunks are in flight at a time, and a small state overtakes a large one")
     func order() {
         var departures = StateDepartures()
         departures.add(parcel(40 * Limits.bulkChunkBytes), as: 1)

@@ -4,10 +4,10 @@ import Testing
 
 @testable import HubCore
 
-@Suite("What connections say about nodes")
+@Suite("Connection events for membership")
 struct LinkReasonsTests {
     @Test(
-        "the end of a connection in the words of membership",
+        "each reason for a closed connection maps to a membership reason",
         arguments: [
             (LinkLoss.closedByPeer, LinkEnd.closed), (.goodbye, .goodbye),
             (.refusedByPeer(HandshakeRefusal(.leaving)), .goodbye), (.silent, .silent), (.nameClash, .silent),
@@ -21,7 +21,7 @@ struct LinkReasonsTests {
     }
 
     @Test(
-        "a dial in vain in the words of membership, where it says something",
+        "a failed dial maps to a membership reason where one applies",
         arguments: [
             (LinkLoss.noListener, DialFault?.some(.refused)), (.failed("timeout"), .unreachable),
             (.unreachable(""), .unreachable), (.unresolved(""), .unreachable), (.late, .unreachable),
@@ -43,7 +43,7 @@ struct LinkReasonsTests {
         #expect(DialFault(loss) == fault)
     }
 
-    @Test("a node meets another one of its name only where one of the two was refused for it")
+    @Test("a refusal counts as a name conflict only if it concerns this node's name")
     func meetings() {
         let (low, own, high) = (Incarnation(rawValue: 1), Incarnation(rawValue: 2), Incarnation(rawValue: 3))
         func meeting(_ loss: LinkLoss, _ other: Incarnation?) -> NameContest.Meeting? {

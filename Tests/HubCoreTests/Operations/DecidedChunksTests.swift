@@ -14,7 +14,7 @@ struct DecidedChunksTests {
         (0..<count).map { ItemPlace(chunk: chunk, place: UInt8($0)) }
     }
 
-    @Test("several that wait for one child are each told of it once, and leave in any order", arguments: [0, 1, 2])
+    @Test("each waiter for a child is notified once, and waiters can leave in any order", arguments: [0, 1, 2])
     func watchers(first: Int) {
         var decided = DecidedChunks()
         let places = places(1, 3)
@@ -31,7 +31,7 @@ struct DecidedChunksTests {
         #expect(decided == DecidedChunks())
     }
 
-    @Test("what was forgotten early keeps nothing else from being forgotten in time (S16)")
+    @Test("evicting a chunk early does not delay the expiry of others (S16)")
     func forgetsBehind() throws {
         var decided = DecidedChunks()
         var numbers: [UInt32] = []

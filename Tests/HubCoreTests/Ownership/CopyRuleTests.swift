@@ -10,7 +10,7 @@ struct CopyRuleTests {
         RankedCopy(node: node, epoch: epoch(time), version: version)
     }
 
-    @Test("of two that meet the lived one goes on, and both sides say the same")
+    @Test("of two instances the one with updated state survives, and both sides agree")
     func survivor() {
         let lived = copy("a", 1, 40)
         let fresh = copy("b", 2, 0)

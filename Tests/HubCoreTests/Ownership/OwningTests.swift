@@ -18,7 +18,7 @@ struct OwningTests {
         return cluster
     }
 
-    @Test("what was granted late, in part and after refusals runs once, moves, and is taken over", arguments: 1...6)
+    @Test("children run once, move and fail over despite late, partial and refused grants", arguments: 1...6)
     func grants(seed: UInt64) {
         let cluster = cluster(["a", "b"], seed: seed)
         #expect(cluster.runsOnceEverywhere(ids))
@@ -31,7 +31,7 @@ struct OwningTests {
         #expect(cluster.faults.isEmpty)
     }
 
-    @Test("a node seals what it runs while nobody confirms that it owns that, and goes on under the same epochs")
+    @Test("a node seals its instances while ownership is unconfirmed, then resumes under the same epochs")
     func lost() {
         let cluster = cluster(["a"])
         let before = cluster["a"].instances.keys
@@ -45,7 +45,7 @@ struct OwningTests {
         #expect(before.allSatisfy { cluster["a"].instances[$0] == .running })
     }
 
-    @Test("an instance ends that is somebody else's, and the next one is claimed above the highest epoch")
+    @Test("an instance owned by another node is stopped, and the next claim exceeds the highest epoch")
     func taken() throws {
         let cluster = cluster(["a"])
         let old = try #require(cluster["a"].instances.keys.first { $0.child == ids[0] })

@@ -44,7 +44,7 @@ private final class Side {
 
 @Suite("QuorumWatch")
 struct QuorumWatchTests {
-    @Test("a majority of the most that there were is needed (J01 to J14)")
+    @Test("quorum needs a majority of the largest cluster size seen (J01 to J14)")
     func majority() {
         let side = Side(.majority)
         #expect(side.sees("a"))
@@ -63,7 +63,7 @@ struct QuorumWatchTests {
         }
     }
 
-    @Test("a known size is waited for, and growth beyond it need not count")
+    @Test("quorum waits for a configured size, and tracking growth beyond it is optional")
     func initialSize() {
         let five = Side(.majority(initialSize: 5))
         #expect(!five.sees("a") && !five.sees("ab") && five.sees("abc"))
@@ -71,7 +71,7 @@ struct QuorumWatchTests {
         #expect(!three.sees("a") && three.sees("abcde") && three.sees("ab") && !three.sees("a"))
     }
 
-    @Test("so many members are enough, or all that there are")
+    @Test("a static quorum needs a fixed number of members, at startup only if configured")
     func fixed() {
         let side = Side(.staticQuorum(3))
         #expect(side.sees("a") && side.sees("abcde") && side.sees("abc") && !side.sees("ab"))
@@ -79,7 +79,7 @@ struct QuorumWatchTests {
         #expect(!careful.sees("a") && !careful.sees("ab") && careful.sees("abc"))
     }
 
-    @Test("a cluster may shrink bit by bit, and not at once; waiting gives no quorum")
+    @Test("quorum survives gradual but not sudden shrinking, and waiting does not restore it")
     func dynamic() {
         let side = Side(.dynamicQuorum(percent: 60, threshold: .seconds(30)))
         #expect(side.sees("abcde") && side.sees("abcd"))
@@ -91,13 +91,13 @@ struct QuorumWatchTests {
         #expect(side.sees("abc"))
     }
 
-    @Test("both sides go on where nobody asks for quorum")
+    @Test("both sides keep running if no quorum is required")
     func divergence() {
         let side = Side(.divergence)
         #expect(side.watch.isIdle && side.sees("abc") && side.sees("a"))
     }
 
-    @Test("who leaves in good order takes no quorum away, and is no longer counted")
+    @Test("a member that leaves gracefully is no longer counted and does not cost quorum")
     func leave() {
         let side = Side(.majority)
         side.sees("abcde")
@@ -113,7 +113,7 @@ struct QuorumWatchTests {
         #expect(split.sees("ab") && !split.sees("a") && split.sees("ab"))
     }
 
-    @Test("one that leaves and one that is lost at the same time are told apart")
+    @Test("a leaving member and a lost member are told apart when both go at once")
     func both() {
         let side = Side(.majority)
         side.sees("abc")
@@ -121,7 +121,7 @@ struct QuorumWatchTests {
         #expect(!side.sees("a"))
     }
 
-    @Test("children are left to a silent node, not to one that ended")
+    @Test("takeover waits for a silent node, but not for one that exited")
     func silence() {
         let side = Side(.majority)
         side.sees("abc")
@@ -132,7 +132,7 @@ struct QuorumWatchTests {
         #expect(side.watch.missesSilent)
     }
 
-    @Test("who joins a side learns from it who is missing")
+    @Test("a node that joins one side of a partition learns which members are missing")
     func news() {
         for strategy in [.majority, .staticQuorum(3), .dynamicQuorum()] as [any PartitionStrategy] {
             let old = Side(strategy)
@@ -161,7 +161,7 @@ struct QuorumWatchTests {
         #expect(one.watch.hasQuorum && other.watch.hasQuorum)
     }
 
-    @Test("a size that was set by hand counts for all")
+    @Test("a manually set cluster size applies to all members")
     func reset() {
         let (one, other) = (Side(.majority), Side(.majority))
         for side in [one, other] {
@@ -177,7 +177,7 @@ struct QuorumWatchTests {
         #expect(one.watch.hasQuorum)
     }
 
-    @Test("nothing begins before enough members have met, and then it goes on with fewer")
+    @Test("nothing starts until enough members have met, after which fewer are enough")
     func minimum() {
         let side = Side(.divergence, minimumMembers: 3)
         #expect(!side.sees("a") && !side.sees("ab") && !side.watch.hasBegun)

@@ -3,7 +3,7 @@
 import HubCore
 import Testing
 
-@Suite("What strategies say about a start")
+@Suite("Placement decisions of strategies")
 struct PlacementQuestionTests {
     private static let view = PlacementView(
         version: 1, node: "a", members: (["a", "b", "c"] as [NodeName]).map { .init(name: $0) })
@@ -48,7 +48,7 @@ struct PlacementQuestionTests {
                 == .tooFewNodes)
     }
 
-    @Test("nodes that nobody would look at are refused")
+    @Test("a start that names nodes is refused if the strategy would ignore them")
     func unread() throws {
         #expect(
             code { () throws(HubError) in _ = try answer(.consistentHashing, [child("x", on: ["a"])]) }
@@ -81,7 +81,7 @@ struct PlacementQuestionTests {
         #expect((counts["c"] ?? 0) < 100)
     }
 
-    @Test("of a node's load the younger measurements count more, and whatever is used up fills it")
+    @Test("recent load samples weigh more, and an exhausted resource means full load")
     func load() {
         var history = LoadHistory(LoadMeasurement(history: 2, decay: 0.5))
         #expect(history.add(0) == 0)

@@ -52,7 +52,7 @@ struct RendezvousHashingTests {
         #expect(zip(before, after).allSatisfy { $0 == $1 || $1 == "node-1" })
     }
 
-    @Test("copies of a child are in as many zones as there are, and the first is where a single one would be")
+    @Test("copies of a child spread over all zones, and the first is placed as a single copy would be")
     func zones() {
         var view = view(6)
         for place in 0..<5 { view.members[place].zone = ["x", "y"][place % 2] }
@@ -84,7 +84,7 @@ struct RendezvousHashingTests {
         #expect(backwards.map { $0[0] } == owners(view(5)).reversed())
     }
 
-    @Test("copies go to different nodes, the owner first, and the second is who owns without the first")
+    @Test("copies go to different nodes: first the owner, then the node that would succeed it")
     func copies() {
         let ranked = RendezvousHashing().owners(of: Self.children, copies: 3, in: view(5))
         #expect(ranked.map { $0[0] } == owners(view(5)))
@@ -94,7 +94,7 @@ struct RendezvousHashingTests {
         #expect(RendezvousHashing().owners(of: ["a"], copies: 9, in: view(2))[0].count == 2)
     }
 
-    @Test("where a child belongs never changes from version to version")
+    @Test("placement is stable across versions")
     func committed() {
         let names = RendezvousHashing().owners(of: ["a", "b", "c", "child-1", "é"], copies: 2, in: view(5))
         #expect(names.map { $0.map(\.rawValue) } == Self.golden)
@@ -116,7 +116,7 @@ struct RendezvousHashingTests {
         #expect(abs(NaturalLogarithm.of(0x1p-54) + 37.429_947_750_237_05) < 1e-13)
     }
 
-    @Test("a strategy of one function has the defaults of the others")
+    @Test("a strategy that implements one function gets defaults for the others")
     func defaults() throws {
         struct ByName: DistributionStrategy {
             func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]] {

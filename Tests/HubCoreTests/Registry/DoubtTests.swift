@@ -6,7 +6,7 @@ internal import Testing
 @testable import HubCore
 
 /// A slice whose hash differs at the same number is taken whole, whoever stops telling it and whoever lags.
-@Suite("Slices in doubt", .serialized, .computing)
+@Suite("Slices that need a resync", .serialized, .computing)
 struct DoubtTests {
     private static let count = 20
 
@@ -50,7 +50,7 @@ struct DoubtTests {
             life: birth, from: from, to: told.last?.number ?? top, top: top, trimmed: trimmed, rows: told)
     }
 
-    @Test("it is asked for again from another one when the teller stopped in the middle, though its owner is quiet")
+    @Test("an interrupted resync is requested from another peer, even if the slice's owner is silent")
     func tellerStops() {
         var world = Self.world(hears: [1])
         let missing = Self.slice(world).list.tail
@@ -68,7 +68,7 @@ struct DoubtTests {
         #expect(Self.known(world) == Self.count)
     }
 
-    @Test("one that has less than was held takes nothing back")
+    @Test("a peer with an older slice does not roll back the local one")
     func lessThanHeld() {
         var world = Self.world(hears: [])
         let (held, place) = (Self.slice(world), Self.place(world))
@@ -85,7 +85,7 @@ struct DoubtTests {
         #expect(Self.known(world) == Self.count)
     }
 
-    @Test("a teller that is behind what another one forgot makes nothing begin anew")
+    @Test("a peer that lags behind another's trimmed log does not restart the resync")
     func behindAnother() {
         var world = Self.world(hears: [])
         let (top, place) = (Self.slice(world).number, Self.place(world))
@@ -106,7 +106,7 @@ struct DoubtTests {
         }
     }
 
-    @Test("an old message of the owner itself is behind too, and the owner goes on where the slice stands")
+    @Test("a stale message from the owner is answered with the position to resume from")
     func oldMessageOfOwner() {
         var world = Self.world(hears: [])
         let (top, place) = (Self.slice(world).number, Self.place(world))

@@ -40,7 +40,7 @@ struct HorizonTests {
         #expect(world.knowledge(of: 0).isEmpty)
     }
 
-    @Test("a tombstone that was decided late covers only what was asked for before it was (S8)")
+    @Test("a tombstone that was decided late raises the horizon only to the time of its request (S8)")
     func collectionOfALateOne() throws {
         var world = RegistryWorld(1, settings: Self.short)
         world.meet()
@@ -54,7 +54,7 @@ struct HorizonTests {
         #expect(world.nodes[0].counts.stopped == 0 && world.nodes[0].counts.running == 1)
     }
 
-    @Test("who has not caught up collects nothing: its horizon would cover what it has not heard of (S8)")
+    @Test("a node that has not caught up collects no tombstones, so its horizon hides no unseen entry (S8)")
     func newcomerCollectsNothing() throws {
         var settings = Self.short
         settings.tombstones = 2
@@ -88,7 +88,7 @@ struct HorizonTests {
         #expect(world.firstDifference() == nil && world.nodes[2].counts.stopped <= 2)
     }
 
-    @Test("tombstones beyond their number go before their time, the oldest first (S16)")
+    @Test("tombstones over the limit are collected early, oldest first (S16)")
     func tooMany() {
         var settings = RegistrySettings()
         settings.tombstones = 10
@@ -100,7 +100,7 @@ struct HorizonTests {
         #expect(world.nodes[0].counts.stopped == 10 && world.nodes[0].horizon == stamps[14])
     }
 
-    @Test("tombstones beyond their number stay until every member was told: nobody counts as a holder before (S8, S16)")
+    @Test("tombstones over the limit stay until sent to all members, which are not holders before (S8, S16)")
     func toldBeforeCollected() {
         var settings = RegistrySettings()
         settings.tombstones = 2
@@ -128,7 +128,7 @@ struct HorizonTests {
         #expect(world.nodes[0].counts.stopped == 2 && world.nodes[1].counts.running == 0)
     }
 
-    @Test("who refuses a wish because its horizon covers it is no holder of it (S8)")
+    @Test("a node that rejects an entry below its horizon does not count as holding it (S8)")
     func coveredIsNotHeld() {
         var world = RegistryWorld(2, settings: Self.short)
         world.meet()
@@ -142,7 +142,7 @@ struct HorizonTests {
         #expect(world.nodes[0].holders(of: covered.mark) == 1 && before.mark < covered.mark)
     }
 
-    @Test("a start after the stop makes the tombstone worthless: nothing is collected, no horizon rises")
+    @Test("a start after a stop supersedes the tombstone, so the horizon does not rise")
     func startedAgain() {
         var world = RegistryWorld(1, settings: Self.short)
         world.meet()
@@ -152,7 +152,7 @@ struct HorizonTests {
         #expect(world.nodes[0].horizon == .zero && world.nodes[0].counts.running == 1)
     }
 
-    @Test("a member that was away brings nothing back from the dead: both sides drop it and say so (S9)")
+    @Test("a returning member does not revive a stopped child: both sides drop it and report that (S9)")
     func returning() {
         var world = Self.absent()
         #expect(world.nodes[0].horizon > .zero && world.nodes[0].counts.running == 1)
@@ -164,7 +164,7 @@ struct HorizonTests {
         #expect(world.firstDifference() == nil && world.nodes[2].counts.running == 1)
     }
 
-    @Test("a member that changed the child while it was away brings nothing back either (S9)")
+    @Test("a returning member does not revive a stopped child that it changed while away (S9)")
     func returningWithAChange() throws {
         var world = Self.absent()
         let slot = try #require(world.slot("a", on: 2))
@@ -179,7 +179,7 @@ struct HorizonTests {
         #expect(world.nodes.allSatisfy { $0.counts.running == 1 } && world.firstDifference() == nil)
     }
 
-    @Test("without its horizon a node would take back what was stopped: the rule is what prevents it")
+    @Test("without the horizon a node would revive stopped children")
     func planted() {
         var world = Self.absent()
         for node in 0..<2 {
@@ -191,7 +191,7 @@ struct HorizonTests {
         #expect(world.nodes[0].counts.running == 2)
     }
 
-    @Test("a wish that was written while away, later than the horizon, is taken")
+    @Test("an entry written while away is accepted if it is newer than the horizon")
     func laterEntry() {
         var world = Self.absent()
         world.start("new", on: 2)
@@ -200,7 +200,7 @@ struct HorizonTests {
         #expect(world.nodes.allSatisfy { $0.counts.running == 2 })
     }
 
-    @Test("a newcomer takes everything before it takes the horizon: what it lacks yet is not dropped")
+    @Test("a newcomer adopts the horizon only after all entries, so none is dropped")
     func newcomer() {
         var world = Self.absent()
         for number in 0..<500 { world.start(ChildID(rawValue: "c\(number)"), on: 0) }
@@ -222,7 +222,7 @@ struct HorizonTests {
         #expect(world.nodes.allSatisfy { $0.counts.running == 501 } && world.firstDifference() == nil)
     }
 
-    @Test("a delta is no way around the horizon: the receiver refuses, and the sender drops too")
+    @Test("a delta cannot bypass the horizon: both receiver and sender drop the entry")
     func byDelta() {
         var world = RegistryWorld(2, settings: Self.short)
         world.meet()

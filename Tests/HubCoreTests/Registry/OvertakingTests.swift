@@ -6,7 +6,7 @@ internal import Testing
 @testable import HubCore
 
 /// Deltas that overtake each other: none has to come twice.
-@Suite("Deltas that overtake", .serialized, .computing)
+@Suite("Out-of-order deltas", .serialized, .computing)
 struct OvertakingTests {
     /// Two nodes that know each other, and the ends of this many children on their way from the one to the other.
     private static func world(_ count: Int) -> RegistryWorld {
@@ -39,7 +39,7 @@ struct OvertakingTests {
         return world.nodes[1].slices.first { $0.life == birth }?.number ?? 0
     }
 
-    @Test("once the first of them is there all count, in whatever order they came", arguments: 0..<20)
+    @Test("deltas that arrive out of order are all applied once the first one arrives", arguments: 0..<20)
     func anyOrder(seed: UInt64) {
         var world = Self.world(12)
         #expect(world.underway.count == 12)
@@ -52,7 +52,7 @@ struct OvertakingTests {
         #expect(world.firstDifference() == nil)
     }
 
-    @Test("one that was lost comes again, and then what came before it counts")
+    @Test("a lost delta is resent, and the buffered ones are then applied")
     func lost() {
         var world = Self.world(12)
         let before = Self.position(world)
@@ -68,7 +68,7 @@ struct OvertakingTests {
         #expect(world.firstDifference() == nil)
     }
 
-    @Test("not more is kept than a message may bring")
+    @Test("the buffer holds no more than one message can carry")
     func bounded() {
         var world = Self.world(Limits.windowMessages)
         let life = world.nodes[0].life

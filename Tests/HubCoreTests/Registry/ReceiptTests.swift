@@ -25,7 +25,7 @@ struct ReceiptTests {
         world.nodes[0].holds(world.nodes[1].node, DesiredMark(world.nodes[0].log.last))
     }
 
-    @Test("where somebody waits for it, a receipt comes at once")
+    @Test("an awaited receipt is sent at once")
     func awaited() {
         var world = Self.world(patience: 0)
         world.start("one", on: 0)
@@ -33,7 +33,7 @@ struct ReceiptTests {
         #expect(Self.receipts(world).count == 1 && Self.isHeld(world))
     }
 
-    @Test("where nobody waits for it, it comes a little later, all that are owed together")
+    @Test("receipts that are not awaited are delayed and batched")
     func patient() {
         var world = Self.world()
         for name: ChildID in ["one", "two", "three"] {
@@ -46,7 +46,7 @@ struct ReceiptTests {
         #expect(world.nodes.allSatisfy { !$0.owesReceipts })
     }
 
-    @Test("what is awaited brings the receipts of what came before it")
+    @Test("an awaited receipt also acknowledges earlier deltas")
     func broughtByTheNext() {
         var world = Self.world()
         world.start("one", on: 0)
@@ -57,7 +57,7 @@ struct ReceiptTests {
         #expect(Self.receipts(world).count == 2 && Self.isHeld(world))
     }
 
-    @Test("they go with what is sent there for another reason")
+    @Test("receipts are piggybacked on other messages")
     func withOthers() {
         var world = Self.world()
         world.start("one", on: 0)
@@ -83,7 +83,7 @@ struct ReceiptTests {
         #expect(Self.receipts(world).count >= Limits.windowMessages && world.nodes[1].counts.running == 100)
     }
 
-    @Test("one that is lost is asked for again", arguments: 1...20 as ClosedRange<UInt64>)
+    @Test("a lost receipt is requested again", arguments: 1...20 as ClosedRange<UInt64>)
     func lost(seed: UInt64) {
         var world = RegistryWorld(3, seed: seed)
         world.meet()

@@ -8,7 +8,7 @@ internal import Testing
 /// Whatever the network does, all nodes know the same in the end (L1).
 @Suite("Registry convergence", .serialized, .computing)
 struct RegistryConvergenceTests {
-    @Test("what is written on one node is known on all after one message each")
+    @Test("a write on one node reaches all others with one message each")
     func oneMessage() {
         var world = RegistryWorld(3)
         world.meet()
@@ -23,7 +23,7 @@ struct RegistryConvergenceTests {
     }
 
     @Test(
-        "nodes that lose, double, delay and reorder messages know the same in the end",
+        "nodes converge despite lost, duplicated, delayed and reordered messages",
         arguments: Thorough.extent(0..<600, otherwise: 0..<12))
     func faults(seed: Int) async {
         await Task.yield()
@@ -42,7 +42,7 @@ struct RegistryConvergenceTests {
     }
 
     @Test(
-        "a cut between two nodes hides nothing of the one from the other while a third hears both",
+        "two nodes without a direct link converge through a third",
         arguments: Thorough.extent(0..<200, otherwise: 0..<6))
     func cut(seed: Int) async {
         await Task.yield()
@@ -56,7 +56,7 @@ struct RegistryConvergenceTests {
     }
 
     @Test(
-        "who lags takes the whole slice also while it changes faster than removals are remembered",
+        "a lagging node gets the whole slice even if it changes faster than removals are retained",
         arguments: Thorough.extent(0..<30, otherwise: 0..<1))
     func changesMeanwhile(seed: Int) throws {
         var settings = RegistrySettings()
@@ -89,7 +89,7 @@ struct RegistryConvergenceTests {
     }
 
     @Test(
-        "two sides that wrote apart know the same soon after they meet again",
+        "two sides that wrote during a partition converge soon after it heals",
         arguments: Thorough.extent(0..<200, otherwise: 0..<6))
     func split(seed: Int) async {
         await Task.yield()

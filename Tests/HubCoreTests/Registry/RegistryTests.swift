@@ -25,7 +25,7 @@ struct RegistryTests {
 
     // MARK: - Wishes
 
-    @Test("the later stamp wins, in whatever order wishes come", arguments: [[1, 2, 3], [3, 1, 2], [2, 3, 1]])
+    @Test("the later stamp wins, in whatever order entries arrive", arguments: [[1, 2, 3], [3, 1, 2], [2, 3, 1]])
     func laterWins(order: [UInt64]) throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
@@ -41,7 +41,7 @@ struct RegistryTests {
         #expect(same == .same(slot) && older == .older(slot))
     }
 
-    @Test("a stop after the start is later than a change that did not know of it", arguments: [[1, 2, 3], [1, 3, 2]])
+    @Test("a stop wins over a concurrent change to the child", arguments: [[1, 2, 3], [1, 3, 2]])
     func stopOutlastsChange(order: [UInt64]) throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
@@ -61,7 +61,7 @@ struct RegistryTests {
         #expect(stale == .older(slot))
     }
 
-    @Test("what was decided late counts from when it was asked for: what was asked for since is the last word (S9, S8)")
+    @Test("an operation decided late is ordered by its request time, so newer requests win (S9, S8)")
     func decidedLate() throws {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
@@ -81,7 +81,7 @@ struct RegistryTests {
         #expect(start == .newer(slot) && registry.since(of: slot).time == 9)
     }
 
-    @Test("a stopped child keeps the time that its instance may take to end")
+    @Test("a stopped child keeps its shutdown timeout")
     func shutdownOfTheStopped() throws {
         var world = RegistryWorld(1)
         world.start("a", on: 0, child: Child(id: "a", kind: "k", shutdown: .seconds(30)))
@@ -104,7 +104,7 @@ struct RegistryTests {
         #expect(world.nodes[0].since(ahead, at: world.now) == nil)
     }
 
-    @Test("a stamp more than a year ahead is refused, counted and told")
+    @Test("a stamp more than a year ahead is refused, counted and reported")
     func yearAhead() {
         var registry = RegistryWorld(1).nodes[0]
         var actions: [RegistryAction] = []
@@ -126,7 +126,7 @@ struct RegistryTests {
         #expect(registry.kind(of: try #require(found.1)) == "k")
     }
 
-    @Test("what a child has is what was wished, rare things included")
+    @Test("a child keeps all fields of its desired entry, including rarely used ones")
     func whole() throws {
         var world = RegistryWorld(2)
         world.meet()
@@ -143,7 +143,7 @@ struct RegistryTests {
         #expect(world.nodes[1].child(of: slot) == nil && world.tagged("t", on: 1).isEmpty)
     }
 
-    @Test("a tag finds its children among all, and costs what it finds")
+    @Test("a tag lookup finds its children at a cost proportional to the matches")
     func tags() {
         var world = RegistryWorld(1)
         for number in 0..<20_000 {
@@ -183,7 +183,7 @@ struct RegistryTests {
 
     // MARK: - Who holds what
 
-    @Test("a wish is held by those who acknowledged it, and the node itself (S8)")
+    @Test("an entry's holders are the node itself and the peers that acknowledged it (S8)")
     func holders() {
         var world = exchanged(3)
         world.cuts = [[0, 2]]
@@ -198,7 +198,7 @@ struct RegistryTests {
         #expect(world.nodes[0].holders(of: recorded.mark) == 3)
     }
 
-    @Test("the node that hears of a wish can tell at once that it holds it: one message")
+    @Test("a node acknowledges a desired entry at once, with one message")
     func asking() {
         var world = exchanged(3)
         let recorded = world.start("a", on: 0)
@@ -207,7 +207,7 @@ struct RegistryTests {
         #expect(world.holds("a", at: recorded.stamp, on: 1))
     }
 
-    @Test("nobody sees a wish without the start its owner ordered, also when what went before was lost")
+    @Test("a desired entry always arrives with its starting instance, even after lost messages")
     func neverAlone() throws {
         var world = exchanged(2)
         world.cuts = [[0, 1]]
@@ -260,7 +260,7 @@ struct RegistryTests {
         #expect(keys <= 20)
     }
 
-    @Test("a node is ready once it exchanged everything with one that is, or is alone")
+    @Test("a node is ready after a full exchange with a ready node, or when it is alone")
     func ready() {
         var world = RegistryWorld(3)
         world.meet([0], version: 1)
@@ -275,7 +275,7 @@ struct RegistryTests {
         #expect(world.nodes[1].isReady && world.knowledge(of: 1).count == 50)
     }
 
-    @Test("two nodes that both know nothing do not take that for a full exchange while a third may know more")
+    @Test("an exchange between two empty nodes does not count as full while a third may know more")
     func emptyPair() {
         var world = RegistryWorld(3)
         world.cuts = [[0, 1], [1, 0], [0, 2], [2, 0]]
@@ -292,7 +292,7 @@ struct RegistryTests {
 
     // MARK: - Lives
 
-    @Test("the copies of a life that left the view count for nothing at once and go bit by bit, each told of")
+    @Test("copies of a departed incarnation are ignored at once, then removed gradually and reported")
     func lostLife() throws {
         var world = exchanged(3)
         for number in 0..<3_000 { world.start(ChildID(rawValue: "c\(number)"), on: 2) }
@@ -320,7 +320,7 @@ struct RegistryTests {
         #expect(world.nodes[0].counts.running == 3_000)
     }
 
-    @Test("a node that goes on under a new incarnation keeps its copies, and others know them as the new life's")
+    @Test("a node keeps its copies under a new incarnation, and peers attribute them to it")
     func renewal() throws {
         var world = exchanged(2)
         world.start("a", on: 0)
@@ -334,7 +334,7 @@ struct RegistryTests {
         #expect(world.firstDifference() == nil)
     }
 
-    @Test("a hub that was stopped and started again on a living node is another life: what it held is not held")
+    @Test("a hub restarted on a live node does not hold what its previous run held")
     func restartedHub() {
         var world = exchanged(2)
         let recorded = world.start("a", on: 0)
@@ -349,7 +349,7 @@ struct RegistryTests {
         #expect(world.knowledge(of: 0)["b"]?.count == 1, "the copy of the former life is gone")
     }
 
-    @Test("what an earlier life of a hub held counts for nothing, whoever tells of it, and whenever (S12)")
+    @Test("copies from a hub's previous run are ignored, whichever node reports them and when (S12)")
     func earlierLifeByHearsay() throws {
         let node = Incarnation(rawValue: 2_000)
         let lives = [2_000_000, 2_000_001].map { HubLife(node: "n1", birth: Stamp(time: $0 << 16, incarnation: node)) }
@@ -380,7 +380,7 @@ struct RegistryTests {
         }
     }
 
-    @Test("a link that was greeted as a life that is over hides nothing from the life that went on with it (L1)")
+    @Test("a link opened under an old incarnation still delivers everything to the new one (L1)")
     func linkOfAnEarlierLife() {
         var world = exchanged(2)
         let old = world.nodes[1].life.incarnation
@@ -394,7 +394,7 @@ struct RegistryTests {
         #expect(world.nodes[0].holds("n1", recorded.mark) && world.firstDifference() == nil)
     }
 
-    @Test("a stamp is above every stamp that came from anywhere (S2)")
+    @Test("a new stamp is higher than every stamp received (S2)")
     func stamps() {
         var world = exchanged(2)
         world.nodes[0].clock = StampClock(incarnation: world.nodes[0].life.incarnation)

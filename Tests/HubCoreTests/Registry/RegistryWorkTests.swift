@@ -89,7 +89,7 @@ struct RegistryWorkTests {
         #expect(work <= 100)
     }
 
-    @Test("what one budget does not allow follows in the next batch, and none does more")
+    @Test("work over the budget is deferred to the next batch, and no batch exceeds it")
     func budget() {
         var world = RegistryWorld(2)
         world.meet()

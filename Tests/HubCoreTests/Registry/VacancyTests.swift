@@ -33,7 +33,7 @@ struct VacancyTests {
         world.sent.count { if case .compare = $0.body { true } else { false } }
     }
 
-    @Test("the last host is asked once, after a moment, and its word is awaited (S9)")
+    @Test("the last host is queried once after a short delay, and its reply is awaited (S9)")
     func asked() {
         var world = pair(["a"])
         let before = questions(world)
@@ -49,7 +49,7 @@ struct VacancyTests {
         #expect(questions(world) == before + 1)
     }
 
-    @Test("nobody is asked about what runs elsewhere, was stopped, or is waited for by nobody")
+    @Test("no query is sent for a child that runs elsewhere, was stopped or is not awaited")
     func notAsked() {
         var world = pair(["a", "b", "c"])
         let before = questions(world)
@@ -65,7 +65,7 @@ struct VacancyTests {
         #expect(questions(world) == before)
     }
 
-    @Test("a host that says nothing is not awaited for ever, and one that left the view not at all")
+    @Test("the wait for a silent host is bounded, and a host that left the view is not awaited")
     func silent() {
         var world = pair(["a", "b"])
         letGo("a", in: &world)
@@ -85,7 +85,7 @@ struct VacancyTests {
         #expect(!waits("b", in: &world))
     }
 
-    @Test("so many vacancies are kept, and no more (S16)")
+    @Test("the number of vacancies is bounded (S16)")
     func bounded() {
         let children = (0..<(Limits.vacancies + 100)).map { ChildID("c\($0)") }
         var world = pair(children)

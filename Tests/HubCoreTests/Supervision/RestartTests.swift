@@ -18,7 +18,7 @@ struct RestartHistoryTests {
         #expect(history.failures == 200)
     }
 
-    @Test("who ran for a while has not failed in a row")
+    @Test("running for a while resets the count of consecutive failures")
     func steady() {
         var history = RestartHistory()
         for turn in 0..<50 {
@@ -27,7 +27,7 @@ struct RestartHistoryTests {
         }
     }
 
-    @Test("time that a child spent waiting, or being made in vain, is no time that it ran")
+    @Test("time spent waiting or in a failed initializer does not count as running time")
     func neverRan() {
         var history = RestartHistory()
         for turn in 0..<10 { _ = history.failed(at: at(Int64(turn) * 60_000), settings) }
@@ -38,7 +38,7 @@ struct RestartHistoryTests {
 @Suite("ExitVerdict")
 struct ExitVerdictTests {
     @Test(
-        "the policy decides what an end means",
+        "the restart policy decides what follows an exit",
         arguments: [
             (RestartPolicy.permanent, ExitReason.normal, ExitVerdict.stopDesiring),
             (.permanent, .failed("x"), .restart), (.transient, .normal, .stopDesiring),

@@ -18,7 +18,7 @@ struct GossipTests {
         return known.count == members.count ? steps : .max
     }
 
-    @Test("everybody hears of everything, in a few steps", arguments: 1...4)
+    @Test("an update from any member reaches all others in a few hops", arguments: 1...4)
     func reach(fanout: Int) {
         let gossip = Gossip(fanout: fanout)
         for count in [1, 2, 3, 4, 5, 9, 16, 27, 40] {

@@ -36,7 +36,7 @@ struct ExpiryRingTests {
         #expect(least.append(2, at: .zero) == 1)
     }
 
-    @Test("it keeps its order over many pieces, whatever comes and goes", arguments: [1, 511, 512, 513, 2_000])
+    @Test("order is kept across many chunks under insertions and removals", arguments: [1, 511, 512, 513, 2_000])
     func pieces(lag: Int) {
         var ring = Ring(lifetime: .seconds(10), capacity: 10_000)
         var next = 0

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("NumberMap")
 struct NumberMapTests {
-    @Test("what is changed and taken out at random is what a dictionary has", arguments: [3, 40, 2_000] as [UInt32])
+    @Test("random changes and removals match a dictionary", arguments: [3, 40, 2_000] as [UInt32])
     func likeADictionary(slots: UInt32) {
         var random = SeededGenerator(seed: UInt64(slots))
         var map = NumberMap<UInt32, [Int]>()
@@ -30,7 +30,7 @@ struct NumberMapTests {
         #expect((0..<slots).allSatisfy { map[$0] == model[$0] })
     }
 
-    @Test("two are equal that came to the same by different ways")
+    @Test("maps with the same contents are equal however they were built")
     func equality() {
         var (one, other) = (NumberMap<UInt32, Int>(), NumberMap<UInt32, Int>())
         for slot in 0..<100 as Range<UInt32> { one.change(slot, from: 0) { $0 += Int(slot) } }
@@ -42,7 +42,7 @@ struct NumberMapTests {
         #expect(one == NumberMap<UInt32, Int>() && one.isEmpty)
     }
 
-    @Test("what is put, updated and taken at random is what a dictionary has", arguments: [3, 40, 2_000] as [UInt64])
+    @Test("random insertions, updates and removals match a dictionary", arguments: [3, 40, 2_000] as [UInt64])
     func putAndTake(numbers: UInt64) {
         var random = SeededGenerator(seed: numbers)
         var map = NumberMap<UInt64, Int>()

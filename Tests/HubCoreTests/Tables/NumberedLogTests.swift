@@ -33,7 +33,7 @@ struct NumberedLogTests {
         #expect(next == UInt64(rows.count + 1))
     }
 
-    @Test("small bytes come back, in the row or beside it", arguments: 0..<40)
+    @Test("short byte strings round-trip, stored inline or out of line", arguments: 0..<40)
     func smallBytes(count: Int) {
         let bytes = (0..<count).map { UInt8(truncatingIfNeeded: $0 * 37 + 1) }
         #expect(SmallBytes(bytes).bytes == bytes)
@@ -41,7 +41,7 @@ struct NumberedLogTests {
         #expect(MemoryLayout<SmallBytes>.size == 16)
     }
 
-    @Test("a queue in pieces gives back what came in, in order")
+    @Test("a chunked queue returns its elements in order")
     func queue() {
         var queue = PiecedQueue<Int>()
         var next = 0
@@ -61,7 +61,7 @@ struct NumberedLogTests {
         #expect(next == 3_000 && queue.count == 0 && queue.first == nil)
     }
 
-    @Test("a pool gives freed rows out again, and blanks what they held")
+    @Test("a pool clears freed rows and reuses them")
     func pool() {
         var pool = Pool<[Int]>(blank: [])
         let (first, second) = (pool.insert([1]), pool.insert([2]))

@@ -53,7 +53,7 @@ struct SlotTableTests {
         #expect(dearest <= 64)
     }
 
-    @Test("a reference to a slot is void once the slot was freed, though another child has it")
+    @Test("a reference to a freed slot stays invalid after the slot is reused")
     func references() throws {
         var table = SlotTable(bits: 2)
         let inserted = table.insert("a", hash: SlotTable.hash("a"))

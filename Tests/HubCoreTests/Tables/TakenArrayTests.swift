@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Arrays that are emptied from their end")
 struct TakenArrayTests {
-    @Test("turned round, an array has the last first, and whoever holds the old one keeps it", arguments: 0..<6)
+    @Test("reversing an array does not affect other copies of it", arguments: 0..<6)
     func turned(count: Int) {
         let names = (0..<count).map { NodeName("a name that is kept apart \($0)") }
         var turned = names
@@ -15,7 +15,7 @@ struct TakenArrayTests {
         #expect(names == (0..<count).map { NodeName("a name that is kept apart \($0)") })
     }
 
-    @Test("memory is kept once it is empty, and only while it is small")
+    @Test("an emptied array keeps its capacity only if it is small")
     func spare() {
         var spare = SpareArray<Int>()
         var full = [1]

@@ -35,7 +35,7 @@ struct TimerWheelTests {
         #expect(fired(&wheel, at: milliseconds(10_000)) == [1, 3, 5, 2, 0, 4])
     }
 
-    @Test("a time that is over fires with the next tick, also the distant past")
+    @Test("a timer set in the past, however distant, fires on the next tick")
     func past() {
         var wheel = TimerWheel<Int>(startingAt: milliseconds(100))
         _ = wheel.add(1, at: milliseconds(50))
@@ -54,7 +54,7 @@ struct TimerWheelTests {
         #expect(wheel.cancel(timer) == 1)
     }
 
-    @Test("a cancelled timer does not fire, and its name is not another's")
+    @Test("a cancelled timer does not fire, and its handle never refers to another timer")
     func cancel() {
         var wheel = TimerWheel<Int>(startingAt: .zero)
         let first = wheel.add(1, at: milliseconds(10))
@@ -76,7 +76,7 @@ struct TimerWheelTests {
     }
 
     @Test(
-        "whatever is armed and cancelled, it fires what a sorted list would", arguments: 1...20 as ClosedRange<UInt64>)
+        "random arming and cancelling fires the same timers as a sorted list", arguments: 1...20 as ClosedRange<UInt64>)
     func againstList(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         var wheel = TimerWheel<Int>(startingAt: .zero)

@@ -5,8 +5,7 @@ import Testing
 @testable import HubCore
 
 @Suite struct SettlingTests {
-    @Test(
-        "a member enters the view once it was unchanged for the settle time; changes of others do not restart its wait")
+    @Test("a member enters the view once it is stable for the settle time, regardless of changes to others")
     func perMember() {
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(2))
@@ -21,7 +20,7 @@ import Testing
         #expect(!stage.seen.contains("c3"))
     }
 
-    @Test("a member that keeps changing waits alone: nobody else waits with it, and the others' views stay")
+    @Test("a flapping member delays no other member and leaves their views unchanged")
     func flapping() {
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(2))
@@ -38,7 +37,7 @@ import Testing
         #expect(stage.seen == ["a", "b", "c", "m", "x"])
     }
 
-    @Test("what changes and changes back within the settle time never shows")
+    @Test("a change that is undone within the settle time never appears in a view")
     func backAgain() {
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(2))
@@ -64,7 +63,7 @@ import Testing
         #expect(stage.views.count == count)
     }
 
-    @Test("versions grow with each view, over a renewal too (S15), and members are sorted")
+    @Test("view versions always grow, even across a new incarnation (S15), and members are sorted")
     func versions() {
         var stage = Stage(peers: ["d", "a", "c", "b"])
         stage.pass(.seconds(2))

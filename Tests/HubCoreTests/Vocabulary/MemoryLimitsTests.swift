@@ -6,7 +6,7 @@ import Testing
 
 @Suite struct MemoryLimitsTests {
     @Test(
-        "what a node keeps follows the memory there is, up to what anybody needs",
+        "a node's limits scale with available memory, up to a cap",
         arguments: [
             (nil, 64, 256), (64 << 30, 64, 256), (2 << 30, 64, 256), (512 << 20, 16, 64), (64 << 20, 4, 8), (0, 4, 4),
             (UInt64.max, 64, 256),

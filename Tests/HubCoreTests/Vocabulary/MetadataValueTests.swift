@@ -5,7 +5,7 @@ import Testing
 
 @Suite("MetadataValue")
 struct MetadataValueTests {
-    @Test("what is no number equals itself, wherever it stands, and nothing else")
+    @Test("NaN equals itself, even when nested, and nothing else")
     func notANumber() {
         let (plain, other) = (MetadataValue.double(.nan), MetadataValue.double(-Double(nan: 3, signaling: false)))
         #expect(plain == other && plain.hashValue == other.hashValue)

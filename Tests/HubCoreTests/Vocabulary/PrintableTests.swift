@@ -5,7 +5,7 @@ import Testing
 @testable import HubCore
 
 @Suite struct PrintableTests {
-    @Test("names and errors show as printable text, whoever chose it (S17)")
+    @Test("names and errors from any source are shown as printable text (S17)")
     func printable() {
         let bad = "x\u{1B}[2J\n\u{202E}y\u{2028}"
         let shown = "x\\u{1b}[2J\\u{a}\\u{202e}y\\u{2028}"

@@ -11,7 +11,7 @@ import Testing
 @Suite("LostCopies", .serialized, .computing)
 struct LostCopiesTests {
     @Test(
-        "registries that lose copies, among all other troubles, know the same in the end",
+        "registries converge despite lost copies combined with all other faults",
         arguments: Thorough.extent([1, 2, 4, 5, 8, 9, 15, 16], otherwise: [1, 2]) as [UInt64])
     func repaired(seed: UInt64) async {
         await Task.yield()

@@ -15,7 +15,7 @@ import Testing
     }
 
     @Test(
-        "a varint comes back from as few bytes as it needs",
+        "a varint round-trips in its shortest form",
         arguments: [
             (0, 1), (1, 1), (127, 1), (128, 2), (16_383, 2), (16_384, 3), (1 << 32, 5), (UInt64(Int64.max), 9),
             (.max, 10),
@@ -102,7 +102,7 @@ import Testing
         #expect(throws: WireFault(.invalidText, at: 0)) { try Self.read(writer.bytes) { try $0.text() } }
     }
 
-    @Test("an inner reader ends where its length says, and its faults count from the very beginning")
+    @Test("a nested reader ends at its length and reports faults at absolute offsets")
     func innerReader() throws {
         try Self.read([9, 2, 0xAA, 0xBB, 0xCC]) { reader throws in
             #expect(try reader.u8() == 9)
@@ -115,7 +115,7 @@ import Testing
         }
     }
 
-    @Test("bytes that follow where nothing may follow are a fault")
+    @Test("unexpected trailing bytes are a fault")
     func trailingBytes() {
         #expect(throws: WireFault(.trailingBytes, at: 1)) {
             try Self.read([1, 2]) { reader throws in
@@ -125,7 +125,7 @@ import Testing
         }
     }
 
-    @Test("a reader of no memory is at its end")
+    @Test("an empty reader is at its end")
     func empty() {
         var reader = ByteReader(UnsafeRawBufferPointer(start: nil, count: 0))
         #expect(reader.isAtEnd)
@@ -133,7 +133,7 @@ import Testing
         #expect(throws: WireFault(.truncated, at: 0)) { try reader.u8() }
     }
 
-    @Test("a fault says rule and place")
+    @Test("a fault names the rule and the offset")
     func description() {
         #expect("\(WireFault(.overLimit, at: 17))" == "overLimit at byte 17")
     }

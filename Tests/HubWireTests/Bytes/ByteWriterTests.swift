@@ -82,7 +82,7 @@ import Testing
         #expect(text.cut(toBytes: limit) == expected)
     }
 
-    @Test("what could move a cursor, begin a line or turn the reading direction is escaped")
+    @Test("characters that move the cursor, break a line or change the text direction are escaped")
     func escaped() {
         let table = [
             ("plain, übel, 漢字 🙂", "plain, übel, 漢字 🙂"), ("a\nb", "a\\u{a}b"), ("\u{1B}[31m", "\\u{1b}[31m"),

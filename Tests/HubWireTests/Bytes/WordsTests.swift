@@ -88,7 +88,7 @@ import Testing
         #expect(throws: WireFault(.invalidField, at: 0)) { try ByteReaderTests.read([2]) { try $0.epoch() } }
     }
 
-    @Test("a request, a turn and a route come back")
+    @Test("a request, a turn and a route round-trip")
     func words() throws {
         let incarnation = Incarnation(rawValue: .max)
         let request = RequestID(caller: incarnation, sequence: 300)

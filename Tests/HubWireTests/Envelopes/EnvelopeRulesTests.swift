@@ -57,7 +57,7 @@ import Testing
         #expect(try CallEnvelope.decode(try call.encoded).envelope.remainingNanoseconds == read)
     }
 
-    @Test("a peer that announces more time than a day is taken to have said a day")
+    @Test("a peer's remaining time is capped at a day")
     func remainingTimeOfPeer() throws {
         var writer = ByteWriter()
         try writer.fields { writer throws(WireFault) in
@@ -114,7 +114,7 @@ import Testing
         )
     }
 
-    @Test("what a stranger says is escaped and cut before anyone can log it")
+    @Test("text from an unknown peer is escaped and truncated before it can be logged")
     func refusalText() throws {
         var writer = ByteWriter()
         try writer.fields { writer throws(WireFault) in
@@ -140,19 +140,19 @@ import Testing
         #expect(try BulkAcknowledgement.decode(bytes).envelope.verdict == .refused)
     }
 
-    @Test("the message of a machine that only a newer version has is told apart and left whole")
+    @Test("a message for a newer version's state machine is recognised and left intact")
     func unknownMachine() throws {
         let decoded = try MachineEnvelope.decode([4, 9, 0xFF, 0xFF, 0xFF, 1, 2])
         #expect(decoded.envelope.machine == .other(9))
         #expect(decoded.rest == 2)
     }
 
-    @Test("a refusal that only a newer version knows promises nothing")
+    @Test("a refusal that only a newer version knows has an unknown outcome")
     func unknownRefusal() throws {
         #expect(try failure(0, [99, 1, 2, 3]) == .refusal(.unknown))
     }
 
-    @Test("a failure of a kind that only a newer version knows says that anything may have happened")
+    @Test("a failure that only a newer version knows has an unknown outcome")
     func unknownFailure() throws {
         guard case .hub(let hub) = try failure(200, [0xFF, 0xFF]) else {
             Issue.record("no error of the library")
@@ -162,7 +162,7 @@ import Testing
         #expect(hub.error.code == .refused)
     }
 
-    @Test("a code or an outcome that only a newer version knows leaves an honest error")
+    @Test("a code or an outcome that only a newer version knows still gives an accurate error")
     func unknownCode() throws {
         guard case .hub(let hub) = try failure(1, [250, 7, 2, 0x68, 0x69]) else {
             Issue.record("no error of the library")
@@ -179,7 +179,7 @@ import Testing
         #expect(try failure(2, [1, 0x45, 9, 9]) == .thrown(type: "E"))
     }
 
-    @Test("every code of the library crosses the wire as itself", arguments: HubError.Code.all)
+    @Test("every error code of the library round-trips over the wire", arguments: HubError.Code.all)
     func codes(code: HubError.Code) throws {
         let error = HubError(code, "because", outcome: .executed)
         let envelope = ErrorEnvelope(.hub(HubFailure(error)))

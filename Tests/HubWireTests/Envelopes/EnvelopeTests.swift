@@ -8,7 +8,7 @@ import Testing
 
 /// What holds for every envelope alike.
 @Suite(.computing) struct EnvelopeTests {
-    @Test("the committed bytes are what is written and what is read", arguments: EnvelopeSample.all)
+    @Test("encoding and decoding match the committed bytes", arguments: EnvelopeSample.all)
     func golden(sample: EnvelopeSample) throws {
         let hex = try sample.envelope.encoded.hex
         #expect(hex == sample.hex)
@@ -41,14 +41,14 @@ import Testing
         #expect(throws: WireFault.self) { try sample.envelope.isDecoded(from: writer.bytes) }
     }
 
-    @Test("cut off anywhere, an envelope is refused", arguments: EnvelopeSample.all)
+    @Test("an envelope truncated at any point is refused", arguments: EnvelopeSample.all)
     func truncated(sample: EnvelopeSample) {
         for count in 0..<sample.bytes.count {
             #expect(throws: WireFault.self) { try sample.envelope.isDecoded(from: Array(sample.bytes[..<count])) }
         }
     }
 
-    @Test("cut off within its own length, an envelope is refused", arguments: EnvelopeSample.all)
+    @Test("an envelope truncated within its declared length is refused", arguments: EnvelopeSample.all)
     func truncatedInside(sample: EnvelopeSample) throws {
         let known = try ByteReaderTests.read(sample.bytes) { Array(try $0.prefixed()) }
         for count in 0..<known.count {
@@ -58,7 +58,7 @@ import Testing
         }
     }
 
-    @Test("whatever changes in the bytes, they are refused or mean something", arguments: EnvelopeSample.all)
+    @Test("mutated bytes are either refused or decoded to a valid envelope", arguments: EnvelopeSample.all)
     func mutated(sample: EnvelopeSample) throws {
         for seed in UInt64(0)..<500 {
             var generator = SeededGenerator(seed: seed)
@@ -75,7 +75,7 @@ import Testing
         Issue.record("\(bytes.hex) gave \(decoded), and that gave \(again)")
     }
 
-    @Test("random envelopes come back", arguments: 0..<300 as Range<UInt64>)
+    @Test("random envelopes round-trip", arguments: 0..<300 as Range<UInt64>)
     func random(seed: UInt64) throws {
         var generator = SeededGenerator(seed: seed)
         for envelope in generator.envelopes() {

@@ -100,7 +100,7 @@ import Testing
         }
     }
 
-    @Test("the numbers of the types are those of every version")
+    @Test("frame type numbers are stable across versions")
     func numbers() {
         #expect(FrameType.allCases.map(\.rawValue) == Array(1...15))
         #expect(FrameType.allCases.filter(\.precedesAdmission) == [.hello, .refusal])
@@ -121,7 +121,7 @@ import Testing
         }
     }
 
-    @Test("a type is judged as soon as it is there, before the rest of the frame is awaited")
+    @Test("a frame's type is validated before the rest of the frame arrives")
     func earlyRefusal() {
         let fault = WireFault(.unknownFrame, at: 4)
         #expect(throws: fault) { try step([0, 0, 1, 0, 0x7F]) }
@@ -129,7 +129,7 @@ import Testing
     }
 
     @Test(
-        "a length is judged as soon as it is there",
+        "a frame's length is validated as soon as it arrives",
         arguments: [
             (true, UInt32(Limits.frameBytes), nil), (true, UInt32(Limits.frameBytes) + 1, .frameTooLong),
             (false, UInt32(Limits.handshakeFrameBytes), nil),

@@ -9,7 +9,7 @@ import Testing
 @Suite struct HubMessageTests {
     private static let places = Array(HubMessageSamples.all.indices)
 
-    @Test("the committed bytes are what is written and what is read", arguments: places)
+    @Test("encoding and decoding match the committed bytes", arguments: places)
     func golden(place: Int) throws {
         let sample = HubMessageSamples.all[place]
         let written = try sample.message.encoded.hex
@@ -55,7 +55,7 @@ import Testing
             try ByteReaderTests.read(desiredEntries) { try $0.desiredEntries() } == HubMessageSamples.desiredEntries)
     }
 
-    @Test("a stop that was decided late crosses with the stamp from which it counts, as a wish and as a key")
+    @Test("a stop that was decided late keeps its effective stamp on the wire, as an entry and as a key")
     func lateStop() throws {
         let samples = HubMessageSamples.desiredEntries
         var stop = samples[0]
@@ -83,7 +83,7 @@ import Testing
         #expect(message == .registry(RegistryMessage(birth: HubMessageSamples.birth, body: .unknown(99))))
     }
 
-    @Test("an operation, a sort of work and a step of a move that only a newer version knows are skipped (S18)")
+    @Test("operations, work types and move steps that only a newer version knows are skipped (S18)")
     func unknownSteps() throws {
         for machine: UInt8 in [1, 2] {
             let message = try HubMessage.decode(Self.prefixed([machine] + Self.prefixed([77, 1, 2, 3])))
@@ -104,7 +104,7 @@ import Testing
         #expect(message == .unknown(.max))
     }
 
-    @Test("an answer that only a newer version knows is left out, and those beside it are not (S18)")
+    @Test("an answer that only a newer version knows is skipped, and the other answers are kept (S18)")
     func unknownAnswers() throws {
         var writer = ByteWriter()
         writer.stamp(HubMessageSamples.birth)
@@ -130,7 +130,7 @@ import Testing
         #expect(message == .operation(.answered(operation, chunk: 4, known)))
     }
 
-    @Test("cut off anywhere, a message is refused", arguments: places)
+    @Test("a message truncated at any point is refused", arguments: places)
     func truncated(place: Int) throws {
         let bytes = try HubMessageSamples.all[place].message.encoded
         let outer = try Self.content(bytes)
@@ -142,7 +142,7 @@ import Testing
         }
     }
 
-    @Test("whatever changes in the bytes, they are refused or mean something (S16)", arguments: places)
+    @Test("mutated bytes are either refused or decoded to a valid message (S16)", arguments: places)
     func mutated(place: Int) throws {
         let bytes = try HubMessageSamples.all[place].message.encoded
         for seed in UInt64(0)..<500 {
@@ -155,7 +155,7 @@ import Testing
         }
     }
 
-    @Test("a count that lies about thousands costs nothing and is refused (S16)")
+    @Test("a false count of thousands is refused cheaply (S16)")
     func lyingCounts() {
         for lie: [UInt8] in [[0xFF, 0xFF, 0xFF, 0xFF, 0x0F], [0xFF, 0x7F]] {
             let bytes = Self.prefixed(lie + [0, 0, 0])
@@ -202,7 +202,7 @@ import Testing
         #expect(throws: WireFault.self) { try ByteReaderTests.read(deep) { try $0.metadata() } }
     }
 
-    @Test("a thousand wishes of one kind take few bytes each")
+    @Test("a thousand desired entries of one kind take few bytes each")
     func compact() throws {
         let desiredEntries = (0..<1_000).map { number in
             DesiredChild(

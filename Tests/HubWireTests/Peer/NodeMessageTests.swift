@@ -8,7 +8,7 @@ import Testing
 
 /// What holds for every message between node machines.
 @Suite(.computing) struct NodeMessageTests {
-    @Test("the committed bytes are what is written and what is read", arguments: NodeMessageSample.all)
+    @Test("encoding and decoding match the committed bytes", arguments: NodeMessageSample.all)
     func golden(sample: NodeMessageSample) throws {
         let hex = try sample.message.encoded.hex
         #expect(hex == sample.hex)
@@ -69,7 +69,7 @@ import Testing
         #expect(read == statement)
     }
 
-    @Test("an address that connections show is marked by a flag, which versions that do not know it skip")
+    @Test("an observed address is marked by a flag that older versions skip")
     func shownAddress() throws {
         var statement = NodeMessageSample.bare
         statement.address = PeerAddress(host: "10.0.0.1", port: 7)
@@ -106,7 +106,7 @@ import Testing
         #expect(decoded == statement)
     }
 
-    @Test("no rumour takes more room than its sender reckons with", arguments: NodeMessageSample.longestRumours)
+    @Test("no rumour is larger than its sender estimates", arguments: NodeMessageSample.longestRumours)
     func roughBytes(rumour: Rumour) throws {
         var writer = ByteWriter()
         try writer.fields { writer throws(WireFault) in try rumour.encode(into: &writer) }
@@ -126,7 +126,7 @@ import Testing
         #expect(message == .membership(expected))
     }
 
-    @Test("cut off anywhere, a message is refused", arguments: NodeMessageSample.all)
+    @Test("a message truncated at any point is refused", arguments: NodeMessageSample.all)
     func truncated(sample: NodeMessageSample) throws {
         for count in 0..<sample.bytes.count {
             #expect(throws: WireFault.self) { try NodeMessage.decode(Array(sample.bytes[..<count])) }
@@ -137,7 +137,7 @@ import Testing
         }
     }
 
-    @Test("whatever changes in the bytes, they are refused or mean something (S16)", arguments: NodeMessageSample.all)
+    @Test("mutated bytes are either refused or decoded to a valid message (S16)", arguments: NodeMessageSample.all)
     func mutated(sample: NodeMessageSample) throws {
         for seed in UInt64(0)..<500 {
             var generator = SeededGenerator(seed: seed)
@@ -147,7 +147,7 @@ import Testing
         }
     }
 
-    @Test("counts that lie about thousands, and too many of anything, cost nothing and are refused (S16)")
+    @Test("false counts and counts over a limit are refused cheaply (S16)")
     func lyingCounts() {
         var statement = NodeMessageSample.bare
         statement.hubs = (0...Limits.hubsPerNode).map { HubID("h\($0)") }

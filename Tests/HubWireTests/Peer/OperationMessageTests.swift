@@ -94,7 +94,7 @@ struct OperationMessageTests {
                 reset: stamp, size: 5, leaves: 2, hasBegun: true, lost: [.init(name: "b", age: .seconds(9))])),
     ]
 
-    @Test("every message comes back as it was", arguments: messages)
+    @Test("every message round-trips", arguments: messages)
     func roundTrip(message: HubMessage) throws {
         var writer = ByteWriter()
         try message.encode(into: &writer)
@@ -111,7 +111,7 @@ struct OperationMessageTests {
         }
     }
 
-    @Test("a message cut short anywhere is a fault and no trap", arguments: messages)
+    @Test("a message truncated at any point throws and does not trap", arguments: messages)
     func cut(message: HubMessage) throws {
         var writer = ByteWriter()
         try message.encode(into: &writer)

@@ -83,7 +83,7 @@ import Testing
         Vector("bf6346756ef563416d7421ff", ["Fun": true, "Amt": -2], preferred: false),
     ]
 
-    @Test("is decoded to the tree that the RFC shows", arguments: integers + floats + simpleAndTagged)
+    @Test("each example is decoded to the tree that the RFC shows", arguments: integers + floats + simpleAndTagged)
     func scalars(_ vector: Vector) throws { try expect(vector) }
 
     @Test("strings and containers are decoded to the tree that the RFC shows", arguments: strings + containers)

@@ -39,7 +39,7 @@ import Testing
         Row(.trailingBytes, "0000 f6f6 8000"),
     ]
 
-    @Test("is refused by a named rule", arguments: table)
+    @Test("each malformed example is refused by a named rule", arguments: table)
     func refused(_ row: Row) {
         for hex in row.hex {
             let bytes = [UInt8](hex: hex)
@@ -48,7 +48,7 @@ import Testing
         }
     }
 
-    @Test("no bytes at all are no value")
+    @Test("empty input is refused")
     func empty() { #expect(reason { _ = try ValueTree(decoding: []) } == .truncated) }
 }
 

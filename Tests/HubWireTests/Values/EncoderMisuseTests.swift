@@ -16,7 +16,7 @@ import Testing
         try ValueEncoder().encode(Value(body: body)).hex
     }
 
-    @Test("a type that asks for no container, or writes nothing into one, is an empty map or what it asked for")
+    @Test("a type that writes nothing encodes as the empty container it requested, or else an empty map")
     func nothingWritten() throws {
         #expect(try encode { _ in } == "a0")
         #expect(try encode { _ = $0.singleValueContainer() } == "a0")
@@ -31,7 +31,7 @@ import Testing
         #expect(nested == "83a080a0")
     }
 
-    @Test("the same container asked for twice is one: a superclass and its subclass share a map")
+    @Test("requesting a container twice returns the same one, so a class shares a map with its superclass")
     func sharedContainer() throws {
         let hex = try encode { encoder in
             try Pairs(keys: ["a"]).encode(to: encoder)
@@ -74,7 +74,7 @@ import Testing
         }
     }
 
-    @Test("heads of any length fit into containers that were opened in one order and stand in another")
+    @Test("headers of any length fit when containers are opened in a different order than they appear")
     func movedHeads() throws {
         for (early, late) in [(1, 1), (23, 24), (24, 23), (24, 24), (300, 25), (25, 300), (70_000, 2)] {
             let bytes = try ValueEncoder().encode(
@@ -203,7 +203,7 @@ import Testing
         #expect(result == .tooDeep)
     }
 
-    @Test("an error that a type throws arrives as the cause, and the place with it")
+    @Test("an error that a type throws is reported as the cause, with its coding path")
     func foreignErrors() throws {
         struct Own: Error, Equatable {}
         let error = #expect(throws: ValueError.self) { try encode { _ in throw Own() } }

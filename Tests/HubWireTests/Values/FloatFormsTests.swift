@@ -51,7 +51,7 @@ import Testing
 }
 
 @Suite struct TextBytesTests {
-    @Test("UTF-8 is what the standard library takes it for")
+    @Test("UTF-8 validation matches the standard library")
     func validity() {
         var random = SeededGenerator(seed: 2)
         let pieces = [

@@ -11,7 +11,7 @@ import Testing
         ValueEncoderTests.integers + ValueEncoderTests.scalars + ValueEncoderTests.structures
     }
 
-    @Test("a value that is cut short anywhere, or goes on, is refused")
+    @Test("a truncated value, or one with trailing bytes, is refused")
     func truncation() throws {
         for golden in Self.goldens {
             let bytes = golden.bytes
@@ -29,7 +29,7 @@ import Testing
         return asTree == asType && asTree.map(reasons.contains) == true
     }
 
-    @Test("bytes changed by chance are decoded or refused, and what is decoded can be encoded", arguments: 0..<8)
+    @Test("randomly mutated bytes are either refused or decoded to a value that can be encoded", arguments: 0..<8)
     func mutation(_ seed: UInt64) throws {
         var random = SeededGenerator(seed: seed)
         let seeds = Self.goldens.map(\.bytes) + [try ValueEncoder().encode(Shapes.Order.sample)]
@@ -71,7 +71,7 @@ import Testing
         #expect(decoded == value || again.hex.contains("f97e") || again.hex.contains("7ff"), "\(bytes.hex)")
     }
 
-    @Test("lengths that lie about gigabytes cost nothing")
+    @Test("false lengths of gigabytes are refused cheaply")
     func lies() {
         for head in ["5b", "7b", "9b", "bb"] {
             for length in ["7fffffffffffffff", "ffffffffffffffff", "0000000100000000", "000000007fffffff"] {

@@ -56,7 +56,7 @@ import Testing
         }
     }
 
-    @Test("a class and its superclass come back, in one map or in two")
+    @Test("a class and its superclass round-trip, in one map or in two")
     func classes() throws {
         let cat = try ValueEncoder().encode(Cat(name: "Tom", lives: 9))
         #expect(try ValueTree(decoding: cat) == ["name": "Tom", "lives": 9])
@@ -78,10 +78,10 @@ import Testing
         var lists: [[UInt64]] = [[], [.max]], single: [Bool] = [true], optional: [String: Double?] = ["x": nil, "y": 2]
     }
 
-    @Test("every width of number, and the standard library's own collections, come back")
+    @Test("numbers of every width and standard library collections round-trip")
     func widths() throws { try expectRoundTrip(Widths()) }
 
-    @Test("each element of an array of each scalar type comes back")
+    @Test("arrays of each scalar type round-trip")
     func arrays() throws {
         try expectRoundTrip([Int8.min, .max])
         try expectRoundTrip([Int16.min, .max])
@@ -102,7 +102,7 @@ import Testing
         try expectRoundTrip(Dictionary(uniqueKeysWithValues: (0..<1_000).map { ($0, "\($0)") }))
     }
 
-    @Test("deep structures of one type come back")
+    @Test("deeply nested structures of one type round-trip")
     func recursion() throws {
         struct Tree: Codable, Hashable {
             var value: Int
@@ -114,7 +114,7 @@ import Testing
     }
 
     /// Reads and writes itself with other types in one place: the decoder is asked several times.
-    @Test("a value that tries several forms of itself in one place finds the one that it is")
+    @Test("a type can try several representations at one position until one decodes")
     func severalForms() throws {
         enum Mixed: Codable, Hashable {
             case number(Int), list([Mixed]), named([String: Mixed])

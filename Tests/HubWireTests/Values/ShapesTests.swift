@@ -5,7 +5,7 @@ import Testing
 @testable import HubWire
 
 @Suite struct ShapesTests {
-    @Test("each of the five shapes comes back as it was")
+    @Test("each of the five shapes round-trips")
     func roundTrips() throws {
         try expectRoundTrip(42)
         try expectRoundTrip(Shapes.Five.sample)

@@ -26,7 +26,7 @@ import Testing
         #expect(try decode(Shapes.Five.self, five) == expected)
     }
 
-    @Test("a missing key, null and undefined are nil where there may be nothing, and errors elsewhere")
+    @Test("a missing key, null and undefined are nil for optionals and errors otherwise")
     func absence() throws {
         struct Maybe: Codable, Equatable {
             var a: Int?
@@ -59,7 +59,7 @@ import Testing
         _ = try decode(Wide.self, .map(entries + more))
     }
 
-    @Test("a key twice is refused in a map of any width, also in a part that nobody reads")
+    @Test("a duplicate key is refused in a map of any size, even in an unread part")
     func duplicates() {
         for count in [1, 15, 16, 17, 40, 1_000] {
             let entries = (0..<count).map { ValueTree.Entry(.text("the key number \($0)"), 1) }
@@ -133,7 +133,7 @@ import Testing
 
     // MARK: Numbers
 
-    @Test("an integer is taken from any form that is exactly it, and refused where it does not fit")
+    @Test("an integer decodes from any exact representation, and is refused if it does not fit")
     func integers() throws {
         #expect(try decode(UInt8.self, 255) == 255)
         #expect(refusal(UInt8.self, 256) == .numberDoesNotFit)
@@ -181,7 +181,7 @@ import Testing
     }
 
     #if !os(macOS) || arch(arm64)
-        @Test("a half-width float comes back")
+        @Test("a half-width float round-trips")
         func halves() throws {
             for value in [Float16(1.5), .infinity, .leastNonzeroMagnitude, -.greatestFiniteMagnitude] {
                 try expectRoundTrip(value)
@@ -211,9 +211,7 @@ import Testing
         #expect(refusal([UInt8].self, [1, "2"]) == .wrongType)
     }
 
-    @Test(
-        "bytes are read as a list of numbers wherever one is wanted, as often as it is, and places are told as in a list"
-    )
+    @Test("a byte string can be read repeatedly as a list of numbers, with a list's coding paths")
     func listedBytes() throws {
         #expect(try decode([Int].self, .bytes([1, 255])) == [1, 255])
         #expect(try decode([Set<UInt16>].self, [.bytes([3, 3]), [4], .bytes([])]) == [[3], [4], []])
@@ -240,7 +238,7 @@ import Testing
         #expect(reason { _ = try tight.decode([Int].self, from: [0x43, 1, 2, 3]) } == .tooManyElements)
     }
 
-    @Test("unknown tags are passed over to what they hold, everywhere")
+    @Test("unknown tags are ignored everywhere, and their content is decoded")
     func tags() throws {
         func tagged(_ tree: ValueTree) -> ValueTree { .tagged(100, .tagged(1_000_000, tree)) }
         #expect(try decode(String.self, tagged("x")) == "x")
@@ -277,7 +275,7 @@ import Testing
 
     // MARK: What else reaches a type
 
-    @Test("what the owner of the codec gave reaches the type's encoder and decoder")
+    @Test("the codec's user info reaches the type's encoder and decoder")
     func userInfo() throws {
         struct Curious: Codable {
             init() {}
@@ -336,7 +334,7 @@ import Testing
         #expect(innerReason({ _ = try shelf.list?.decode(Int.self) }) == .noMoreElements)
     }
 
-    @Test("a type that asks for itself in its own place for ever is too deep")
+    @Test("a type that decodes itself recursively without end is too deep")
     func endless() {
         struct Endless: Decodable {
             init(from decoder: any Decoder) throws { self = try decoder.singleValueContainer().decode(Endless.self) }

@@ -61,7 +61,7 @@ import Testing
             "a4626964016" + "46e616d65616e66616374697665f46573636f7265f94000"),
     ]
 
-    @Test("numbers take their shortest exact form and come back", arguments: integers + scalars)
+    @Test("numbers take their shortest exact form and round-trip", arguments: integers + scalars)
     func numbers(_ golden: Golden) throws { try expect(golden) }
 
     @Test("structures are written as they are, keys in the type's order", arguments: structures)

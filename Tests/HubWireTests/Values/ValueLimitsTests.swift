@@ -89,7 +89,7 @@ import Testing
         #expect(decoding(Nothing.self, Array(repeating: 0x81, count: 513) + [0xF6], .standard) == .tooDeep)
     }
 
-    @Test("limits that no machine could keep are cut down")
+    @Test("unrealistically high limits are clamped")
     func absurd() {
         let most = ValueLimits(depth: .max, elements: .max, bytes: .max)
         #expect(most.depth == 512)

@@ -39,7 +39,9 @@ import Testing
         #expect(offset == 1 + bytes.count)
     }
 
-    @Test("every head, whole, cut short and with more behind it, means the same both ways", arguments: 0...255)
+    @Test(
+        "every header decodes the same on both paths, whether whole, truncated or followed by more bytes",
+        arguments: 0...255)
     func heads(first: Int) {
         for fill: UInt8 in [0, 1, 0x7F, 0x80, 0xFF] {
             for length in 0...10 {
@@ -49,7 +51,7 @@ import Testing
         }
     }
 
-    @Test("limits that a number breaks are kept")
+    @Test("limits also apply to a top-level number")
     func limits() {
         let encoder = ValueEncoder(limits: ValueLimits(bytes: 2))
         #expect(reason { _ = try encoder.encode(0x100) } == reason { _ = try encoder.encode(Wrapped(0x100)) })

@@ -17,7 +17,7 @@ struct CallPauseTests {
         node.calls.pauseTurns()
     }
 
-    @Test("calls from another node wait, in order, and go on when the node serves")
+    @Test("remote calls are held in order and resume when the node serves again")
     func fromTheWire() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -38,7 +38,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("a call that was held when its connection ended is never executed: nobody could be answered")
+    @Test("a held call is never executed if its connection closes")
     func connectionLost() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -55,7 +55,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("deadlines and cancellations apply to what waits, and it was not executed")
+    @Test("held calls can time out or be cancelled, and are then not executed")
     func ends() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -108,7 +108,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("what waited at a gate when the holding began does not begin before it ends, what ran goes on")
+    @Test("during a hold, calls queued at a gate do not start and running calls continue")
     func queued() async throws {
         try await Pair.run(near: [Subject.self], far: [Subject.self]) { pair in
             let script = Subject.Script(turn: Latch())
@@ -131,7 +131,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("S16: no more than so many wait; the others hear that they were not executed")
+    @Test("S16: calls beyond the hold limit are refused as not executed")
     func bounded() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }
@@ -161,7 +161,7 @@ struct CallPauseTests {
         }
     }
 
-    @Test("a hold begins by itself when the node was silent for too long, and lasts until the node has looked")
+    @Test("a hold starts automatically after a long stall and lasts until the node has checked its membership")
     func presumed() {
         // Any silence is too long.
         let pause = CallPause(patience: .nanoseconds(-1))
@@ -180,7 +180,7 @@ struct CallPauseTests {
         #expect(!pause.isOn)
     }
 
-    @Test("a node that hears that time passes holds nothing; calls after a silence wait for it")
+    @Test("a node with regular ticks holds no calls, and calls after a stall wait")
     func afterSilence() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())

@@ -43,7 +43,7 @@ distributed actor Caster: HubProcess {
 
 @Suite("Casts and chains", .live)
 struct CastTests {
-    @Test("a cast waits its turn: it passes no gate, not even from inside the process, near or far")
+    @Test("a local or remote cast always waits its turn, even when sent from inside the process")
     func order() async throws {
         try await Pair.run(near: [Caster.self], far: [Caster.self]) { pair in
             try await pair.placeNear(Caster.self, id: "n", NoArguments())
@@ -58,7 +58,7 @@ struct CastTests {
         }
     }
 
-    @Test("only a call to the process given is the cast; a closure without one is an error")
+    @Test("only the call to the given process is cast, and a closure without one is an error")
     func target() async throws {
         try await Pair.run { pair in
             try await pair.placeNear(Bench.self, id: "a", .init(start: 1))
@@ -73,7 +73,7 @@ struct CastTests {
         }
     }
 
-    @Test("casts to a process that is stopped or unknown say so")
+    @Test("casts to a stopped or unknown process throw")
     func missing() async throws {
         try await Pair.run { pair in
             try await pair.placeNear(Bench.self, id: "a", .init())
@@ -85,7 +85,7 @@ struct CastTests {
         }
     }
 
-    @Test("an instance that hands itself out hands out a reference, which goes through its gate")
+    @Test("an instance that returns itself returns a reference, whose calls go through its gate")
     func references() async throws {
         try await Pair.run(near: [Caster.self], far: [Caster.self]) { pair in
             try await pair.placeNear(Caster.self, id: "n", NoArguments())
@@ -109,7 +109,7 @@ struct CastTests {
         }
     }
 
-    @Test("a task that outlives its turn has no pass and no deadline of it")
+    @Test("a task that outlives its turn keeps neither the turn's call chain nor its deadline")
     func outliving() async throws {
         try await Pair.run(near: [Nested.self], far: [Nested.self]) { pair in
             try await pair.placeNear(Nested.self, id: "n", NoArguments())

@@ -30,7 +30,7 @@ distributed actor Steward: Replicated {
 
 @Suite("Calls of a process with copies", .live)
 struct CopiedCallTests {
-    @Test("a synchronous kind answers only what is stored, also to who asks the nearest copy")
+    @Test("a synchronous kind replies only once its state is stored, even to reads of the nearest copy")
     func waitsForStore() async throws {
         let disk = Disk(isShared: true)
         try await Cluster.run(1) {
@@ -60,7 +60,7 @@ struct CopiedCallTests {
         }
     }
 
-    @Test("a body that comes to begin while its instance rests begins after that")
+    @Test("a body that is due to start while its instance is paused starts on resume")
     func lateBody() async throws {
         try await Cluster.run(1) {
             $0.processes = [Steward.self]

@@ -8,7 +8,7 @@ import Testing
 
 @testable import ProcessHub
 
-@Suite("A peer that is admitted and means harm", .live)
+@Suite("A hostile admitted peer", .live)
 struct HostilePeerTests {
     /// The near node's connection to the far one, written to by hand.
     private func connection(_ pair: Pair) async throws -> PeerConnection {
@@ -64,7 +64,7 @@ struct HostilePeerTests {
     }
 
     @Test(
-        "W55: whatever bytes a frame holds, nothing is started by them, and the node stays up",
+        "W55: arbitrary bytes in a frame start nothing, and the node stays up",
         arguments: FrameType.allCases)
     func frames(type: FrameType) async throws {
         try await Pair.run { pair in
@@ -83,7 +83,7 @@ struct HostilePeerTests {
         }
     }
 
-    @Test("numbers of methods that were never defined, or defined twice, end the connection and nothing else")
+    @Test("an undefined or redefined method number closes only that connection")
     func methodNumbers() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init(start: 1))

@@ -7,10 +7,10 @@ import Testing
 
 @testable import ProcessHub
 
-@Suite("What a refused caller is told", .live)
+@Suite("Errors for refused calls", .live)
 struct RefusalWordsTests {
     @Test(
-        "each refusal has its code and its words",
+        "each refusal has its own code and message",
         arguments: [
             (Refusal.notHere, HubError.Code.deadlineExceeded), (.stale(own: .none), .stale), (.overloaded, .overloaded),
             (.stopped, .processStopped), (.deadlinePassed, .deadlineExceeded), (.cancelled, .cancelled),
@@ -91,7 +91,7 @@ struct LocalCallTests {
         }
     }
 
-    @Test("what cannot be called fails at once and says that nothing happened")
+    @Test("a call to an unknown process fails at once as not executed, and invalid starts are refused")
     func refusals() async throws {
         try await running(node) { [hub] in
             try await hub.place(Bench.self, id: "c", .init())
@@ -110,7 +110,7 @@ struct LocalCallTests {
         }
     }
 
-    @Test("a deadline bounds a turn on this node, and waiting for one")
+    @Test("a deadline limits both a local turn and the wait for it")
     func deadlines() async throws {
         try await running(node) { [hub] in
             try await hub.place(Bench.self, id: "c", .init())
@@ -130,7 +130,7 @@ struct LocalCallTests {
         }
     }
 
-    @Test("a process that has ended is unknown to those who come later, unless it is to run again")
+    @Test("a process that has ended is unknown to later callers, unless it will be restarted")
     func stopped() async throws {
         try await running(node) { [hub] in
             try await hub.place(Bench.self, id: "c", .init())
@@ -171,7 +171,7 @@ struct LocalCallTests {
         }
     }
 
-    @Test("an actor that its user makes has an id that nobody can look up")
+    @Test("a directly created actor has an id that cannot be looked up")
     func unplaced() async throws {
         try await running(node) { [hub, node] in
             let mine = try Bench(.init(start: 1), actorSystem: node.actorSystem)

@@ -54,7 +54,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a reference may be an argument, and a chain that comes back passes the gate it waits behind")
+    @Test("a reference can be an argument, and a call chain can re-enter the process that waits for it")
     func references() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "f", .init())
@@ -66,7 +66,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a stopped process and one that never was are told apart, not executed both")
+    @Test("calls to a stopped and to an unknown process fail with different errors, both as not executed")
     func missing() async throws {
         try await Pair.run { pair in
             let route = try await pair.placeFar(Bench.self, id: "c", .init())
@@ -113,7 +113,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a deadline crosses the wire: the turn is cancelled, the caller hears in time")
+    @Test("a deadline applies across nodes: the turn is cancelled and the call fails in time")
     func deadline() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -148,7 +148,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("arguments and results beyond a frame are refused, and the outcome says on which side")
+    @Test("oversized arguments and results are refused, and the outcome says whether the call ran")
     func tooLarge() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -164,7 +164,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a full mailbox refuses, and what it holds is executed")
+    @Test("a full mailbox refuses new calls and executes the queued ones")
     func overload() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -196,7 +196,7 @@ struct RemoteCallTests {
         }
     }
 
-    @Test("a node that leaves in the middle of calls lets none of them hang, and each says what is known")
+    @Test("when a node leaves during calls, none hangs and each reports an accurate outcome")
     func leaving() async throws {
         try await Pair.run { pair in
             try await pair.placeFar(Bench.self, id: "c", .init())
@@ -237,7 +237,7 @@ struct VersionTests {
         }
     }
 
-    @Test("a method, a kind, arguments and results that the other side does not know are refused by name")
+    @Test("a method, kind, argument or result that the other side does not know fails with a specific code")
     func mismatch() async throws {
         try await Pair.run(far: [Older.Bench.self]) { pair in
             try await pair.placeFar(Older.Bench.self, id: "c", NoArguments())
@@ -259,7 +259,7 @@ struct VersionTests {
         }
     }
 
-    @Test("a child of another kind than its caller thinks is not touched")
+    @Test("a call that expects the wrong kind does not reach the child")
     func wrongKind() async throws {
         try await Pair.run { pair in
             let route = try await pair.far.place(Bench.self, id: "c", .init())

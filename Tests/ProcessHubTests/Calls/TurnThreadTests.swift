@@ -67,7 +67,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("no call of another node runs on an event loop, however short its turns are")
+    @Test("remote calls never run on an event loop, however short their turns are")
     func noLoop() async throws {
         try await run { near, _ in
             let lodger = try near.process("r", as: Lodger.self)
@@ -95,7 +95,7 @@ struct TurnThreadTests {
         }
     }
 
-    @Test("a process that blocks its thread holds up no call to another, over the same connection")
+    @Test("a process that blocks its thread does not delay calls to others on the same connection")
     func blocked() async throws {
         try await run { near, far in
             let instance = try #require(far.node.calls.table.instance(ProcessID(hub: "h", child: "p")))

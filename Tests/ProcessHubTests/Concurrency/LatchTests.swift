@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Latch", .live)
 struct LatchTests {
-    @Test("a wait that ends in vain leaves nothing behind")
+    @Test("an abandoned wait leaves nothing behind")
     func inVain() async {
         let latch = Latch()
         #expect(await !latch.wait(atMost: .milliseconds(1)))
@@ -15,7 +15,7 @@ struct LatchTests {
         #expect(!latch.isOpen)
     }
 
-    @Test("who waits hears of it at once, and who comes later does not wait")
+    @Test("opening wakes waiters at once, and later callers do not wait")
     func reached() async throws {
         let latch = Latch()
         async let bounded = latch.wait(atMost: .seconds(Int.max) * 2)

@@ -129,7 +129,7 @@ struct DriverTests {
         box.withLock { $0 = nil }
     }
 
-    @Test("passing time is told after everything that had arrived")
+    @Test("a tick is delivered after all events that had already arrived")
     func timeComesLast() {
         let box = Mutex<Driver<Scribe>?>(nil)
         let driver = driver { [time] effect in
@@ -145,7 +145,7 @@ struct DriverTests {
         box.withLock { $0 = nil }
     }
 
-    @Test("one alarm rings: an earlier one takes the place of a later one, which then is not heard")
+    @Test("an earlier alarm replaces a later one, which then does not fire")
     func alarm() {
         let driver = driver { _ in }
         driver.post(.expect(instant(milliseconds: 200)))
@@ -159,7 +159,7 @@ struct DriverTests {
         #expect(heard(driver) == ["tick 50"])
     }
 
-    @Test("after an alarm rang none rings for a moment: what falls due meanwhile is told together")
+    @Test("alarms that fall due just after another one are coalesced")
     func spacing() {
         let driver = Driver(Scribe(), time: time, spacing: Limits.tickSpacing) { _ in }
         driver.start()
@@ -183,7 +183,7 @@ struct DriverTests {
         #expect(heard(driver) == ["tick 200"])
     }
 
-    @Test("after a gap in time the event loops read first, and what they read is heard before the tick")
+    @Test("after a stall, pending input is read and handled before the next tick")
     func gap() {
         let driver = driver { _ in }
         driver.post(.expect(instant(milliseconds: 500)))
@@ -198,7 +198,7 @@ struct DriverTests {
         #expect(time.readings == 0)
     }
 
-    @Test("an event loop that never comes back does not stop time")
+    @Test("a hung event loop does not stop ticks")
     func blockedLoop() {
         let driver = driver { _ in }
         driver.post(.expect(instant(milliseconds: 500)))
@@ -213,7 +213,7 @@ struct DriverTests {
         #expect(heard(driver) == ["tick 11000", "tick 20000"])
     }
 
-    @Test("a timer that is a little late needs no reading first")
+    @Test("a slightly late timer does not wait for pending input")
     func noGap() {
         let driver = driver { _ in }
         driver.post(.expect(instant(milliseconds: 500)))
@@ -221,7 +221,7 @@ struct DriverTests {
         #expect(heard(driver) == ["tick 750"])
     }
 
-    @Test("nothing is heard before the driver starts: its first event comes before what was posted")
+    @Test("events posted before the driver starts are handled after its first event")
     func start() {
         var scribe = Scribe()
         scribe.nextTick = instant(milliseconds: 10)
@@ -235,7 +235,7 @@ struct DriverTests {
         #expect(heard(driver) == ["first", "early", "tick 10"])
     }
 
-    @Test("S16: of one peer the inbox holds so much, and another peer still gets in")
+    @Test("S16: the inbox is bounded per peer, so other peers still get in")
     func share() {
         let box = Mutex<(Driver<Scribe>?, [Bool])>((nil, []))
         let half = Limits.peerInboxBytes / 2
@@ -255,7 +255,7 @@ struct DriverTests {
         box.withLock { $0.0 = nil }
     }
 
-    @Test("who posts is kept for a few batches, then an event loop goes on")
+    @Test("the posting thread handles a few batches, then an event loop takes over")
     func handover() {
         let box = Mutex<Driver<Scribe>?>(nil)
         let driver = driver { effect in
@@ -287,7 +287,7 @@ struct DriverTests {
         box.withLock { $0.0 = nil }
     }
 
-    @Test("after its end a driver hears and does nothing")
+    @Test("a stopped driver ignores all events")
     func stopped() {
         let driver = driver { journal.note($0) }
         driver.post(.expect(instant(milliseconds: 10)))

@@ -6,9 +6,7 @@ import Testing
 @testable import ProcessHub
 
 @Suite struct MachineMemoryTests {
-    @Test(
-        "the limits of a process's control groups, and of those above them, are looked for where both versions keep them"
-    )
+    @Test("memory limits are looked up in the process's cgroups and their parents, for v1 and v2")
     func groups() {
         let new = "0::/system.slice/hub.service\n"
         #expect(
@@ -31,7 +29,7 @@ import Testing
         #expect(MachineMemory.bytes(of: text) == bytes)
     }
 
-    @Test("this machine has some memory, and no process more than that")
+    @Test("the machine's memory is positive, and the process's limit does not exceed it")
     func here() {
         #expect((1...ProcessInfo.processInfo.physicalMemory).contains(MachineMemory.available))
     }

@@ -93,7 +93,7 @@ struct HookClusterTests {
         }
     }
 
-    @Test("a child is changed on each node that it comes to")
+    @Test("a child is altered on each node that it moves to")
     func alterOnMove() async throws {
         try await Cluster.run(2) {
             $0.processes = [Bench.self]

@@ -8,7 +8,7 @@ import Testing
 @testable import ProcessHub
 
 /// Hooks by themselves, without a hub.
-@Suite("Hooks, told and waited for", .live)
+@Suite("Hook dispatch", .live)
 struct HookDispatcherTests {
     private static let key = HookKey<Int>("number")
 
@@ -33,7 +33,7 @@ struct HookDispatcherTests {
         #expect(journal.entries == (0..<100).flatMap { number in ["b", "d", "a", "c", "e"].map { "\($0)\(number)" } })
     }
 
-    @Test("two hooks of one key with one id are refused, and the list that brings the second with them (M22)")
+    @Test("a duplicate hook id for a key is refused, with the whole list that contains it (M22)")
     func twice() throws {
         let hooks = dispatcher()
         try hooks.add([.on(Self.key, id: "a") { _ in }, .on(HookKey<Int>("other"), id: "a") { _ in }])
@@ -45,7 +45,7 @@ struct HookDispatcherTests {
         #expect(hooks.hooks(of: "number").map(\.id) == ["b", "a"] && hooks.hooks(of: "other").map(\.id) == ["a"])
     }
 
-    @Test("a hook that throws, and one that never returns, keep nobody else from hearing (W32)")
+    @Test("a hook that throws or hangs does not block other hooks (W32)")
     func hanging() async throws {
         let (hooks, journal) = (dispatcher(), Journal())
         let isLetGo = Latch()
@@ -67,7 +67,7 @@ struct HookDispatcherTests {
         }
     }
 
-    @Test("a hook that may change a child is cut off, and one that breaks a limit changes nothing")
+    @Test("an altering hook can time out, and one that breaks a limit changes nothing")
     func altering() async throws {
         let (hanging, hooks) = (dispatcher(), dispatcher(limit: patience))
         try hanging.add([
@@ -117,7 +117,7 @@ struct HookDispatcherTests {
         for await _ in hooks.read() { Issue.record("nothing happens any more") }
     }
 
-    @Test("nobody is told of what nobody listens to, and a reader that went is forgotten")
+    @Test("events without listeners are not dispatched, and a finished reader is removed")
     func nobody() async {
         let hooks = dispatcher()
         func payload() -> Int {

@@ -21,7 +21,7 @@ struct HubHookTests {
         try await running(node) { try await body(hub) }
     }
 
-    @Test("a start, a restart and a stop are told in this order (M24)")
+    @Test("a start, a restart and a stop are reported in that order (M24)")
     func order() async throws {
         let journal = Journal()
         try await hub {
@@ -48,7 +48,7 @@ struct HubHookTests {
         #expect(journal.entries.last == "hubShutdown h")
     }
 
-    @Test("arguments, metadata and tags are changed for each activation anew, and lookups show the first ones")
+    @Test("arguments, metadata and tags are altered for each activation, and lookups show the originals")
     func alter() async throws {
         try await hub {
             $0.hooks = [
@@ -70,7 +70,7 @@ struct HubHookTests {
         }
     }
 
-    @Test("hooks that are told and hooks that are waited for may start children themselves")
+    @Test("both notified and awaited hooks may start children")
     func starting() async throws {
         try await hub { _ in
         } body: { hub in
@@ -119,7 +119,7 @@ struct HubHookTests {
 
     private static func silent<P: Sendable>(_ key: HookKey<P>) -> Hook { .on(key, id: "a") { _ in } }
 
-    @Test("two hooks of one key with one id are an error of the configuration")
+    @Test("a duplicate hook id for a key is a configuration error")
     func twice() async throws {
         let node = testNode("a")
         let error = await failure {
@@ -129,7 +129,7 @@ struct HubHookTests {
         _ = try Hub("h", on: node) { $0.hooks = [Self.silent(.activated), Self.silent(.deactivated)] }
     }
 
-    @Test("hooks come and go while the hub runs, and keys of a user's own are told (M23, M24)")
+    @Test("hooks can be added and removed while the hub runs, and custom keys are dispatched (M23, M24)")
     func ownKey() async throws {
         let paid = HookKey<Int>("invoicePaid")
         let journal = Journal()

@@ -5,7 +5,7 @@ import Testing
 
 @testable import ProcessHub
 
-@Suite("What is new in the registry")
+@Suite("Registry change events")
 struct RegistryWatchTests {
     private let watch = RegistryWatch()
 
@@ -22,7 +22,7 @@ struct RegistryWatchTests {
         return watch.news(in: [ReadRow(child: "c", content: content, isComing: isComing)]) { _ in [] }
     }
 
-    @Test("each change is told once, and a row that stays as it is tells nothing (W43)")
+    @Test("each change is reported once, and an unchanged row is not reported (W43)")
     func changes() {
         #expect(row().isEmpty)
         #expect(row(at("a", 1)) == [.inserted(child("a", 1))])
@@ -39,7 +39,7 @@ struct RegistryWatchTests {
         #expect(watch.news(in: [ReadRow(child: "c", content: .gone)]) { _ in [] }.isEmpty)
     }
 
-    @Test("a child whose node is lost is told as removed (W42)")
+    @Test("a child whose node is lost is reported as removed (W42)")
     func lost() {
         #expect(row(at("b", 1)) == [.inserted(child("b", 1))])
         watch.see(["a"])
@@ -47,7 +47,7 @@ struct RegistryWatchTests {
         #expect(row(at("a", 2)) == [.inserted(child("a", 2))])
     }
 
-    @Test("who begins to listen late hears of changes only")
+    @Test("a late listener receives only later changes")
     func late() {
         let content = ReadRow.Content.desired("ok", metadata: [:], tags: [], hosts: [at("a", 1)])
         let news = watch.news(in: [ReadRow(child: "c", content: content)]) { _ in [Host(at("a", 1))] }

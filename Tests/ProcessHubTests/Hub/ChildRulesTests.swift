@@ -37,7 +37,7 @@ struct ChildRulesTests {
     private static let deep = (0..<40).reduce(MetadataValue.bool(true)) { value, _ in .list([value]) }
 
     @Test(
-        "a child that breaks a limit is refused by name, and not executed (W30)",
+        "a child that breaks a limit is refused with a specific code, as not executed (W30)",
         arguments: [
             (child(""), HubError.Code.invalidName), (child("a\u{7}"), .invalidName),
             (child(ChildID(String(repeating: "x", count: 256))), .invalidName),
@@ -60,7 +60,7 @@ struct ChildRulesTests {
         #expect(throws: HubError.self) { try Hub("other", on: node) { $0.children = [child] } }
     }
 
-    @Test("what is exactly at a limit is no fault")
+    @Test("a value exactly at a limit is accepted")
     func atLimits() throws {
         let child = Self.child(
             ChildID(String(repeating: "x", count: 255)),
@@ -69,7 +69,7 @@ struct ChildRulesTests {
         _ = try Hub("h", on: testNode("a")) { $0.children = [child] }
     }
 
-    @Test("no children at all, and a configuration that names one twice, are errors with a name (M01)")
+    @Test("an empty batch and a child declared twice fail with specific errors (M01)")
     func nothing() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node)
@@ -101,7 +101,7 @@ struct ChildRulesTests {
         #expect(await failure { try await hub.update("", tags: []) }?.code == .invalidName)
     }
 
-    @Test("what is asked of a node that is never run ends at its deadline, not executed")
+    @Test("a request to a node that never runs fails at its deadline as not executed")
     func neverRun() async throws {
         let hub = try Hub("h", on: testNode("a")) { $0.processes = [Bench.self] }
         let start = hub.start([Self.child()], options: .init(deadline: .milliseconds(50)))
@@ -113,7 +113,7 @@ struct ChildRulesTests {
         #expect(await failure { try await stop.result }?.code == .nodeNotRunning)
     }
 
-    @Test("what is asked of a node that has left is not executed")
+    @Test("a request to a node that has left is not executed")
     func afterwards() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }

@@ -6,13 +6,13 @@ import Testing
 
 @testable import ProcessHub
 
-@Suite("What a node takes", .live)
+@Suite("Cordoning", .live)
 struct CordonTests {
     private static func children(_ name: String) -> [Child] {
         (0..<30).map { Child(Tally.self, id: ChildID("\(name)-\($0)"), .init()) }
     }
 
-    @Test("a cordoned node keeps what it has, also what fails or was placed there, and takes nothing new")
+    @Test("a cordoned node keeps its children, even failing or explicitly placed ones, and takes no new ones")
     func cordon() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self]
@@ -38,7 +38,7 @@ struct CordonTests {
         }
     }
 
-    @Test("a hub that ends on one node leaves its processes to the others, with their state, and may begin there anew")
+    @Test("a hub stopped on one node hands over its processes with their state, and can start there again")
     func hubEnds() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self]

@@ -39,7 +39,7 @@ struct DistributionTests {
         (0..<count).map { Child(Bench.self, id: ChildID("\(prefix)-\($0)"), .init(start: $0), on: nodes) }
     }
 
-    @Test("a strategy of a user is asked once for a whole batch, and what it refuses is not started")
+    @Test("a custom strategy is asked once per batch, and children that it refuses are not started")
     func own() async throws {
         let strategy = Last()
         try await Cluster.run(
@@ -61,7 +61,7 @@ struct DistributionTests {
         }
     }
 
-    @Test("while a strategy thinks, calls, stops and other nodes' starts go on")
+    @Test("a slow strategy does not block calls, stops or other nodes' starts")
     func slow() async throws {
         let strategy = Last()
         try await Cluster.run(

@@ -97,7 +97,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("calls that run when their process is to move end and are answered, later ones follow it")
+    @Test("calls running when a move starts are answered, and later calls follow the process")
     func runningCalls() async throws {
         try await Cluster.run(1) {
             $0.processes = [Tally.self]
@@ -146,7 +146,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("a child that is moved by hand stays there with its state, and goes on elsewhere when that node leaves")
+    @Test("a manually moved child stays on its new node with its state until that node leaves")
     func byHand() async throws {
         try await Cluster.run(3) {
             $0.processes = [Tally.self]
@@ -168,7 +168,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("a drained node is empty and still a member, and takes its share again once it may")
+    @Test("a drained node is empty but still a member, and takes its share again once uncordoned")
     func drained() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self]
@@ -191,7 +191,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("who leaves right after another node was uncordoned gives everything to that one")
+    @Test("a leaving node hands everything to a node that was just uncordoned")
     func uncordoned() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self]
@@ -206,7 +206,7 @@ struct HandoverTests {
         }
     }
 
-    @Test("what no member takes, or is to stay, is named at once and goes on")
+    @Test("a drain immediately reports children that cannot or must not move, and they keep running")
     func kept() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self, Bench.self]

@@ -38,7 +38,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("what was awaited is in the asking node's own registry, wherever it runs (W39)")
+    @Test("an awaited operation is visible in the caller's registry, wherever the child runs (W39)")
     func readYourWrites() async throws {
         try await Cluster.run(3) { cluster in
             for number in 0..<60 {
@@ -67,7 +67,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("a kind that no member runs is refused from every node at once, alone, and leaves nothing")
+    @Test("a kind that no member runs is refused at once on every node, and affects nothing else")
     func kindOfNobody() async throws {
         try await Cluster.run(3) { cluster in
             for (place, hub) in cluster.hubs.enumerated() {

@@ -6,7 +6,7 @@ import TestSupport
 import Testing
 
 /// What users of process hubs expect of one, on one node and on three.
-@Suite("What a hub says of itself", .live)
+@Suite("Hub introspection", .live)
 struct HubScenarioTests {
     @Test(
         "children, members and states are the same from every node (M07, M08, M09, M10, M11, M12, M15, M16)",
@@ -33,7 +33,7 @@ struct HubScenarioTests {
         }
     }
 
-    @Test("a hub is refused what it cannot be made from, and ends once (M13, M14)")
+    @Test("a hub refuses an invalid configuration and stops only once (M13, M14)")
     func ends() async throws {
         let node = testNode("a")
         #expect(throws: HubError.self) { try Hub("", on: node) }

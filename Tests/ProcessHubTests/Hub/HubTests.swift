@@ -23,7 +23,7 @@ struct HubTests {
         try await running(node) { try await body(hub) }
     }
 
-    @Test("ids that only Unicode calls equal are two children, for readers, callers and the core")
+    @Test("canonically equivalent Unicode ids are different children for readers, callers and the core")
     func unicode() async throws {
         try await hub { hub in
             let one = try await hub.start(Bench.self, id: "caf\u{E9}", .init(start: 1))
@@ -64,7 +64,7 @@ struct HubTests {
         }
     }
 
-    @Test("a start of many is one request, awaited many times or never (M01, M18, M19)")
+    @Test("a batch start is one request that can be awaited many times or never (M01, M18, M19)")
     func many() async throws {
         try await hub { hub in
             let children = (0..<1_000).map { Child(Bench.self, id: "n-\($0)", .init(start: $0), tags: ["t\($0 % 10)"]) }
@@ -88,7 +88,7 @@ struct HubTests {
         }
     }
 
-    @Test("what is started already is refused by itself, or kept if that is asked for (M01, W8)")
+    @Test("an already started child is refused individually, or kept on request (M01, W8)")
     func existing() async throws {
         try await hub { hub in
             _ = try await hub.start(Bench.self, id: "a", .init(start: 1))
@@ -107,7 +107,7 @@ struct HubTests {
         }
     }
 
-    @Test("what a request names twice is started once, and refused by itself the second time (M01)")
+    @Test("a child listed twice in a request is started once, and only the duplicate is refused (M01)")
     func namedTwice() async throws {
         try await hub { hub in
             let children = ["c", "d", "c"].map { Child(Bench.self, id: $0, .init()) }
@@ -122,7 +122,7 @@ struct HubTests {
         }
     }
 
-    @Test("an initializer that throws, and a kind that nobody runs, fail alone and leave nothing (M02)")
+    @Test("a throwing initializer or an unsupported kind fails only that child and leaves no entry (M02)")
     func failing() async throws {
         try await hub { hub in
             let batch = [
@@ -139,7 +139,7 @@ struct HubTests {
         }
     }
 
-    @Test("under roll-back one failure takes all back (M04)")
+    @Test("with roll-back one failure undoes the whole batch (M04)")
     func rollBack() async throws {
         try await hub { hub in
             let batch = [
@@ -173,7 +173,7 @@ struct HubTests {
         }
     }
 
-    @Test("stopping what nobody desired is an error at once, beside those that are stopped (M05)")
+    @Test("stopping an unknown child fails at once, and the rest of the batch is stopped (M05)")
     func stopUnknown() async throws {
         try await hub { hub in
             _ = try await hub.start(Bench.self, id: "a", .init())
@@ -200,7 +200,7 @@ struct HubTests {
         }
     }
 
-    @Test("what is asked before the node runs is done when it does")
+    @Test("requests made before the node runs are executed once it does")
     func early() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }
@@ -211,7 +211,7 @@ struct HubTests {
         }
     }
 
-    @Test("more than so many operations do not wait for the node to run: those beyond are refused (S16)")
+    @Test("the number of operations waiting for the node to run is bounded (S16)")
     func earlyOverload() async throws {
         let hub = try Hub("h", on: testNode("a")) { $0.processes = [Bench.self] }
         for _ in 0..<Limits.operations { _ = hub.runtime.stop(["c"], StopOptions(deadline: .seconds(60))) }
@@ -232,7 +232,7 @@ struct HubTests {
         }
     }
 
-    @Test("many callers start one id at once: one of them does")
+    @Test("when many callers start the same id at once, exactly one succeeds")
     func race() async throws {
         try await hub { hub in
             for round in 0..<20 {
@@ -294,7 +294,7 @@ struct SupervisionTests {
     }
 
     @Test(
-        "a process that asks to be stopped is, whatever its restart policy, until somebody starts it",
+        "a process that asks to stop stays stopped until started again, regardless of its restart policy",
         arguments: RestartPolicy.allCases)
     func ownStop(policy: RestartPolicy) async throws {
         try await hub { hub in
@@ -315,7 +315,7 @@ struct SupervisionTests {
         }
     }
 
-    @Test("a temporary child is stopped everywhere after its first end, and its neighbours are not touched (W29)")
+    @Test("a temporary child is removed everywhere after its first exit, without affecting others (W29)")
     func temporary() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init(start: 3))
@@ -328,7 +328,7 @@ struct SupervisionTests {
         }
     }
 
-    @Test("a child that fails again and again is left alone, and those beside it are not disturbed (W31)")
+    @Test("a child that keeps failing backs off without disturbing other children (W31)")
     func quarantine() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init())

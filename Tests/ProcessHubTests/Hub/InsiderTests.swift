@@ -23,7 +23,7 @@ struct InsiderTests {
         Child(Subject.self, id: id, .init(script), shutdown: patience)
     }
 
-    @Test("more initializers than run at a time each start one more child and wait for it")
+    @Test("initializers can each start and await another child, even beyond the concurrency limit")
     func nestedStarts() async throws {
         try await hub { hub in
             let count = Limits.parallelStarts + 50
@@ -59,7 +59,7 @@ struct InsiderTests {
         }
     }
 
-    @Test("a method stops a batch that its own process is in, and one that waits for it in the chain")
+    @Test("a method can stop a batch that includes its own process, and a process earlier in its call chain")
     func ownBatch() async throws {
         try await hub { [options] hub in
             let ids: [ChildID] = ["caller", "s", "other"]

@@ -17,7 +17,7 @@ distributed actor Sluggish: HubProcess {
 }
 
 /// Nodes and hubs that come and go, as their users meet them.
-@Suite("Coming and going", .live)
+@Suite("Joining and leaving", .live)
 struct JoiningTests {
     private func ids(_ count: Int) -> [ChildID] { (0..<count).map { "c-\($0)" } }
 
@@ -50,7 +50,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("a declared child is made anew when a node joins that names a higher revision of it")
+    @Test("a declared child is recreated when a node with a higher revision of it joins")
     func revision() async throws {
         @Sendable func declared(_ start: Int, _ revision: Int) -> Child {
             Child(Bench.self, id: "d", .init(start: start), revision: revision)
@@ -95,7 +95,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("who waits for a node that cannot run is told, and who is cancelled waits no longer")
+    @Test("waiting for a node ends if the node cannot run or the task is cancelled")
     func neverReady() async throws {
         let node = Node(name: "", logger: quietLogger())
         let hub = try Hub("h", on: node)
@@ -127,7 +127,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("a hub that is made on a node that has left says so at once")
+    @Test("a hub created on a node that has left reports that at once")
     func hubAfterTheEnd() async throws {
         let node = testNode("a")
         try await running(node) {}
@@ -136,14 +136,14 @@ struct JoiningTests {
         #expect(await failure { try await hub.whenReady() }?.code == .nodeStopped)
     }
 
-    @Test("a node has as many hubs as members are told of, and no more")
+    @Test("a node cannot have more hubs than membership can announce")
     func tooManyHubs() async throws {
         let node = testNode("a")
         for number in 0..<Limits.hubsPerNode { _ = try Hub("h-\(number)", on: node) }
         #expect(await failure { try Hub("more", on: node) }?.code == .invalidConfiguration)
     }
 
-    @Test("the last node that takes children leaves at once, whoever else is there", arguments: [true, false])
+    @Test("the last node that accepts children leaves at once, even if other members remain", arguments: [true, false])
     func lastTaker(weighsNothing: Bool) async throws {
         try await Cluster.run(1) { cluster in
             _ = try await cluster.hubs[0].start(benches(20)).result.get()
@@ -159,7 +159,7 @@ struct JoiningTests {
         }
     }
 
-    @Test("calls follow a child that moves as soon as its new instance runs, however long that is being made")
+    @Test("calls follow a moving child as soon as its new instance runs, however slow the initializer is")
     func slowInitializers() async throws {
         try await Cluster.run(1, configure: { $0.processes = [Sluggish.self] }) { cluster in
             let hub = cluster.hubs[0]

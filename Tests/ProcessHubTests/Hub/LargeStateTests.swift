@@ -123,7 +123,7 @@ struct LargeStateTests {
         return answered
     }
 
-    @Test("a process whose state is above the limit goes on where it is, and the log says how large it is")
+    @Test("a process whose state exceeds the limit stays where it is, and its size is logged")
     func tooLarge() async throws {
         let log = Journal()
         let logger = Logger(label: "test") { _ in JournalHandler(journal: log) }

@@ -40,7 +40,7 @@ struct LeavingTests {
         }
     }
 
-    @Test("a process can still call others when it ends because its node leaves, also one that leaves that node itself")
+    @Test("a process that terminates because its node leaves can still call others, even on that node")
     func lastWords() async throws {
         try await Cluster.run(2) {
             $0.processes = [Tally.self, Guest.self]
@@ -57,7 +57,7 @@ struct LeavingTests {
         }
     }
 
-    @Test("a node whose group gives up waiting for a server hands its processes over all the same")
+    @Test("a node still hands over its processes when its service group gives up waiting for a server")
     func waitingServer() async throws {
         try await Cluster.run(1) {
             $0.processes = [Tally.self]

@@ -51,7 +51,7 @@ distributed actor Chronicle: Handover {
 
 @Suite("Partitions", .live)
 struct PartitionTests {
-    @Test("a side without quorum keeps its processes and lets nobody in, and goes on where it was (S10)")
+    @Test("a side without quorum keeps its processes, refuses calls and later resumes with its state (S10)")
     func seal() async throws {
         let cut = Switched.Cut()
         let configure: @Sendable (inout HubConfiguration) -> Void = {
@@ -118,7 +118,7 @@ struct PartitionTests {
         }
     }
 
-    @Test("the state of a rival is merged, whatever its size", arguments: [10, 100_000])
+    @Test("the state of a duplicate instance is merged, whatever its size", arguments: [10, 100_000])
     func rival(length: Int) async throws {
         try await Cluster.run(2) {
             $0.processes = [Chronicle.self]

@@ -55,7 +55,7 @@ struct RestartTests {
         }
     }
 
-    @Test("a failing child shows how often it failed, and is tried at once when somebody asks")
+    @Test("a failing child shows its failure count and is retried at once on request")
     func failing() async throws {
         let isAway = Atomic(false)
         let failsWhileAway: @Sendable () throws -> Void = {
@@ -101,7 +101,7 @@ struct RestartTests {
         }
     }
 
-    @Test("who asks for a restart from another node is answered when the next instance runs")
+    @Test("a restart requested from another node returns when the new instance runs")
     func fromElsewhere() async throws {
         try await Cluster.run(2) { cluster in
             let ids = (0..<10).map { ChildID("b-\($0)") }
@@ -116,7 +116,7 @@ struct RestartTests {
         }
     }
 
-    @Test("waits and deadlines that make no sense are refused with the configuration")
+    @Test("invalid delays and deadlines are configuration errors")
     func configuration() async {
         let faults = [
             await failure { try Hub("h", on: testNode("a")) { $0.restarts.shortestWait = .zero } },

@@ -38,7 +38,7 @@ struct ResultTests {
         #expect(try result.processes(as: Bench.self).map(\.id.child) == ["a", "b", "c"])
     }
 
-    @Test("a start where some failed: the error is that of the first, and says that something was done (Q02)")
+    @Test("a partly failed start throws the first error, which says that part of it was executed (Q02)")
     func someFailed() throws {
         let result = started(
             ("a", .failed(.noOwner)), ("b", .started(route("n"), holders: 1)),
@@ -60,7 +60,7 @@ struct ResultTests {
         #expect(error?.code == .alreadyStarted && error?.outcome == .notExecuted)
     }
 
-    @Test("a start that was rolled back tells the failure from what was taken back (Q01)")
+    @Test("a rolled-back start distinguishes failed children from rolled-back ones (Q01)")
     func rolledBack() {
         let result = started(
             ("good", .failed(.rolledBack)), ("bad", .failed(.startFailed(.timedOut, on: "n"))), rolledBack: true)
@@ -110,7 +110,7 @@ struct ResultTests {
         #expect(HubError(refused: refusal, "c.m()", outcome: .notExecuted).code == code)
     }
 
-    @Test("answers are found by their places, also where some children were refused or are named twice")
+    @Test("answers are matched by position, even if some children were refused or listed twice")
     func places() async throws {
         let refused = [1: ChildFailure("bad", HubError(.unknown, of: "bad"))]
         let record = OperationRecord(["a", "bad", "b", "a"])
@@ -123,7 +123,7 @@ struct ResultTests {
         #expect(shown[1].contains("unknownProcess") && shown[3].contains("duplicate"))
     }
 
-    @Test("answers come in any order, the result in that of the request; what was never decided says so")
+    @Test("results are in request order however the answers arrive, and undecided children are marked")
     func order() async throws {
         let record = OperationRecord(["a", "b", "c"])
         record.answer([ChildAnswer("c", .stopped(hosts: [], holders: 1))])

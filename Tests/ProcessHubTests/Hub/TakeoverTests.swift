@@ -43,7 +43,7 @@ distributed actor SlowToEnd: Replicated {
 
 @Suite("Copies that take over", .live)
 struct TakeoverTests {
-    @Test("a copy that takes over goes on with what was answered last, while it takes in what came before")
+    @Test("a replica takes over with the last acknowledged state, even while it is applying an older one")
     func slowCopies() async throws {
         try await Cluster.run(2) {
             $0.processes = [Ponderer.self]
@@ -61,7 +61,7 @@ struct TakeoverTests {
         }
     }
 
-    @Test("a start that keeps what is there finds the state of a process whose node was just lost")
+    @Test("a start that keeps existing children recovers the state of a process whose node was just lost")
     func keptStart() async throws {
         try await Cluster.run(2) {
             $0.processes = [SlowToEnd.self]

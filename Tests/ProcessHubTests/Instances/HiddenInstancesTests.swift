@@ -18,9 +18,9 @@ private distributed actor Late: HubProcess {
     }
 }
 
-@Suite("Instances that are made in secret", .live)
+@Suite("Hidden instances", .live)
 struct HiddenInstancesTests {
-    @Test("one that is not needed tells of its end, also if that was known while it was being made")
+    @Test("a discarded instance reports its end, even if it was discarded during initialization")
     func end() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Late.self, Bench.self] }

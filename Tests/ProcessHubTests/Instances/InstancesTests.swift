@@ -31,7 +31,7 @@ struct InstancesTests {
         try await running(node) { try await body(hub) }
     }
 
-    @Test("body and terminate inherit neither deadline, task locals nor priority of who places and stops")
+    @Test("body and terminate inherit no deadline, task locals or priority from the requesting task")
     func inheritance() async throws {
         try await hub { hub in
             var script = Subject.Script()
@@ -61,7 +61,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("terminate is the last thing, also for a process that is stopped while it is being placed")
+    @Test("terminate runs last, even for a process that is stopped while it is being placed")
     func order() async throws {
         try await hub { hub in
             for number in 0..<300 {
@@ -79,7 +79,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("a body that a stop cancels was stopped, whatever it throws; one that ends with an error by itself failed")
+    @Test("a body cancelled by a stop counts as stopped, and one that throws by itself as failed")
     func reasons() async throws {
         try await hub { hub in
             try await hub.place(Bench.self, id: "other", .init())
@@ -103,7 +103,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("a process that stops itself ends after the turn that asked for it, which its caller elsewhere gets to know")
+    @Test("a process that stops itself ends after the current turn, and the remote caller gets its reply")
     func ownStop() async throws {
         try await Pair.run(near: [Subject.self], far: [Subject.self]) { pair in
             let script = Subject.Script()
@@ -139,7 +139,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("a process that is being made when its node leaves is ended, and nothing is made any more")
+    @Test("a leaving node stops a process that is initializing and creates no new ones")
     func placementDuringLeave() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Subject.self] }
@@ -165,7 +165,7 @@ struct InstancesTests {
         #expect(node.calls.table.instances().isEmpty)
     }
 
-    @Test("a node waits for a process that is ending already when it leaves")
+    @Test("a leaving node waits for a process that is already terminating")
     func endingDuringLeave() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Subject.self] }
@@ -184,7 +184,7 @@ struct InstancesTests {
         #expect(script.journal.entries.last == "terminate stopped")
     }
 
-    @Test("an instance that is ending when it is to go on under another epoch is waited for under that one (S3)")
+    @Test("an instance whose epoch is renewed while it terminates is awaited under the new epoch (S3)")
     func renewedWhileItEnds() async throws {
         try await hub { hub in
             let (instances, latch) = (hub.node.instances, Latch())
@@ -271,7 +271,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("an initializer that throws leaves the wish for the child as it was")
+    @Test("an initializer that throws leaves the child's desired entry unchanged")
     func failedInit() async throws {
         try await hub { hub in
             let id = ProcessID(hub: "h", child: "s")
@@ -289,7 +289,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("an epoch that a node learned lies below every one it mints; one too far ahead is not learned")
+    @Test("new epochs exceed every epoch a node has learned, and one too far ahead is ignored")
     func epochs() async throws {
         try await hub { hub in
             let now = Clock.wallMilliseconds()
@@ -309,7 +309,7 @@ struct InstancesTests {
         }
     }
 
-    @Test("a stop that comes between an initializer's end and the first call ends the instance: nobody else would")
+    @Test("a stop between the end of the initializer and the first call does not leak the instance")
     func stoppedWhileOpened() async throws {
         try await hub { hub in
             let child = Child(Bench.self, id: "c", .init())

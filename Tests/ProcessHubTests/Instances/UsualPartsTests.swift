@@ -13,12 +13,12 @@ private distributed actor Settler: HubProcess {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 }
 
-@Suite("Kinds without a body or an end of their own", .live)
+@Suite("Kinds with the default body and terminate", .live)
 struct UsualPartsTests {
     private func plan(_ hub: Hub) throws -> KindPlan { try #require(hub.node.calls.kinds.plan(of: Settler.kind)) }
     private func hub(on node: Node) throws -> Hub { try Hub("h", on: node) { $0.processes = [Settler.self] } }
 
-    @Test("an instance that has nothing to end is over when its order is given")
+    @Test("an instance with the default terminate ends as soon as it is stopped")
     func endedAtOnce() async throws {
         let node = testNode("a")
         let hub = try hub(on: node)
@@ -51,7 +51,7 @@ struct UsualPartsTests {
         }
     }
 
-    @Test("what every process has for a body and an end is known after it was called once")
+    @Test("the default body and terminate are detected after their first call")
     func usual() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Settler.self, Subject.self] }

@@ -14,7 +14,7 @@ struct FunctionTypeTests {
         _ types: UnsafeMutableRawPointer, _ count: Int
     ) -> Int32
 
-    @Test("what a method takes and returns is read as the runtime reads it, for each method of this program")
+    @Test("the parameter and result types of each method in this program match the runtime's")
     func sameAsRuntime() throws {
         var compared = 0
         for function in try #require(DistributedFunction.all) {

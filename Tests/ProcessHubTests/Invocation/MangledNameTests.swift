@@ -70,7 +70,7 @@ extension ProcessContext {
 
 @Suite("Names of methods on the wire")
 struct MangledNameTests {
-    @Test("they are what running nodes call them, whatever the method looks like")
+    @Test("names match those that running nodes use, for any method signature")
     func names() throws {
         let names = try MethodNames(of: Signatures.self).functions.map(\.name.rawValue)
         let expected = [
@@ -106,7 +106,7 @@ struct MangledNameTests {
     }
 
     @Test(
-        "identifiers are read with words and letters that were mentioned before",
+        "identifiers with substitutions are decoded",
         arguments: [
             ("4Test3FooC", ["Test", "Foo"]), ("9AbcDefGHI02Myac1_B0", ["AbcDefGHI", "MyAbcGHI_Def"]),
             ("0012vergenza_JFa", ["vergüenza"]), ("1a1bAaB", ["a", "b", "a", "b"]), ("1aA3A", ["a", "a", "a", "a"]),

@@ -51,7 +51,7 @@ struct MethodNamesTests {
         #expect(names == ["added()", "own(_:named:)", "reading()", "secret()"])
     }
 
-    @Test("a distributed actor nested in a kind keeps its methods to itself")
+    @Test("the methods of a distributed actor nested in a kind are not exposed as the kind's")
     func nested() throws {
         #expect(try MethodNames(of: Outer.Inner.self).functions.map(\.name) == ["nested()"])
     }
@@ -64,13 +64,13 @@ struct MethodNamesTests {
         #expect(error?.message.contains("Swift.String") == true)
     }
 
-    @Test("a generic type is no kind")
+    @Test("a generic type cannot be a kind")
     func generic() throws {
         let error = #expect(throws: HubError.self) { try MethodNames(of: Shelf<Int>.self) }
         #expect(error?.code == .unsupportedKind)
     }
 
-    @Test("a hub refuses kinds that it could not call, and stays unmade")
+    @Test("creating a hub fails if it could not call one of its kinds")
     func registration() throws {
         let node = testNode("a")
         func code(_ body: () throws -> Hub) -> HubError.Code? {

@@ -103,7 +103,7 @@ struct MethodPlanTests {
         }
     }
 
-    @Test("what a method throws comes through")
+    @Test("an error that a method throws is propagated")
     func throwing() async throws {
         let plan = try #require(try plans()["fails()"])
         let process = process()

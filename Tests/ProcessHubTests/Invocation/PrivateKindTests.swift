@@ -45,7 +45,7 @@ private struct Room<Element> {
 
 @Suite("Kinds that are private to a file or a function", .live)
 struct PrivateKindTests {
-    @Test("they have their own methods and no other's, though others mention them")
+    @Test("a private kind has only its own methods, even if other kinds' methods mention it")
     func names() throws {
         #expect(try names(of: Drawer.self) == ["isOpen()", "label(_:)", "put(_:on:)"])
         #expect(try names(of: Drawer.Compartment.self) == ["put(_:into:)"])
@@ -57,7 +57,7 @@ struct PrivateKindTests {
         try MethodNames(of: type).functions.map(\.name.rawValue)
     }
 
-    @Test("they are called on another node and take each other as arguments")
+    @Test("private kinds can be called remotely and passed to each other as arguments")
     func calls() async throws {
         try await Pair.run(
             near: [Drawer.self, Cabinet.self, Drawer.Compartment.self],
@@ -105,8 +105,7 @@ struct PrivateKindTests {
         return make(signature, [:])
     }
 
-    @Test(
-        "what no method can be told of is refused when the hub is made, and the text names the type without addresses")
+    @Test("a kind with unreadable methods is refused, and the error names the type without addresses")
     func refusals() throws {
         let error = #expect(throws: HubError.self) {
             try Hub("h", on: testNode("a")) { $0.processes = [Room<Int>.Chair.self] }

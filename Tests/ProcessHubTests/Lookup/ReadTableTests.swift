@@ -15,7 +15,9 @@ struct ReadTableTests {
         at hosts: Route..., kind: ProcessKind = "k", tags: Set<String> = [], metadata: [String: MetadataValue] = [:]
     ) -> ReadRow.Content { .desired(kind, metadata: metadata, tags: tags, hosts: hosts) }
 
-    @Test("ids of other bytes are other children, also where Unicode calls them equal", arguments: [("é", "e\u{301}")])
+    @Test(
+        "ids with different bytes are different children, even if canonically equivalent",
+        arguments: [("é", "e\u{301}")])
     func unicode(one: String, other: String) {
         let table = ReadTable()
         table.publish(desired(), of: id(one))
@@ -65,7 +67,7 @@ struct ReadTableTests {
         #expect(table.listings(of: "a", tagged: "t").isEmpty)
     }
 
-    @Test("a table that grew and shrank by chance holds what a dictionary holds", arguments: [1, 2, 3] as [UInt64])
+    @Test("a table matches a dictionary after random insertions and removals", arguments: [1, 2, 3] as [UInt64])
     func model(seed: UInt64) {
         var random = SeededGenerator(seed: seed)
         let table = ReadTable()
@@ -93,7 +95,7 @@ struct ReadTableTests {
         }
     }
 
-    @Test("a redirect outranks lower epochs that the hub tells later, and no host outranks it (S12)")
+    @Test("a redirect outranks lower epochs published later, but an entry without a host clears it (S12)")
     func hints() {
         let table = ReadTable()
         let child = id("c")
@@ -109,7 +111,7 @@ struct ReadTableTests {
         #expect(table[child]?.route == nil && table[child]?.kind == "k")
     }
 
-    @Test("of two instances that met, calls go to the one that is left, also if its epoch is the lower one (S12)")
+    @Test("after a conflict calls go to the surviving instance, even if its epoch is lower (S12)")
     func survivor() {
         let table = ReadTable()
         let child = id("c")

@@ -9,7 +9,7 @@ import Testing
 
 @Suite("TurnWatch", .live)
 struct TurnWatchTests {
-    @Test("a turn in its caller's own task that overruns the call deadline is found, and told once")
+    @Test("a turn that overruns the call deadline in its caller's task is detected and reported once")
     func overdue() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }

@@ -11,7 +11,7 @@ struct ExpiryNoticeTests {
     private let end: Int64 = 2_000_000_000
 
     @Test(
-        "the days that are left are told from thirty days before the end",
+        "the remaining days are reported from thirty days before expiry",
         arguments: [
             (31 * day, nil), (30 * day + 1, nil), (30 * day, 30), (30 * day - 1, 29), (day, 1), (day - 1, 0), (0, 0),
             (-1, -1), (-day, -1), (-day - 1, -2),
@@ -22,7 +22,7 @@ struct ExpiryNoticeTests {
         #expect(days == told)
     }
 
-    @Test("a day is told once, the next day again, and another certificate at once")
+    @Test("the notice is given once a day, and at once for a different certificate")
     func once() {
         var notice = ExpiryNotice()
         let now = end - 5 * Self.day - 7_200

@@ -16,7 +16,7 @@ struct NameContestTests {
 
     private func at(_ milliseconds: Int) -> Instant { .zero.advanced(by: .milliseconds(milliseconds)) }
 
-    @Test("a newcomer goes when it is refused again after a while")
+    @Test("a newcomer exits when it is refused again after a while")
     func refused() {
         var contest = contest()
         func meets(_ meeting: NameContest.Meeting, at now: Instant) -> Bool { contest.meets(meeting, at: now) }
@@ -25,7 +25,7 @@ struct NameContestTests {
         #expect(meets(.refusedByPeer, at: at(4_000)))
     }
 
-    @Test("two that others hold for each other do not go at the same time")
+    @Test("two nodes that peers refuse for sharing a name exit at different times")
     func tie() {
         func end(_ seed: UInt64) -> Int? {
             var contest = contest(seed: seed)
@@ -35,7 +35,7 @@ struct NameContestTests {
     }
 
     @Test(
-        "a newcomer that refuses another of its name goes if that one stays",
+        "a newcomer that refuses another node with its name exits if that node stays",
         arguments: [NameContest.Meeting.refusedLower, .refusedHigher])
     func refuser(meeting: NameContest.Meeting) {
         var contest = contest()
@@ -45,7 +45,7 @@ struct NameContestTests {
         #expect(meets(meeting, at: at(5_000)))
     }
 
-    @Test("of two newcomers that refuse each other the one with the higher incarnation goes first")
+    @Test("of two newcomers that refuse each other, the one with the higher incarnation exits first")
     func mutual() {
         func end(_ seen: NameContest.Meeting) -> Int? {
             var contest = contest()
@@ -57,7 +57,7 @@ struct NameContestTests {
         #expect(end(.refusedLower).map { $0 <= 1_500 } == true)
     }
 
-    @Test("meetings long apart are not one contest")
+    @Test("conflicts far apart in time are counted separately")
     func memory() {
         var contest = contest()
         func meets(_ meeting: NameContest.Meeting, at now: Instant) -> Bool { contest.meets(meeting, at: now) }
@@ -66,7 +66,7 @@ struct NameContestTests {
         #expect(meets(.refusedByPeer, at: at(24_000)))
     }
 
-    @Test("a node that was taken since it was refused is refused for the first time again")
+    @Test("being admitted resets a node's earlier refusals")
     func taken() {
         var contest = contest()
         func meets(_ meeting: NameContest.Meeting, at now: Instant) -> Bool { contest.meets(meeting, at: now) }
@@ -76,7 +76,7 @@ struct NameContestTests {
         #expect(meets(.refusedByPeer, at: at(6_000)))
     }
 
-    @Test("a node that has run for long stays, whatever it meets")
+    @Test("a long-running node stays in any name conflict")
     func old() {
         var contest = contest()
         func meets(_ meeting: NameContest.Meeting, at now: Instant) -> Bool { contest.meets(meeting, at: now) }
@@ -89,7 +89,7 @@ struct NameContestTests {
 
 @Suite("Nodes with one name", .live)
 struct NodeNameTests {
-    @Test("the second of two nodes with one name ends with nameTaken, the first goes on")
+    @Test("the second of two nodes with the same name fails with nameTaken, and the first keeps running")
     func newcomer() async throws {
         let first = testNode("a")
         try await running(first) {
@@ -115,7 +115,7 @@ struct NodeNameTests {
         }
     }
 
-    @Test("of two nodes that begin together and know each other, one stays")
+    @Test("of two nodes with the same name that start together and dial each other, one stays")
     func together() async throws {
         let (one, two) = (testNode("a"), testNode("a"))
         let ends = Journal()

@@ -11,7 +11,7 @@ import Testing
 
 @Suite("Members of a node", .live)
 struct NodeMembersTests {
-    @Test("nodes that each know one other see all, with their hubs and traits; who leaves is seen no more")
+    @Test("nodes that each know one peer see all members with their hubs and traits, until those leave")
     func three() async throws {
         let a = Node(
             name: "a", cluster: testCluster, traits: NodeTraits(weight: 3, zone: "z"), callDeadline: patience,
@@ -40,7 +40,7 @@ struct NodeMembersTests {
         #expect(a.members.map(\.name).first == "a")
     }
 
-    @Test("whoever reads the views gets the newest and those that follow, until the node has left")
+    @Test("the view stream yields the current view and all later ones until the node has left")
     func views() async throws {
         let a = testNode("a")
         #expect(a.members.isEmpty)
@@ -60,7 +60,7 @@ struct NodeMembersTests {
         for await _ in a.views.dropFirst() { Issue.record("a view after the end") }
     }
 
-    @Test("S14: of a new incarnation every peer is told on its open connection, and what is minted later is of it")
+    @Test("S14: a new incarnation is announced on every open connection and used for later stamps")
     func renews() async throws {
         let (a, b) = (testNode("a"), testNode("b"))
         let hub = try Hub("h", on: b) { $0.processes = [Bench.self] }
@@ -84,8 +84,7 @@ struct NodeMembersTests {
         }
     }
 
-    @Test(
-        "a machine's message that cannot be decoded ends the connection; one for a machine of a newer version does not")
+    @Test("an undecodable message closes the connection, but one for a newer version's machine does not")
     func badMessages() async throws {
         let (a, b) = (testNode("a"), testNode("b"))
         try await running(a, b) {

@@ -12,7 +12,7 @@ import Testing
 @Suite("Node", .live)
 struct NodeTests {
     @Test(
-        "settings that cannot be are refused when the node runs, each by its own code",
+        "invalid settings are refused when the node runs, each with its own code",
         arguments: [
             (Node(name: "", logger: quietLogger()), HubError.Code.invalidName),
             (Node(name: "a\n", logger: quietLogger()), .invalidName),
@@ -37,7 +37,7 @@ struct NodeTests {
         #expect(error?.outcome == .notExecuted)
     }
 
-    @Test("an address that is taken is told as such")
+    @Test("an address in use is reported as such")
     func addressTaken() async throws {
         let first = testNode("a")
         try await running(first) {
@@ -54,7 +54,7 @@ struct NodeTests {
         #expect(await failure { try await node.run() }?.code == .invalidConfiguration)
     }
 
-    @Test("run(body) serves while the body runs, hands on what it throws, and leaves")
+    @Test("run(body) serves while the body runs, rethrows its error and leaves")
     func body() async throws {
         struct Done: Error {}
         let node = testNode("a")
@@ -99,7 +99,7 @@ struct NodeTests {
         #expect(journal.entries == ["init", "run", "run ended", "terminate shutdown"])
     }
 
-    @Test("what is asked of a node before it runs waits for it")
+    @Test("requests made before a node runs wait for it")
     func early() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }
@@ -110,7 +110,7 @@ struct NodeTests {
         }
     }
 
-    @Test("a node whose task is cancelled awaits what runs, and the reply goes out before its connections close")
+    @Test("a cancelled node finishes running calls and sends their replies before closing its connections")
     func cancelled() async throws {
         let (a, b) = (testNode("a"), testNode("b"))
         let near = try Hub("h", on: a) { $0.processes = [Subject.self] }
@@ -133,7 +133,7 @@ struct NodeTests {
         #expect(script.journal.entries.last == "terminate shutdown")
     }
 
-    @Test("calls that wait for a node which cannot run are told at once")
+    @Test("calls that wait for a node fail at once if it cannot run")
     func failedRun() async throws {
         let node = Node(name: "a", listen: .loopback(70_000), logger: quietLogger())
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self] }

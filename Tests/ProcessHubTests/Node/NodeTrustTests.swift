@@ -94,7 +94,7 @@ struct NodeTrustTests {
         }
     }
 
-    @Test("certificates are read anew when they are asked for; unusable ones are refused and the old ones stay")
+    @Test("certificates are reloaded on request; unusable ones are refused and the old ones stay")
     func reload() async throws {
         let files = try Certificates.copies(of: "b-wrong-authority", authority: "other-ca")
         defer { try? FileManager.default.removeItem(at: files) }
@@ -113,7 +113,7 @@ struct NodeTrustTests {
         }
     }
 
-    @Test("a node notices by itself that the files of its certificates were replaced")
+    @Test("a node detects automatically that its certificate files were replaced")
     func watch() async throws {
         let files = try Certificates.copies(of: "b-wrong-authority", authority: "other-ca")
         defer { try? FileManager.default.removeItem(at: files) }

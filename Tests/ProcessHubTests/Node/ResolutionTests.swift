@@ -52,7 +52,7 @@ struct ResolutionTests {
         return told.withLock { $0 }
     }
 
-    @Test("all names are resolved first, then what each stands for is told whenever it was resolved again")
+    @Test("all names are resolved first, and each later resolution reports its addresses")
     func adds() async throws {
         let resolver = TestResolver([
             "one": [.success([address(1), address(2)]), .success([address(2), address(3)])],
@@ -74,14 +74,14 @@ struct ResolutionTests {
         #expect(told.first == [address(1)])
     }
 
-    @Test("a resolver that does not answer is waited for so long and no longer, and can be cancelled")
+    @Test("the wait for an unresponsive resolver is bounded and can be cancelled")
     func silent() async throws {
         let resolver = TestResolver(["one": [.success([address(1)])]])
         let told = try await told(["one", "silent"], resolver, patience: .milliseconds(20)) { !$0.isEmpty }
         #expect(told.first == [address(1)])
     }
 
-    @Test("without names it begins at once, with nothing")
+    @Test("without names, resolution yields no addresses at once")
     func none() async throws {
         #expect(try await told([], TestResolver([:])) { !$0.isEmpty } == [[]])
     }
@@ -101,7 +101,7 @@ struct ResolutionTests {
     }
 
     @Test(
-        "a name that can be none, and a port that is none, are refused when the node runs",
+        "an invalid name or port is refused when the node runs",
         arguments: [("", 7), ("a b", 7), ("a", 0), ("a", 65_536), ("a", -1)])
     func refused(host: String, port: Int) async {
         let node = testNode("a", discovery: .all([.seeds(["127.0.0.1:1"]), .dns(host, port: port)]))

@@ -33,7 +33,7 @@ struct StatusTests {
     private func remove() { try? FileManager.default.removeItem(atPath: directory.path) }
 
     @Test(
-        "whatever a name holds, its file stays in the directory and no two names share one",
+        "every name maps to its own file inside the directory",
         arguments: ["a", "../a", "..", "a/b", "a.b", "ä", "a%2e", String(repeating: "x", count: 255)])
     func names(name: String) throws {
         let file = directory.file(of: NodeName(name), in: "c+d", process: 7)
@@ -46,7 +46,7 @@ struct StatusTests {
         }
     }
 
-    @Test("what is written is read, by the owner only; what is no status is passed over")
+    @Test("a status round-trips and only its owner can read it; invalid files are skipped")
     func roundTrip() throws {
         defer { remove() }
         try directory.prepare()
@@ -84,9 +84,7 @@ struct StatusTests {
         }
     }
 
-    @Test(
-        "what dead processes left behind under a name goes when a node of the name starts; living ones and other names stay"
-    )
+    @Test("a starting node removes only the files of dead processes with its name")
     func sweep() throws {
         defer { remove() }
         try directory.prepare()

@@ -41,7 +41,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("a node that cannot renew its lease serves nobody, and goes on with its states when it can")
+    @Test("a node that cannot renew its lease serves no calls, and resumes with its states once it can")
     func pause() async throws {
         let register = Register(time: .seconds(2))
         try await run(1, register) { cluster in
@@ -61,7 +61,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("an instance ends whose child was granted to another node meanwhile, and the next one has a higher epoch")
+    @Test("an instance stops if its child was granted to another node, and the next one has a higher epoch")
     func taken() async throws {
         let register = Register(time: .seconds(2))
         try await run(1, register) { cluster in
@@ -84,7 +84,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("an answer that comes in part or never keeps no other child waiting")
+    @Test("a partial or missing answer blocks no other child")
     func badAnswers() async throws {
         let register = Register()
         register.change { state in
@@ -103,7 +103,7 @@ struct OwnershipTests {
     }
 
     @Test(
-        "a refused start goes on as soon as the owner lets go",
+        "a refused start proceeds as soon as the owner releases the child",
         arguments: [OwnershipChange.released(["c"]), .leaseEnded])
     func freed(by change: OwnershipChange) async throws {
         let register = Register()
@@ -121,7 +121,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("a release that failed is made again, though nothing else happens")
+    @Test("a failed release is retried even when the hub is idle")
     func release() async throws {
         let register = Register()
         try await run(1, register) { cluster in
@@ -132,7 +132,7 @@ struct OwnershipTests {
         }
     }
 
-    @Test("several instances that all work have no owner")
+    @Test("active-active replication cannot be combined with an authority")
     func everywhere() throws {
         #expect(throws: HubError.self) {
             try Hub("h", on: testNode("a")) {

@@ -55,13 +55,13 @@ struct ContextTests {
         }
     }
 
-    @Test("a process that keeps its hub keeps no node in memory that has left")
+    @Test("a process that retains its hub does not retain a node that has left")
     func memory() async throws {
         let gone = try await withHub { hub in _ = try await hub.start(Chief.self, id: "chief", .init()) }
         try await eventually { gone.node == nil }
     }
 
-    @Test("the hub of an actor that no hub runs knows nobody and does nothing, and says so")
+    @Test("the hub of an actor created outside any hub is empty and refuses operations")
     func unplaced() async throws {
         let node = testNode("a")
         let chief = try await Chief(.init(), actorSystem: node.actorSystem)

@@ -70,7 +70,7 @@ struct StoreFaultTests {
         try hub.process("m", as: Meter.self, orStart: .init(), idle: .milliseconds(100))
     }
 
-    @Test("a node joins while a shared store is away, and takes over from the member that knows what runs")
+    @Test("a node joins while a shared store is unavailable, and takes over from an up-to-date member")
     func joins() async throws {
         let disk = Disk(isShared: true)
         let first = try await hub("a", disk)
@@ -89,7 +89,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("nodes of which none knows what runs wait for the store, and may leave meanwhile")
+    @Test("nodes wait for the store if none has the desired state, and may leave meanwhile")
     func waits() async throws {
         let disk = Disk(isShared: true)
         let earlier = try await hub("a", disk)
@@ -107,7 +107,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("a child that sleeps is not taken for unknown while the store is away")
+    @Test("a sleeping child is not reported as unknown while the store is unavailable")
     func sleeperAway() async throws {
         let disk = Disk(isShared: true)
         let hub = try await hub("a", disk)
@@ -146,7 +146,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("after a restart of all nodes a child that sleeps waits for the directory that has its state")
+    @Test("after all nodes restart, a sleeping child waits for the directory that has its state")
     func formerMembers() async throws {
         let disks = (Disk(isShared: false), Disk(isShared: false))
         let last = try await hub("b", disks.1)
@@ -169,7 +169,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("a call whose state waits behind what the store did not take is told too")
+    @Test("a call whose state is queued behind a failed write also fails with notStored")
     func behind() async throws {
         let disk = Disk(isShared: true)
         let hub = try await hub("a", disk)
@@ -216,7 +216,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("a write that is never answered is made again")
+    @Test("an unanswered write is retried")
     func hangingWrite() async throws {
         let (store, node) = (HangingStore(), testNode("a"))
         let writer = StoreWriter(store, of: "h", node.calls, quietLogger(), patience: .milliseconds(50))

@@ -128,7 +128,8 @@ struct StoreTests {
     }
 
     @Test(
-        "all nodes end: what should run is back with its state, and nothing that was stopped", arguments: [true, false])
+        "after all nodes restart, desired children return with their state and stopped ones do not",
+        arguments: [true, false])
     func allGone(areShared: Bool) async throws {
         let disks = Disks(2, areShared: areShared)
         let ids = (0..<20).map { ChildID("m-\($0)") }
@@ -152,7 +153,7 @@ struct StoreTests {
         }
     }
 
-    @Test("the last node that leaves waits for a store that is away")
+    @Test("the last node to leave waits for an unavailable store")
     func lastWrites() async throws {
         let disk = Disk(isShared: true)
         let make = { (node: Node) in
@@ -184,7 +185,7 @@ struct StoreTests {
     }
 
     @Test(
-        "a child that begins when it is called sleeps when nobody calls, and wakes with its state",
+        "an on-demand child sleeps when idle and wakes with its state",
         arguments: [true, false])
     func sleeps(areShared: Bool) async throws {
         let disks = Disks(2, areShared: areShared)
@@ -207,7 +208,7 @@ struct StoreTests {
         }
     }
 
-    @Test("what the store has no room for is told to who wants to be sure, and everything else is kept")
+    @Test("a state too large for the store is reported to callers that await the save; other states are kept")
     func oversized() async throws {
         let disks = Disks(1, areShared: true)
         let long = String(repeating: "long ", count: 3_000)
@@ -229,7 +230,7 @@ struct StoreTests {
         }
     }
 
-    @Test("a store that is away stops no call; who wants to be sure is told, and it is written later")
+    @Test("a store outage fails only operations that await a save, and the data is written later")
     func away() async throws {
         let disks = Disks(1, areShared: false)
         try await run(disks) { cluster in

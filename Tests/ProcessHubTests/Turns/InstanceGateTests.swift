@@ -35,7 +35,7 @@ struct InstanceGateTests {
         if case .cast(let waiting)? = waiter { waiting === caller } else { false }
     }
 
-    @Test("a seal waits for the turn that runs; then the gate can be copied, and who waits is sent on")
+    @Test("a seal waits for the running turn; then the gate can be copied and waiting calls are redirected")
     func moves() {
         var gate = InstanceGate(epoch: Self.epoch(1), concurrent: false)
         let (first, second) = (caller(), caller())
@@ -52,7 +52,7 @@ struct InstanceGateTests {
         #expect(later == .refuse(.redirect(elsewhere)) && gate.waitingCount == 0)
     }
 
-    @Test("a gate that was sealed in vain opens again, and who waited runs")
+    @Test("a sealed gate can reopen and run its waiting calls")
     func opens() {
         var gate = InstanceGate(epoch: Self.epoch(1), concurrent: false)
         let waiting = caller()

@@ -93,7 +93,7 @@ struct LikeJSONTests {
         Case([Dog(name: "a", toys: []), Dog(name: "b", toys: [])]),
     ]
 
-    @Test("numbers", arguments: numbers)
+    @Test("numbers round-trip as they do with JSON", arguments: numbers)
     func sameNumbers(_ value: Case) throws { try value.check() }
 
     @Test("bytes as they are and as lists of numbers", arguments: bytes)
@@ -263,12 +263,14 @@ struct LikeJSONTests {
         ),
     ]
 
-    @Test("what an encoder is asked for comes out as from JSONEncoder", arguments: encoders.indices)
+    @Test("encoder operations give the same result as with JSONEncoder", arguments: encoders.indices)
     func sameEncoding(_ index: Int) throws {
         try expectSameTree(Written(body: Self.encoders[index].1), Self.encoders[index].0)
     }
 
-    @Test("containers under few keys, opened, replaced and written to in any order", arguments: 0..<20)
+    @Test(
+        "containers that share keys can be opened, replaced and written in any order, as with JSONEncoder",
+        arguments: 0..<20)
     func anyOrder(_ block: UInt64) throws {
         for seed in block * 20..<block * 20 + 20 { try expectSameTree(Repeating(seed: seed), "seed \(seed)") }
     }
@@ -388,7 +390,7 @@ struct LikeJSONTests {
         Question("1", { try $0.container(keyedBy: AnyKey.self).allKeys.count }),
     ]
 
-    @Test("what a decoder is asked for it answers as JSONDecoder does, errors included", arguments: questions.indices)
+    @Test("decoder operations give the same results and errors as with JSONDecoder", arguments: questions.indices)
     func sameDecoding(_ index: Int) throws {
         let (json, reading) = (Self.questions[index].json, Self.questions[index].ask)
         let tree = try jsonDecoder.decode(AnyTree.self, from: Data(json.utf8))
@@ -399,7 +401,7 @@ struct LikeJSONTests {
 
     // MARK: Depth
 
-    @Test("an enum 200 deep comes back, and one beyond the limit is refused")
+    @Test("an enum nested 200 deep round-trips, and one beyond the limit is refused")
     func depth() throws {
         for count in [200, 256] {
             let list = List(count: count)
@@ -408,7 +410,7 @@ struct LikeJSONTests {
         #expect(reason { _ = try codec.encode(List(count: 257)) } == .tooDeep)
     }
 
-    @Test("types that take much of the stack are refused before it ends")
+    @Test("types that use a lot of stack are refused before it overflows")
     func stack() throws {
         let bytes = try codec.encode(Fat(depth: 250))
         #expect(try codec.decode(Fat.self, from: bytes).depth == 250)

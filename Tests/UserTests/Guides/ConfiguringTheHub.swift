@@ -23,7 +23,7 @@ enum ConfiguringTheHubGuide {
 
 @Suite("Guide to the configuration of a hub", .live)
 struct ConfiguringTheHubTests {
-    @Test("each value of the tables is one, and a declared child runs")
+    @Test("each value in the guide's tables is valid, and a declared child runs")
     func values() async throws {
         _ = try Hub("all", on: Node(name: "n")) {
             $0.undeclaredChildren = .stop(after: .seconds(60))

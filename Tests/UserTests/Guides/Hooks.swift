@@ -75,7 +75,7 @@ extension HooksGuide {
 
 @Suite("Guide to hooks")
 struct HooksGuideTests {
-    @Test("its code does what it says")
+    @Test("the guide's code behaves as described")
     func run() async throws {
         let node = Node(name: "a")
         let hub = try HooksGuide.make(on: node)

@@ -126,7 +126,7 @@ extension KeepingStateGuide {
 
 @Suite("Guide to stores", .live)
 struct KeepingStateTests {
-    @Test("a program that begins again goes on with what was answered")
+    @Test("a restarted program resumes with its acknowledged state")
     func again() async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "shop-\(UUID())").path
         defer { try? FileManager.default.removeItem(atPath: folder) }
@@ -145,7 +145,7 @@ struct KeepingStateTests {
     }
 
     @Test(
-        "all nodes end: what should run is back with its state, with owners and records in etcd",
+        "after all nodes restart, desired children return with their state, with owners and records in etcd",
         .enabled(if: EtcdServer.isInstalled, "there is no etcd in PATH"))
     func etcd() async throws {
         let etcd = try await EtcdServer()
@@ -171,13 +171,13 @@ struct KeepingStateTests {
         }
     }
 
-    @Test("etcd's settings are looked at when the hub is made")
+    @Test("etcd settings are validated when the hub is created")
     func settings() throws {
         _ = try KeepingStateGuide.etcdHub(on: Node(name: "a"))
         #expect(throws: HubError.self) { try Hub("h", on: Node(name: "a")) { $0.store = .etcd(["10.0.0.1:2379"]) } }
     }
 
-    @Test("a process that saves itself in a database has lost nothing, however it ended and wherever it begins")
+    @Test("a process that saves itself in a database loses nothing, however it stops and wherever it restarts")
     func ownDatabase() async throws {
         let make: @Sendable (Node) throws -> Hub = {
             try Hub("orders", on: $0) { $0.processes = [KeepingStateGuide.Order.self] }

@@ -42,7 +42,7 @@ struct LargeClustersTests {
         }
     }
 
-    @Test("what starts on one node is called from all others")
+    @Test("a process started on one node can be called from all others")
     func gossip() async throws {
         try await GuideCluster.run(["a", "b", "c", "d"], hub: hub) { hubs in
             try await hubs[0].start(LargeClustersGuide.Cart.self, id: "c-1")

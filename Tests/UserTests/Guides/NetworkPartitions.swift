@@ -44,7 +44,7 @@ enum NetworkPartitionsGuide {
 
 @Suite("Guide to network partitions", .live)
 struct NetworkPartitionsTests {
-    @Test("nothing starts before enough members have met, and the last two leave in good order")
+    @Test("nothing starts before enough members have met, and the last two leave gracefully")
     func together() async throws {
         try await GuideCluster.run(["a", "b", "c"], hub: NetworkPartitionsGuide.hub) { hubs in
             try hubs[0].addHooks([NetworkPartitionsGuide.alarm()])
@@ -58,7 +58,7 @@ struct NetworkPartitionsTests {
         }
     }
 
-    @Test("a side without the node that matters starts nothing")
+    @Test("a side without the required node starts nothing")
     func ownStrategy() async throws {
         try await GuideCluster.run(["a"]) { node in
             try Hub("carts", on: node) {

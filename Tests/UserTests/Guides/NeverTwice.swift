@@ -89,7 +89,7 @@ struct NeverTwiceTests {
         }
     }
 
-    @Test("etcd's settings are looked at when the hub is made")
+    @Test("etcd settings are validated when the hub is created")
     func settings() throws {
         _ = try NeverTwiceGuide.hub(on: Node(name: "a"))
         #expect(throws: HubError.self) { try NeverTwiceGuide.authority("secret").validate() }

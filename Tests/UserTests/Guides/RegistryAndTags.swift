@@ -32,7 +32,7 @@ enum RegistryAndTagsGuide {
 
 @Suite("Guide to registry and tags", .live)
 struct RegistryAndTagsTests {
-    @Test("children are found by tag, with what was said of them last, on the node that said it")
+    @Test("children are found by tag with their latest metadata on the node that updated them")
     func rooms() async throws {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             RegistryAndTagsGuide.look(in: hubs[0])

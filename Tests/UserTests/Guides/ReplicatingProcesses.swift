@@ -76,7 +76,7 @@ enum ReplicatingProcessesGuide {
 
 @Suite("Guide to replicated processes", .live)
 struct ReplicatingProcessesTests {
-    @Test("a copy has what was answered, answers who only reads, and a process that begins again goes on with it")
+    @Test("a replica has the acknowledged state, serves reads and restores a restarted process")
     func cart() async throws {
         typealias Cart = ReplicatingProcessesGuide.Cart
         try await GuideCluster.run(["a", "b", "c"], hub: ReplicatingProcessesGuide.hub) { hubs in
@@ -103,7 +103,7 @@ struct ReplicatingProcessesTests {
         }
     }
 
-    @Test("instances that all work are told so, and each is called by itself")
+    @Test("active-active instances are told their role, and each can be called individually")
     func lobby() async throws {
         typealias Lobby = ReplicatingProcessesGuide.Lobby
         try await GuideCluster.run(["x", "y", "z"]) { node in

@@ -51,7 +51,7 @@ distributed actor Stubborn: HubProcess {
 
 @Suite("Guide to rolling deploys", .live)
 struct RollingDeploysTests {
-    @Test("a node that is emptied stays a member, and its processes run elsewhere")
+    @Test("a drained node stays a member, and its processes run elsewhere")
     func empty() async throws {
         try await GuideCluster.run(["a", "b"], hub: StateHandoverGuide.hub) { hubs in
             let carts = (1...20).map { Child(StateHandoverGuide.Cart.self, id: "c-\($0)") }
@@ -62,7 +62,7 @@ struct RollingDeploysTests {
         }
     }
 
-    @Test("a node is gone in 25 s, whatever its processes do", .enabled(if: Strict.isOn, "it takes that long"))
+    @Test("a node shuts down within 25 s, whatever its processes do", .enabled(if: Strict.isOn, "it takes that long"))
     func leave() async throws {
         try await GuideCluster.run(["a", "b"]) { node in
             try Hub("h", on: node) { $0.processes = [Stubborn.self] }

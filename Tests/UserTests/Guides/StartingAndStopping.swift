@@ -80,7 +80,7 @@ extension Room {
 
 @Suite("Guide to starting and stopping", .live)
 struct StartingAndStoppingTests {
-    @Test("what is declared runs, is called, restarted and stopped; a thousand start at once")
+    @Test("declared children run and can be called, restarted and stopped; a thousand start at once")
     func rooms() async throws {
         try await GuideCluster.run(["a", "b"], hub: StartingAndStoppingGuide.hub) { hubs in
             try await GuideCluster.until { hubs.allSatisfy { $0.lookup("lobby")?.host != nil } }

@@ -25,7 +25,7 @@ struct ClusterHandoffTests {
         }
     }
 
-    @Test("what one node left is offered on each, to one claimant, and survives the node that left it")
+    @Test("an item is offered on every node, goes to one claimant and outlives the node that left it")
     func leave() async throws {
         try await run(["a", "b", "c"], of: String.self) { handoffs, nodes in
             let left = try await handoffs[0].leave("rooms of a")
@@ -44,7 +44,7 @@ struct ClusterHandoffTests {
         }
     }
 
-    @Test("a claimant on the node that left something is told; two handoffs of one label on a node are one")
+    @Test("a claimant on the item's own node is notified, and handoffs with the same label share items")
     func sameNode() async throws {
         try await run(["a"], of: Int.self) { handoffs, nodes in
             async let found = handoffs[0].available.first { _ in true }
@@ -80,7 +80,7 @@ struct ClusterHandoffTests {
         }
     }
 
-    @Test("a claimant whose node leaves before it completed: the item is offered again, and not completed twice")
+    @Test("an item is offered again if its claimant's node leaves first, and is not completed twice")
     func deadClaimant() async throws {
         try await run(["a", "b"], of: Int.self) { handoffs, nodes in
             try await handoffs[0].leave(1)
@@ -94,7 +94,7 @@ struct ClusterHandoffTests {
         }
     }
 
-    @Test("10 MiB in one item arrive on another node, and nothing of them stays")
+    @Test("a 10 MiB item reaches another node and is not retained")
     func large() async throws {
         try await run(["a", "b"], of: [UInt8].self) { handoffs, nodes in
             var data = [UInt8](repeating: 7, count: 10 << 20)
@@ -134,7 +134,7 @@ struct ClusterHandoffTests {
         }
     }
 
-    @Test("a node that ends alone says so, and one that never ran that nothing was left")
+    @Test("leaving state on a node that shuts down without peers fails with the code alone")
     func alone() async throws {
         try await run(["a"], of: Int.self) { handoffs, _ in
             let task = Task {

@@ -16,7 +16,7 @@ struct LocalHandoffTests {
         StateHandoff(.local, label: label)
     }
 
-    @Test("what was left before anybody asked is offered to the first that does, oldest first")
+    @Test("items left in advance are offered to the first claimant, oldest first")
     func early() async throws {
         let old: StateHandoff<Int> = make()
         for number in 1...3 { try await old.leave(number) }
@@ -31,7 +31,7 @@ struct LocalHandoffTests {
         #expect(try await old.waiting().isEmpty)
     }
 
-    @Test("who waits is told, through the very value that leaves something too")
+    @Test("a waiting claimant gets an item left through the same handoff value")
     func waiting() async throws {
         let handoff: StateHandoff<Int> = make()
         async let found = handoff.available.first { _ in true }
@@ -41,7 +41,7 @@ struct LocalHandoffTests {
         #expect(item?.data == 7)
     }
 
-    @Test("asking again takes nothing away, and what was let go of is offered again")
+    @Test("iterating again consumes nothing, and released items are offered again")
     func again() async throws {
         let handoff: StateHandoff<Int> = make()
         for number in 1...3 { try await handoff.leave(number) }
@@ -56,7 +56,7 @@ struct LocalHandoffTests {
         try await all[0].complete()
     }
 
-    @Test("an item is completed once, however often it is said")
+    @Test("completing an item is idempotent")
     func once() async throws {
         let handoff: StateHandoff<Int> = make()
         let left = try await handoff.leave(1)
@@ -102,7 +102,7 @@ struct LocalHandoffTests {
         #expect(try await handoff.claimAll().map(\.data) == [1])
     }
 
-    @Test("what an older version left is migrated; a newer one's waits for who knows it")
+    @Test("an item from an older version is migrated, and a newer one waits for a claimant that can read it")
     func versions() async throws {
         let label = #function
         let first = StateHandoff<[String]>(.local, label: label)
@@ -117,7 +117,7 @@ struct LocalHandoffTests {
         #expect(all.map(\.version) == [1, 2])
     }
 
-    @Test("what cannot be read is kept, says why, and does not keep others from what can")
+    @Test("an unreadable item is kept with the reason and does not block readable ones")
     func unreadable() async throws {
         let label = #function
         try await StateHandoff<Rooms>(.local, label: label).leave(Rooms(names: ["tea"]))
@@ -157,7 +157,7 @@ struct LocalHandoffTests {
     }
 
     @Test(
-        "a label that is none is told to who leaves something, and offers nothing",
+        "a handoff with an invalid label throws on leave and offers nothing",
         arguments: ["", "a\nb", String(repeating: "ü", count: 33)])
     func labels(label: String) async throws {
         let handoff = StateHandoff<Int>(.local, label: label)
@@ -169,7 +169,7 @@ struct LocalHandoffTests {
     private enum Carts { struct State: Codable { var carts = 1 } }
     private enum Games { struct State: Codable { var games: Int? } }
 
-    @Test("types of one name in two others are two, and the usual label has no place in memory in it")
+    @Test("nested types with the same name get different default labels, without memory addresses")
     func usualLabel() async throws {
         try await StateHandoff<Carts.State>.local.leave(Carts.State())
         #expect(try await StateHandoff<Games.State>.local.claimAll().isEmpty)
@@ -180,7 +180,7 @@ struct LocalHandoffTests {
         #expect(try await long.claimAll().count == 1)
     }
 
-    @Test("data that cannot be encoded are refused, 10 MiB are not")
+    @Test("data that cannot be encoded is refused, and 10 MiB is accepted")
     func data() async throws {
         struct Stubborn: Codable {
             struct Refusal: Error {}
