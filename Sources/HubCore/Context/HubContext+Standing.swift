@@ -23,7 +23,7 @@ extension HubContext {
     /// Whether children without a known host may start: all members have reported their copies, or timed out.
     @inline(__always)
     mutating func mayStart() -> Bool {
-        serves && isConfirmed() && isPastMargin() && formerMembers.areBack(at: now)
+        serves && isConfirmed() && isPastMargin() && now >= failoverFrom && formerMembers.areBack(at: now)
     }
 
     /// Whether instances of this node's dead incarnation may resume if no other node took them over.

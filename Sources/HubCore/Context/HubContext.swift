@@ -30,6 +30,8 @@ struct HubContext: Hashable, Sendable {
     var confirmedAnyway = Instant(nanoseconds: .min)
     /// The earliest time to take over the children of unreachable members.
     var takeoverFrom = Instant(nanoseconds: .min)
+    /// Until then, a child without a known copy may run on a node whose news is still on the way.
+    var failoverFrom = Instant(nanoseconds: .min)
 
     // Pending work.
     /// The rows that this batch may still process.

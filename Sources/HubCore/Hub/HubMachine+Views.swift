@@ -20,6 +20,10 @@ extension HubMachine {
         tellMembers(of: view)
         let old = hub.view
         hub.view = view
+        // A member that leaves is gone at once, with its record of where its children went.
+        for member in old?.members ?? [] where !view.contains(member.name) {
+            if view.departure(of: member.name, member.incarnation) == .left { delayFailovers(by: Limits.settleTime) }
+        }
         watchQuorum(in: view)
         awaitFormerMembers(in: view)
         endEmptying(after: old)
@@ -50,6 +54,13 @@ extension HubMachine {
         hub.registry.renew(incarnation, at: hub.now, into: &hub.step.actions)
         // An authority's grants stay valid, so no other node can have taken those children over.
         if hub.settings.authority == .local { hub.lifeBegan = hub.registry.mint(at: hub.now) }
+        // The members come back into view one by one, and a majority of them may lack a child's host and its replicas.
+        delayFailovers(by: Limits.failoverAfterRejoin)
+    }
+
+    private mutating func delayFailovers(by time: Duration) {
+        hub.failoverFrom = max(hub.failoverFrom, hub.now.advanced(by: time * hub.settings.distance))
+        hub.due.add(.confirmation, at: hub.failoverFrom)
     }
 
     mutating func linked(_ node: NodeName, _ incarnation: Incarnation) {

@@ -349,6 +349,8 @@ package enum Limits {
     package static let settleTime: Duration = .milliseconds(500)
     /// For this long after a node renews, remote calls to its suspended processes wait instead of failing.
     package static let rejoinTime: Duration = .seconds(5)
+    /// How long such a node waits before it takes over children that seem to run nowhere.
+    package static let failoverAfterRejoin: Duration = .seconds(3)
     package static let aloneAfter: Duration = .seconds(3)
     package static let leaveTime: Duration = .seconds(1)
     package static let flapsPerMinute = 3
