@@ -257,7 +257,9 @@ extension HubMachine {
         let isFirst = hub.registry.origin(of: slot) == request.operation
         if request.isDeclared, item.child.revision > hub.registry.revision(of: slot) { revise(slot, item, request) }
         let isOurs = hub.registry.origin(of: slot) == request.operation
-        let hasWaited = hosting.endWait(of: slot, &hub)
+        // A start revives a child that is in its restart backoff. One that waits for a grant is already started.
+        let waitsForOwnership = hosting.children.place(of: slot).flatMap { hosting.children[$0]?.waitsForOwnership }
+        let hasWaited = waitsForOwnership == false && hosting.endWait(of: slot, &hub)
         guard isOurs || hasWaited || (existing == .keep && hub.registry.kind(of: slot) == item.child.kind) else {
             let route = hub.registry.routes(of: slot).first
             return acknowledgements.say(.decided(.failed(.alreadyStarted(route)), stamp: .zero), place, &hub)

@@ -21,7 +21,9 @@ extension Membership {
         case .idle: finishLeaving()
         case .joining, .serving, .unsure:
             if !own.isDraining { restate { $0.isDraining = true } }
-            let others = (0..<ring.count).map { ring[$0] }.filter { records[$0]?.isLinked == true }
+            // A candidate may have admitted this node already.
+            let known = (0..<ring.count).map { ring[$0] } + candidates.filter { records[$0]?.isCandidate == true }
+            let others = known.filter { records[$0]?.isLinked == true }
             phase = .leaving(
                 Leave(
                     number: nextNumber(), until: now.advanced(by: settings.leaveTime), nextTry: now, waiting: others))

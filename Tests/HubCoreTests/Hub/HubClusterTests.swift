@@ -702,6 +702,22 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a child that waits for its grant is already started")
+    func startWhileRefused() {
+        var settings = HubSettings()
+        settings.authority = .asked
+        let cluster = cluster(3, seed: 1, settings)
+        for child in children(30) {
+            let starts = (0..<4).map { _ in
+                cluster.run(.milliseconds(30))
+                return cluster.start([child], on: "a")
+            }
+            #expect(cluster.run(.seconds(11)) { starts.allSatisfy { cluster.finished[$0] != nil } })
+            #expect(starts.count { HubCluster.started(cluster.answers[$0]?[child.id]) } == 1)
+        }
+        #expect(cluster.faults == [])
+    }
+
     @Test("thousands of children on three nodes: bounded work between continuations (W47–W53)")
     func large() {
         let cluster = cluster(3)

@@ -405,6 +405,14 @@ import Testing
         #expect(leaving(stage).contains("b"))
     }
 
+    @Test("a leaving node tells a connected peer that it has not admitted yet")
+    func candidateIsTold() {
+        var stage = Stage(peers: ["a"])
+        stage.act { $0.linkUp("b", Incarnation(rawValue: 77), nil, at: $1) }
+        stage.act { $0.leave(at: $1) }
+        #expect(leaving(stage) == ["a", "b"])
+    }
+
     private func leaving(_ stage: Stage) -> [NodeName] {
         stage.sent.compactMap { if case .leaving = $0.message.body { $0.to } else { nil } }
     }
