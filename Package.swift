@@ -149,9 +149,7 @@ let package = Package(
             ],
             swiftSettings: settings),
         .plugin(name: "GenerateDocumentation", capability: .command(intent: .documentationGeneration())),
-        .target(name: "CThreadSanitizer", path: "Tests/CThreadSanitizer"),
-        .target(
-            name: "TestSupport", dependencies: ["CThreadSanitizer"], path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
         .executableTarget(
             name: "body-program",
             dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/BodyProgram",

@@ -20,5 +20,11 @@ export TSAN_OPTIONS="halt_on_error=0 exitcode=66 ${TSAN_OPTIONS:-}"
 export ASAN_OPTIONS="detect_leaks=0 ${ASAN_OPTIONS:-}"
 for sanitizer in "${sanitizers[@]}"; do
     echo "== $sanitizer sanitizer"
-    swift test --sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel "$@"
+    options=(--sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel)
+    if [[ $sanitizer == thread && $(uname) == Linux ]]; then
+        mkdir -p .build-thread
+        clang -fPIC -c dev/tsan-mutex.c -o .build-thread/tsan-mutex.o
+        options+=(-Xlinker "$PWD/.build-thread/tsan-mutex.o")
+    fi
+    swift test "${options[@]}" "$@"
 done

@@ -10,7 +10,7 @@ root=$PWD
 package=.build/search
 mkdir -p "$package/Sources" "$package/Tests"
 ln -sfn "$root/Sources/HubCore" "$package/Sources/HubCore"
-for target in CThreadSanitizer TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
+for target in TestSupport HubCoreTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
     sed -n '/^let settings/,/^]/p' Package.swift
@@ -24,8 +24,7 @@ let package = Package(
             name: "HubCore",
             dependencies: [.product(name: "DequeModule", package: "swift-collections")],
             swiftSettings: settings),
-        .target(name: "CThreadSanitizer", path: "Tests/CThreadSanitizer"),
-        .target(name: "TestSupport", dependencies: ["CThreadSanitizer"], path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
         .testTarget(name: "HubCoreTests", dependencies: ["HubCore", "TestSupport"], swiftSettings: settings),
     ]
 )

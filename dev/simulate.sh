@@ -17,7 +17,7 @@ root=$PWD
 package=.build/simulate
 mkdir -p "$package/Sources" "$package/Tests"
 for target in CSwiftRuntime HubCore HubWire HubSimulator phub-sim; do ln -sfn "$root/Sources/$target" "$package/Sources/$target"; done
-for target in CThreadSanitizer TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
+for target in TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 ln -sfn "$root/Simulation" "$package/Simulation"
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
@@ -42,8 +42,7 @@ let package = Package(
             name: "phub-sim",
             dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
-        .target(name: "CThreadSanitizer", path: "Tests/CThreadSanitizer"),
-        .target(name: "TestSupport", dependencies: ["CThreadSanitizer"], path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
         .testTarget(
             name: "HubSimulatorTests",
             dependencies: [

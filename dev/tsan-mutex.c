@@ -1,13 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Only in builds with the thread sanitizer: tells it what a contended Mutex of the standard library does.
+// Makes a contended Synchronization.Mutex visible to the thread sanitizer. dev/sanitize.sh links it into every program.
 //
-// The quick way of Synchronization.Mutex is compiled into its user and is seen by the sanitizer; when two threads meet,
-// the lock changes hands inside a library that is not instrumented, and every such meeting is reported as a race. These
-// two functions stand in front of the library's own, call them, and say what was acquired and released.
-
-#if defined(__linux__) && defined(__has_feature)
-#if __has_feature(thread_sanitizer)
+// The mutex's slow path is in an uninstrumented library, so each contended lock would be reported as a race. These two
+// functions wrap the slow path and report the acquire and the release.
 
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -36,6 +32,3 @@ SWIFT void hub_tsan_unlock(SELF mutex) {
     __tsan_release(mutex);
     ((Unlock)dlsym(RTLD_NEXT, UNLOCK))(mutex);
 }
-
-#endif
-#endif
