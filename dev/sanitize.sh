@@ -21,6 +21,7 @@ export ASAN_OPTIONS="detect_leaks=0 ${ASAN_OPTIONS:-}"
 for sanitizer in "${sanitizers[@]}"; do
     echo "== $sanitizer sanitizer"
     options=(--sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel)
+    options+=(--skip 'LikeJSONTests/stack') # Sanitizers enlarge the stack frames that this test measures.
     if [[ $sanitizer == thread && $(uname) == Linux ]]; then
         mkdir -p .build-thread
         clang -fPIC -c dev/tsan-mutex.c -o .build-thread/tsan-mutex.o
