@@ -45,8 +45,9 @@ extension HubMachine {
             hub.drain?.isStopping = true
             return requests.giveUpAll(&hub)
         }
-        guard drain.stopsAt == nil else { return }
-        let stopsAt = hub.now.advanced(by: Limits.lastLook)
+        let mayReturn = hub.view?.members.contains { $0.name != hub.node && ($0.isClosed || $0.service == .damped) }
+        let stopsAt = hub.now.advanced(by: mayReturn == true ? Limits.uncordonWait : Limits.lastLook)
+        if let earlier = drain.stopsAt, earlier <= stopsAt { return }
         hub.drain?.stopsAt = stopsAt
         hub.due.add(.drain, at: stopsAt)
     }

@@ -193,14 +193,17 @@ extension Membership {
         self.now = now
         guard !own.isDraining || isCordoned, phase != .left else { return }
         isCordoned = false
-        restate { $0.isDraining = true }
+        restate { statement in
+            statement.isDraining = true
+            statement.isClosed = false
+        }
         if isRunning { actions.append(.note(.draining(name))) }
     }
 
     /// Sets whether the node accepts and keeps children. It remains a serving member.
     package mutating func cordon(_ cordon: Cordon, at now: Instant) {
         self.now = now
-        let (drains, closes) = (cordon == .emptied, cordon == .closed)
+        let (drains, closes) = (cordon == .emptied, cordon != .open)
         // A cordon cannot cancel a shutdown.
         guard own.isDraining == isCordoned, phase != .left, own.isDraining != drains || own.isClosed != closes else {
             return

@@ -36,7 +36,7 @@ package struct Statement: Hashable, Sendable {
     /// Sorted.
     package var hubs: [HubID] = []
     package var isDraining = false
-    /// The node keeps its children but accepts no new ones.
+    /// The node is cordoned: it stays a member but accepts no new children.
     package var isClosed = false
     /// The hubs that are moving their children away before they stop, sorted.
     package var endingHubs: [HubID] = []

@@ -12,7 +12,7 @@ public struct Member: Hashable, Sendable {
     public var service: Service
     /// Where the node can be dialed, `nil` if it does not listen.
     package var address: PeerAddress?
-    /// Whether the node has announced that it accepts no new children.
+    /// Whether the node is cordoned or drained, and not shutting down.
     package var isClosed = false
     /// The hubs that are draining on the node.
     package var endingHubs: [HubID] = []

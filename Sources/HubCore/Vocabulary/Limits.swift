@@ -157,8 +157,10 @@ package enum Limits {
     package static let waitingOffers = 4_096
     /// Targets of one move that are tried before its source waits.
     package static let moveTargets = 3
-    /// How long a leaving node waits for a move target if all other members are draining.
+    /// How long a leaving node waits for a move target if all other members are leaving too.
     package static let lastLook: Duration = .milliseconds(100)
+    /// How long it waits if a member is cordoned or damped. The news of its return to service may be on its way.
+    package static let uncordonWait: Duration = .seconds(5)
     /// Consecutive failed moves after which a child no longer delays the report that placement has settled.
     package static let retriedMoves = 4
     /// How long the state of an instance that lost a conflict waits to be merged, and how many wait for one child.

@@ -140,10 +140,12 @@ final class HubCluster {
     ) {
         versions += 1
         let members = names.sorted().map {
-            Member(
+            var member = Member(
                 name: $0, incarnation: self[$0].incarnation,
                 traits: NodeTraits(weight: idle.contains($0) ? 0 : 1), hubs: ["hub"],
                 service: (draining + cordoned).contains($0) ? .draining : .inService)
+            member.isClosed = cordoned.contains($0)
+            return member
         }
         for seer in seers ?? names where self[seer].isUp {
             self[seer].disk.members = names

@@ -119,6 +119,23 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a leaving node waits a few seconds for its only peer to be uncordoned", arguments: [true, false])
+    func awaitsUncordon(isUncordoned: Bool) {
+        let cluster = cluster(2)
+        let all = carts(10)
+        cluster.view(of: ["a", "b"], cordoned: ["b"])
+        cluster.start(all, on: "a")
+        cluster.run(.seconds(3))
+        cluster.post(.drainAsked(deadline: .seconds(25)), to: "a")
+        cluster.view(of: ["a", "b"], draining: ["a"], cordoned: ["b"])
+        let answered = call(all, in: cluster, for: .seconds(3))
+        if isUncordoned { cluster.view(of: ["a", "b"], draining: ["a"]) }
+        #expect(cluster.run(.seconds(3)) { cluster["a"].drained != nil })
+        #expect(cluster["a"].drained?.failed.count == (isUncordoned ? 0 : all.count))
+        if isUncordoned { expectAll(answered, in: cluster) }
+        #expect(cluster.faults == [])
+    }
+
     @Test("a node that is uncordoned during a drain takes over children again at once")
     func takenBack() {
         let cluster = cluster(3)

@@ -199,8 +199,9 @@ struct HandoverTests {
             _ = try await cluster.hubs[0].start(ids.map { Child(Tally.self, id: $0, .init()) }).result.get()
             for id in ids { _ = try await cluster.hubs[0].process(id, as: Tally.self).add() }
             _ = try await cluster.nodes[1].drain(deadline: .seconds(30))
-            cluster.nodes[1].uncordon()
             cluster.nodes[0].leave()
+            try await Task.sleep(for: .milliseconds(400))  // as if the news were slow
+            cluster.nodes[1].uncordon()
             try await eventually(within: 30) { cluster.hubs[1].children(on: "b").count == ids.count }
             for id in ids { #expect(try await cluster.hubs[1].process(id, as: Tally.self).value == 1) }
         }
