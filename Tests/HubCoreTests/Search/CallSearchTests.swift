@@ -7,7 +7,7 @@ internal import Testing
 @Suite("Search of gates and calls", .computing)
 struct CallSearchTests {
     /// How many states the searches visit together.
-    static let states = Thorough.extent(1_000_000, otherwise: 20_000)
+    static let states = Thorough.searchStates ?? Thorough.extent(1_000_000, otherwise: 20_000)
 
     @Test("no order of events breaks a promise (S6, S7), and every call completes once faults stop")
     func holds() async {
