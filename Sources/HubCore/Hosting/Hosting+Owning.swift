@@ -34,6 +34,8 @@ extension Hosting {
         guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
             let child = children[place], instance.epoch == (child.claimed == .none ? child.epoch : child.claimed)
         else { return nil }
+        // The claim was granted, and the instance is being opened.
+        if child.phase == .opening, child.claimed == .none { return nil }
         return (place, slot)
     }
 

@@ -81,9 +81,16 @@ extension Instances {
     /// Finds the initial state for an instance whose predecessor was lost, failed or went to sleep.
     func beginning(of start: PendingStart, _ kind: KindPlan) async -> Beginning? {
         guard let copies = start.owner.copies, start.order.cause != .start || start.order.child.idle != nil,
-            !start.order.isHidden, start.order.state == nil
+            !start.order.isHidden
         else { return nil }
-        return await copies.beginning(of: start.order, kind)
+        let order = start.order
+        guard let kept = order.state else { return await copies.beginning(of: order, kind) }
+        guard order.role == .active, copies.storesEveryReply(of: kind) else { return nil }
+        do {
+            return Beginning(copy: try await copies.stored(order.child.id, after: kept.gate, before: order.epoch))
+        } catch {
+            return Beginning(fault: "its store cannot be read: \(error)")
+        }
     }
 
     /// Retires a standby instance, so that a new instance can reuse its actor.

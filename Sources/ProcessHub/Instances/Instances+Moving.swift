@@ -199,13 +199,49 @@ extension Instances {
             let gate = hidden.gate ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
             goOn(from: gate, in: instance, under: order.epoch, isUnbroken: order.activation == .handedOver)
             instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
-            let pause = owner.signal.tells(.active) ? instance.pauseTurns() : nil
-            let displaced = calls.open(instance)
-            owner.report(.started([InstanceID(child: order.instance.child, epoch: order.epoch)]))
-            if let displaced { begin(ending: displaced, End(.superseded, displaced)) }
-            if instance.info.begin(instance) { endAsAsked(instance) }
-            if instance.isEnding { instance.info.end() } else { takeUpWork(instance, after: pause) }
+            guard let copies = owner.copies, copies.storesEveryReply(of: instance.kind) else {
+                reveal(instance)
+                continue
+            }
+            state.withLock { $0.hidden.insert(instance) }
+            // The task ends when the instance is revealed or discarded.
+            Task.detached { await self.catchUp(instance, from: hidden.gate, order, copies) }
         }
+    }
+
+    /// Reveals a hidden instance once it has any newer state from the store.
+    private func catchUp(_ instance: Instance, from gate: GateCopy?, _ order: OpenOrder, _ copies: any CopyKeeper) async
+    {
+        var failure: String?
+        while state.withLock({ $0.hidden.find(instance.id, order.epoch) }) != nil {
+            do {
+                guard let copy = try await copies.stored(instance.child, after: gate, before: order.epoch) else {
+                    break
+                }
+                failure = await give(copy.state, to: instance)
+                goOn(from: copy.state.gate, in: instance, under: order.epoch, isUnbroken: false)
+                instance.info.update { $0.activation = .restored(version: copy.state.gate.version, age: copy.age) }
+                break
+            } catch {
+                // An ordinary move goes on during a store outage. With an authority, the grant may have taken long.
+                if order.activation == .handedOver, instance.owner.tenure == nil { break }
+                try? await Task.sleep(for: Limits.settleTime)
+            }
+        }
+        guard state.withLock({ $0.hidden.take(instance.id, order.epoch) }) != nil else { return }
+        guard let failure else { return reveal(instance) }
+        begin(ending: instance, End(.failed(failure), instance), isReported: false)
+        instance.owner.report(
+            .failed(InstanceID(child: instance.child, epoch: order.epoch), .initializerThrew(failure)))
+    }
+
+    private func reveal(_ instance: Instance) {
+        let pause = instance.owner.signal.tells(.active) ? instance.pauseTurns() : nil
+        let displaced = calls.open(instance)
+        instance.owner.report(.started([InstanceID(child: instance.child, epoch: instance.epoch)]))
+        if let displaced { begin(ending: displaced, End(.superseded, displaced)) }
+        if instance.info.begin(instance) { endAsAsked(instance) }
+        if instance.isEnding { instance.info.end() } else { takeUpWork(instance, after: pause) }
     }
 
     /// Restores the predecessor's gate state in an instance that is not reachable yet.

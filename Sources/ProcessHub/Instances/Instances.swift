@@ -201,7 +201,7 @@ extension Instances {
         let instance = Instance(
             start.order, kind: plan, actor: process, info: info, owner: start.owner)
         if start.order.isHidden { return hide(instance, start) }
-        if let handed = start.order.state ?? left?.copy?.state {
+        if let handed = left?.copy?.state ?? start.order.state {
             if let failure = await give(handed, to: instance) {
                 begin(ending: instance, End(.failed(failure), instance), isReported: false)
                 return fail(start, .initializerThrew(failure))

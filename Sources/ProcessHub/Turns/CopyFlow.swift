@@ -13,6 +13,13 @@ protocol CopyKeeper: AnyObject, Sendable {
     ///
     /// - Parameter isSafe: pending replies need not wait for copies, because the process was stopped or has moved.
     func ended(_ instance: Instance, _ exit: ExitReason, isSafe: Bool)
+    /// Whether every acknowledged update of the kind is in a store that this node can read.
+    func storesEveryReply(of kind: KindPlan) -> Bool
+    /// The stored state, if it is newer than the one from a move. After an interrupted move, another instance may have
+    /// served calls without this node's knowledge.
+    ///
+    /// - Parameter epoch: that of the activation that is about to begin.
+    func stored(_ child: ChildID, after moved: GateCopy?, before epoch: Epoch) async throws -> FoundCopy?
 }
 
 /// The state recovered for a lost process.
