@@ -84,9 +84,9 @@ struct EtcdLeaseTests {
     @Test("a lease that is not renewed expires and frees its children")
     func expiry() async throws {
         let etcd = try await EtcdServer()
-        let (a, b) = (try await lease("a", at: etcd.endpoints, seconds: 2), try await lease("b", at: etcd.endpoints))
+        let (b, a) = (try await lease("b", at: etcd.endpoints), try await lease("a", at: etcd.endpoints, seconds: 6))
         let time = try #require(try await a.renew())
-        #expect(time > .seconds(1) && time < .seconds(2))
+        #expect(time > .seconds(3) && time < .seconds(6))
         #expect(try await a.claim(claims(2, 10)) == [.granted, .granted])
         let end = ContinuousClock.now + .seconds(60)
         while try await b.claim(claims(1, 20)) != [.granted], ContinuousClock.now < end {
