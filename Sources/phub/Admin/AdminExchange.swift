@@ -67,9 +67,10 @@ final class AdminExchange: Sendable {
         do {
             return try await connect().executeThenClose { parts, writer in
                 self.wasSent.store(true, ordering: .relaxed)
-                try await writer.write(.head(self.head(of: request)))
-                if let body = request.body { try await writer.write(.body(.byteBuffer(ByteBuffer(data: body)))) }
-                try await writer.write(.end(nil))
+                var message: [HTTPClientRequestPart] = [.head(self.head(of: request))]
+                if let body = request.body { message.append(.body(.byteBuffer(ByteBuffer(data: body)))) }
+                // The node may respond and close as soon as it has the head. Reading tells whether it responded.
+                try? await writer.write(contentsOf: message + [.end(nil)])
                 return try await read(parts)
             }
         } catch let failure as Failure {
