@@ -6,7 +6,8 @@
 # after a later one wrote, and answers must never regress. Runs on 127.0.0.1 with temporary data. Needs etcd in PATH. As
 # root with nft, it runs in a network namespace and also injects partitions.
 #
-#   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; exits with 1 on failure
+#   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; on failure, exits with 1 and keeps the nodes' logs
+#   dev/etcd.sh MINUTES SEED FAULT…  injects only these faults, such as killTarget
 #   dev/etcd.sh costs [CHILDREN]     times starts and failover, compared with a hub without an authority
 #
 # TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary cluster tests with etcd as their authority, as CI does.
@@ -17,7 +18,7 @@ swift build -c release --product etcd-program >&2
 program=$(swift build -c release --show-bin-path)/etcd-program
 export SWIFT_BACKTRACE=enable=no
 if [ "${1:-}" = costs ]; then exec "$program" "$@"; fi
-set -- "$program" faults "${1:-30}" "${2:-1}"
+set -- "$program" faults "${1:-30}" "${2:-1}" "${@:3}"
 if command -v nft > /dev/null && unshare --net ip link set lo up 2> /dev/null; then
     exec unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@"
 fi

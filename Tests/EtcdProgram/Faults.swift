@@ -6,31 +6,38 @@ internal import ProcessHub
 internal import Synchronization
 internal import TestEtcd
 
-/// Three nodes and three members of etcd under load, and what happens to them one after the other.
+/// Injects faults, one at a time, into three nodes and three etcd members under load.
 final class Faults: Sendable {
-    private enum Fault: String, CaseIterable {
-        case stopNode = "a node stands still for longer than its lease"
+    enum Fault: String, CaseIterable {
+        case stopNode = "a node is paused for longer than its lease"
         case killNode = "a node is killed and started again"
-        case endNode = "a node leaves in good order and comes back"
-        case stopMember = "a member of etcd stands still"
+        case endNode = "a node shuts down gracefully and returns"
+        case stopMember = "a member of etcd is paused"
         case killMember = "a member of etcd is killed and started again"
-        case stopMajority = "two members of etcd stand still for longer than any lease"
-        case stopLeader = "etcd's leader stands still"
+        case stopMajority = "two members of etcd are paused for longer than any lease"
+        case stopLeader = "etcd's leader is paused"
         case killLeader = "etcd's leader is killed and started again"
+        case killTarget = "processes move during an etcd election, and their new node is killed"
+        case killAll = "processes move during an etcd election, and all nodes are killed"
         case revoke = "all leases are revoked"
         case cutFromNodes = "a node reaches etcd, and no other node"
         case cutFromEtcd = "a node reaches the others, and not etcd"
         case split = "a node and etcd's leader are cut off from the rest"
 
-        var isOfNetwork: Bool { [.cutFromNodes, .cutFromEtcd, .split].contains(self) }
+        var isPartition: Bool { [.cutFromNodes, .cutFromEtcd, .split].contains(self) }
     }
 
     private struct Tally {
         var written = 0
         var refused: [String: Int] = [:]
-        /// By child, the highest that a caller was told.
+        /// The highest acknowledged write of each child.
         var told: [ChildID: Writer.Written] = [:]
-        var violations: [String] = []
+        private(set) var violations = 0
+
+        mutating func report(_ violation: String) {
+            violations += 1
+            EtcdProgram.log("WRONG: \(violation)")
+        }
     }
 
     private static let leaseSeconds = 5
@@ -43,7 +50,7 @@ final class Faults: Sendable {
     private let processes: Mutex<[Process]>
     private let tally = Mutex(Tally())
     private let isOver = Atomic(false)
-    /// The order of the faults is repeatable; what comes of them is not.
+    /// The seed fixes the order of the faults, but not their timing.
     private let random: Mutex<UInt64>
 
     init(seed: UInt64) async throws {
@@ -67,15 +74,17 @@ final class Faults: Sendable {
         processes.withLock { $0 = running }
     }
 
-    /// Nothing is left behind, however the program ends after this.
+    /// Ends all processes. The logs are kept if there was a violation.
     private func end() {
         for process in processes.withLock({ $0 }) where process.isRunning { kill(process.processIdentifier, SIGKILL) }
         etcd.end()
+        guard tally.withLock({ $0.violations }) == 0 else { return EtcdProgram.say("the logs are in \(folder.path)") }
         try? FileManager.default.removeItem(at: folder)
     }
 
-    func run(minutes: Double) async throws -> Bool {
+    func run(_ faults: [Fault], minutes: Double) async throws -> Bool {
         defer { end() }
+        let faults = faults.filter { network != nil || !$0.isPartition }
         let end = ContinuousClock.now + .seconds(minutes * 60)
         try await caller.node.run { [self] in
             let started = caller.start(Hub.writers, options: .init(existing: .keep))
@@ -85,9 +94,9 @@ final class Faults: Sendable {
                 defer { isOver.store(true, ordering: .relaxed) }
                 for number in 0..<8 { group.addTask { await self.call(number) } }
                 var left: [Fault] = []
-                while ContinuousClock.now < end, !Task.isCancelled {
-                    // Each once, before any comes again.
-                    if left.isEmpty { left = Fault.allCases.filter { network != nil || !$0.isOfNetwork } }
+                while ContinuousClock.now < end, !Task.isCancelled, !faults.isEmpty {
+                    // Every fault occurs once per round.
+                    if left.isEmpty { left = faults }
                     try await suffer(left.remove(at: next(left.count)))
                 }
             }
@@ -113,7 +122,7 @@ final class Faults: Sendable {
         }
     }
 
-    /// S1: what a caller is told never goes back behind what one was told before the call.
+    /// Checks that a reply is never older than one received before the call (S1).
     @discardableResult
     private func write(to child: ChildID) async -> Bool {
         let before = tally.withLock { $0.told[child] }
@@ -122,7 +131,7 @@ final class Faults: Sendable {
             tally.withLock { tally in
                 tally.written += 1
                 if let before, written.epoch < before.epoch || written.number <= before.number {
-                    tally.violations.append("\(child): \(written) after \(before)")
+                    tally.report("\(child): \(written) after \(before)")
                 }
                 if written.number > tally.told[child]?.number ?? 0 { tally.told[child] = written }
             }
@@ -138,8 +147,10 @@ final class Faults: Sendable {
 
     private func suffer(_ fault: Fault) async throws {
         let (node, some) = (next(3), next(3))
-        let member = [.stopLeader, .killLeader, .split].contains(fault) ? etcd.leader ?? some : some
+        let member =
+            [.stopLeader, .killLeader, .killTarget, .killAll, .split].contains(fault) ? etcd.leader ?? some : some
         let lease = Duration.seconds(Self.leaseSeconds)
+        EtcdProgram.log("\(fault) (node \(nodes[node].name), member \(member)): \(fault.rawValue)")
         switch fault {
         case .stopNode:
             signal(SIGSTOP, node)
@@ -150,9 +161,11 @@ final class Faults: Sendable {
             await rest(.seconds(next(3)))
             try start(node)
         case .endNode:
-            signal(SIGTERM, node)
-            while processes.withLock({ $0[node].isRunning }) { await rest(.milliseconds(50)) }
+            await shutDown(node)
             try start(node)
+        case .killTarget: try await interruptMoves(to: node, killing: [node], leader: member)
+        case .killAll:
+            try await interruptMoves(to: node, killing: [node, (node + 1) % 3, (node + 2) % 3], leader: member)
         case .stopMember, .stopLeader:
             etcd.send(SIGSTOP, to: member)
             await rest(.seconds(6))
@@ -176,6 +189,32 @@ final class Faults: Sendable {
         await recover(from: fault)
     }
 
+    /// Store writes that reach etcd during an election hang for seconds, so replies wait while their processes move.
+    private func interruptMoves(to node: Int, killing victims: [Int], leader: Int) async throws {
+        let counters = children.filter { $0.rawValue.hasPrefix("c") }
+        await shutDown(node)
+        etcd.send(SIGKILL, to: leader)
+        await rest(.seconds(2))
+        try start(node)
+        let end = ContinuousClock.now + .seconds(8)
+        await withDiscardingTaskGroup { group in
+            for child in counters { group.addTask { await self.write(to: child) } }
+            while .now < end, !counters.contains(where: { caller.lookup($0)?.host?.node.rawValue == nodes[node].name })
+            {
+                await rest(.milliseconds(1))
+            }
+            await rest(.milliseconds(next(12)))
+            for victim in victims { signal(SIGKILL, victim) }
+        }
+        try etcd.start(leader)
+        for victim in victims { try start(victim) }
+    }
+
+    private func shutDown(_ node: Int) async {
+        signal(SIGTERM, node)
+        while processes.withLock({ $0[node].isRunning }) { await rest(.milliseconds(50)) }
+    }
+
     private func cut(_ fault: Fault, _ node: Int, _ member: Int) throws {
         var others = nodes[0].ports.enumerated().map { place, port in
             Network.Party(group: place < nodes.count ? Network.group(ofNode: place) : 0, ports: [port])
@@ -192,13 +231,13 @@ final class Faults: Sendable {
         }
         let time = ((ContinuousClock.now - healed) / .milliseconds(100)).rounded() / 10
         let written = tally.withLock { $0.written }
-        EtcdProgram.say("\(fault.rawValue): all answer \(time) s after it was over; \(written) writes")
+        EtcdProgram.log("all answer \(time) s after it was over; \(written) writes")
     }
 
     private func recover(_ child: ChildID, from fault: Fault, since healed: ContinuousClock.Instant) async {
         while await !write(to: child), !Task.isCancelled {
             guard ContinuousClock.now - healed < .seconds(60) else {
-                return tally.withLock { $0.violations.append("\(child) does not answer after: \(fault.rawValue)") }
+                return tally.withLock { $0.report("\(child) does not answer after: \(fault.rawValue)") }
             }
             await rest(.milliseconds(300))
         }
@@ -227,24 +266,17 @@ final class Faults: Sendable {
 
     private func judge() -> Bool {
         let store = Writer.store
-        var tally = tally.withLock { $0 }
-        var owners = 0
-        for child in children {
-            let epochs = store.epochs(of: "\(child)")
-            owners += Set(epochs).count
-            if epochs != epochs.sorted() { tally.violations.append("\(child) had two owners in turn") }
-        }
-        EtcdProgram.say("\(tally.written) writes under \(owners) epochs; not written: \(tally.refused)")
-        EtcdProgram.say("the store refused \(store.notes("late").count) late writes of former owners")
-        tally.violations += store.notes("wrong")
-        for violation in tally.violations.prefix(20) { EtcdProgram.say("WRONG: \(violation)") }
-        if !tally.violations.isEmpty {
-            for node in nodes {
-                let log = folder.appending(path: "\(node.name).log")
-                let text = (try? String(contentsOf: log, encoding: .utf8)) ?? ""
-                EtcdProgram.say("--- \(node.name)\n\(text.suffix(4_000))")
+        return tally.withLock { tally in
+            var owners = 0
+            for child in children {
+                let epochs = store.epochs(of: "\(child)")
+                owners += Set(epochs).count
+                if epochs != epochs.sorted() { tally.report("\(child) had two owners in turn") }
             }
+            for note in store.notes("wrong") { tally.report(note) }
+            EtcdProgram.say("\(tally.written) writes under \(owners) epochs; not written: \(tally.refused)")
+            EtcdProgram.say("the store refused \(store.notes("late").count) late writes of former owners")
+            return tally.violations == 0
         }
-        return tally.violations.isEmpty
     }
 }

@@ -6,10 +6,10 @@ internal import Logging
 internal import ProcessHub
 internal import TestEtcd
 
-/// What dev/etcd.sh runs: nodes whose processes are owned through etcd, and the faults that they have to bear.
+/// What dev/etcd.sh runs: fault injection and timings for nodes that use etcd.
 ///
-/// `etcd-program faults MINUTES [SEED]` and `etcd-program costs [CHILDREN]` start etcd and nodes, each in a process of its own:
-/// `etcd-program node …`.
+/// `etcd-program faults MINUTES [SEED] [FAULT…]` and `etcd-program costs [CHILDREN]` start etcd and the nodes. Each node
+/// is a separate process, `etcd-program node …`.
 @main
 struct EtcdProgram {
     static func main() async throws {
@@ -21,18 +21,23 @@ struct EtcdProgram {
         case "faults":
             guard EtcdServer.isInstalled else { return say("there is no etcd in PATH") }
             let numbers = arguments.dropFirst().compactMap { Double($0) }
+            let names = arguments.dropFirst().filter { Double($0) == nil }
+            let faults = Faults.Fault.allCases.filter { names.isEmpty || names.contains("\($0)") }
+            guard faults.count >= Set(names).count else {
+                say("the faults are: \(Faults.Fault.allCases.map { "\($0)" }.joined(separator: " "))")
+                exit(2)
+            }
             let trial = try await Faults(seed: UInt64(numbers.dropFirst().first ?? 1))
-            exit(try await trial.run(minutes: numbers.first ?? 5) ? 0 : 1)
+            exit(try await trial.run(faults, minutes: numbers.first ?? 5) ? 0 : 1)
         case "costs":
             guard EtcdServer.isInstalled else { return say("there is no etcd in PATH") }
             try await Costs(children: arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000).run()
-        default: say("usage: etcd-program faults MINUTES [SEED] | costs [CHILDREN]")
+        default: say("usage: etcd-program faults MINUTES [SEED] [FAULT…] | costs [CHILDREN]")
         }
     }
 
     private static func run(_ settings: NodeSettings) async throws {
-        let hub = try settings.hub(logger: logger(.warning))
-        // Until a signal ends it, which a node that runs without a body leaves to others.
+        let hub = try settings.hub(logger: logger(.info))
         try await hub.node.run {
             while true {
                 try await Task.sleep(for: .milliseconds(100))
@@ -49,19 +54,24 @@ struct EtcdProgram {
         return logger
     }
 
+    /// Prints a line with the time, for comparison with the nodes' logs.
+    static func log(_ line: String) {
+        say("\(Date.now.ISO8601Format(.init(includingFractionalSeconds: true))) \(line)")
+    }
+
     static func say(_ line: String) { FileHandle.standardOutput.write(Data("\(line)\n".utf8)) }
 }
 
-/// What a node is told on its command line.
+/// A node's command-line arguments.
 struct NodeSettings {
     var name: String
     var port: Int
     var ports: [Int]
     var store: String
-    /// None: nobody grants ownership.
+    /// Empty for a hub without an authority.
     var endpoints: [String]
     var leaseSeconds: Int
-    /// Whether etcd also keeps what is to run.
+    /// Whether etcd is also the store.
     var isStored: Bool
 
     var arguments: [String] {

@@ -5,8 +5,8 @@ internal import ProcessHub
 
 /// A store that fences: it refuses a write under a lower epoch than that of the last one.
 ///
-/// Each write is a link whose name is its number and whose target is its epoch. The system makes a link once or not at all, so
-/// nobody has to hold a lock, which a process that is stopped would keep.
+/// Each write is a link whose name is its number and whose target is its epoch. Creating a link is atomic, so no lock
+/// is needed, which a paused process would keep.
 struct Store: Sendable {
     let folder: String
 
@@ -15,8 +15,8 @@ struct Store: Sendable {
         var last: Epoch
     }
 
-    /// - Parameter known: a write that is there for certain.
-    /// - Returns: the number of the write, which nobody else got.
+    /// - Parameter known: the number of an existing write.
+    /// - Returns: the unique number of the write.
     func write(_ child: String, under epoch: Epoch, after known: Int) throws -> Int {
         try? FileManager.default.createDirectory(atPath: "\(folder)/\(child)", withIntermediateDirectories: true)
         var last = known
@@ -36,15 +36,15 @@ struct Store: Sendable {
         (1...max(1, newest(of: child, from: 0))).compactMap { epoch(of: child, $0) }
     }
 
-    /// Of the last write.
+    /// The epoch of the last write.
     func epoch(of child: String) -> Epoch? { epoch(of: child, newest(of: child, from: 0)) }
 
-    /// Whether nobody has said before that this epoch is theirs.
+    /// Claims an epoch. Returns `false` if another instance already has.
     func isFirst(under epoch: Epoch, of child: String) -> Bool {
         symlink("taken", "\(folder)/owner \(child) \(text(epoch))") == 0 || errno != EEXIST
     }
 
-    /// Leaves a line for whoever judges the run.
+    /// Records a finding for the final check.
     func note(_ sort: String, _ text: String) { symlink(text, "\(folder)/\(sort) \(UUID())") }
 
     func notes(_ sort: String) -> [String] {

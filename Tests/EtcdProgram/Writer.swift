@@ -47,7 +47,7 @@ distributed actor Writer: HubProcess {
     }
 }
 
-/// The same, and it answers with a count of its own, which moves with it and is kept in etcd before each answer.
+/// A writer that replies with its own count, which moves with it and is saved to etcd before each reply.
 distributed actor CountingWriter: Handover {
     static var saving: CopyPace { .synchronous }
     static var errors: [any (Error & Codable & Sendable).Type] { Writer.errors }
@@ -58,7 +58,10 @@ distributed actor CountingWriter: Handover {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
     func prepareHandoverState() -> Int { count }
-    func alterHandoverState(_ received: Int) { count = received }
+    func alterHandoverState(_ received: Int) {
+        EtcdProgram.log("\(context.id.child) gets count \(received) under \(context.epoch): \(context.activation)")
+        count = received
+    }
 
     distributed func write(after seen: Epoch?) async throws -> Writer.Written {
         let epoch = context.epoch
