@@ -33,7 +33,8 @@ final class Claimant: Sendable {
     private let logger: Logger
     private let post: @Sendable (HubEvent) -> Void
     private let state = Mutex(State())
-    private let faults = LogRate()
+    /// When an outage may be logged again.
+    private let quietUntil = Mutex(Instant(nanoseconds: .min))
     private let hasBegun = Atomic(false)
     private let isOver = Latch()
     private let givesBack = Atomic(false)
@@ -82,7 +83,13 @@ final class Claimant: Sendable {
     func ended() async { _ = await hasEnded.wait(atMost: Limits.leaseEnd) }
 
     private func log<Value>(_ failure: Result<Value, any Error>?) {
-        guard faults.admits(at: Clock.elapsed()) else { return }
+        let now = Clock.elapsed()
+        let isDue = quietUntil.withLock { until in
+            guard until <= now else { return false }
+            until = now.advanced(by: .seconds(10))
+            return true
+        }
+        guard isDue else { return }
         var why = "no answer"
         if case .failure(let error)? = failure { why = "\(error)" }
         logger.error(
