@@ -51,6 +51,10 @@ package struct OpenOrder: Hashable, Sendable {
     /// The epoch to serve under, usually the one that the instance was created with.
     package var epoch: Epoch
     package var activation: Activation
+    /// The instance must first look for a newer state in replicas and the store.
+    package var mayBeStale = false
+    /// When the child was started. Older states belong to an earlier start.
+    package var since = Stamp.zero
 
     package init(instance: InstanceID, epoch: Epoch, activation: Activation) {
         self.instance = instance
@@ -103,6 +107,8 @@ package struct StopOrder: Hashable, Sendable {
     package var chain: [TurnID] = []
     /// The instance lost a conflict. Its state is reported by `instanceSealed` before it ends, for merging.
     package var leavesState = false
+    /// The child moves without a handover, so its successor needs the final state from replicas or the store.
+    package var savesState = false
 
     package init(instance: InstanceID, shutdown: Duration, cause: Cause) {
         self.instance = instance

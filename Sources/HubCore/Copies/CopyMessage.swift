@@ -49,6 +49,11 @@ package struct FoundCopy: Hashable, Sendable {
     /// `false` for a tombstone, and for a kind whose replicas receive no state.
     package var hasState: Bool { state.stateVersion > 0 }
 
+    /// Whether this copy should replace the state from a move. Compares by epoch, then by finished turns.
+    package func supersedes(_ moved: GateCopy?) -> Bool {
+        moved.map { (state.gate.epoch, state.gate.version) > ($0.epoch, $0.version) } ?? true
+    }
+
     /// Compares by epoch, then by snapshot number.
     package func isNewer(than other: FoundCopy) -> Bool {
         state.gate.epoch == other.state.gate.epoch ? number > other.number : state.gate.epoch > other.state.gate.epoch

@@ -168,13 +168,19 @@ extension Hosting {
     /// Puts the hidden instance into service.
     mutating func open(_ place: UInt32, _ hub: inout HubContext) {
         guard let old = instance(place, &hub), let child = children[place] else { return }
-        let own = isAboveAllEnded(old.epoch, &hub) ? old.epoch : hub.registry.mintEpoch(at: hub.now)
+        // A lost source may have run the child again, under a higher epoch than that of this move.
+        let isUsable = isAboveAllEnded(old.epoch, &hub) && child.arriving?.isRestored != true
+        let own = isUsable ? old.epoch : hub.registry.mintEpoch(at: hub.now)
         let epoch = child.claimed == .none ? own : child.claimed
         children.change(place) { child in
             child.epoch = epoch
             child.claimed = .none
         }
-        hub.step.open(OpenOrder(instance: old, epoch: epoch, activation: child.activation(at: hub.now)))
+        var order = OpenOrder(instance: old, epoch: epoch, activation: child.activation(at: hub.now))
+        let granted = hub.settings.authority == .asked ? epoch : nil
+        order.mayBeStale = child.arriving?.mayBeStale(granted: granted, at: hub.now) ?? true
+        order.since = hub.registry.since(of: child.slot.slot)
+        hub.step.open(order)
     }
 
     /// Declines the move after the hidden instance failed to start or to apply the state. The source keeps the child.

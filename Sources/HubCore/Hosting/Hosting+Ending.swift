@@ -30,6 +30,7 @@ extension Hosting {
         var order = StopOrder(instance: instance, shutdown: hub.registry.shutdown(of: slot), cause: cause)
         order.chain = hub.step.waitingTurns
         order.leavesState = leavesState
+        order.savesState = children[place]?.leaving?.stage == .ending
         hub.step.stop(order)
     }
 

@@ -359,6 +359,8 @@ extension Hosting {
             switch move.stage {
             case .offered, .handing: declined(place, &hub)
             case .sealing: break  // ignored; the transfer that follows times out
+            // Back off, because the target may keep failing to apply a newer state.
+            case .committed where move.isRepeated && phase(place) == .given: stay(place, &hub)
             case .committed: if move.kept != nil { moveElsewhere(place, &hub) }
             case .ending, .arrived: break
             }

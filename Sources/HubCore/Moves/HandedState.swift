@@ -10,6 +10,8 @@ package struct HandedState: Hashable, Sendable {
     package var gate: GateCopy
     /// The state is from an instance that lost a conflict, and is to be merged into the survivor.
     package var isRival = false
+    /// The state was committed to an earlier target, which may have served calls before it was lost.
+    package var isReoffered = false
 
     package init(bytes: [UInt8], stateVersion: UInt64 = 1, gate: GateCopy) {
         self.bytes = bytes

@@ -13,6 +13,8 @@ package struct MoveSource: Hashable, Sendable {
     package private(set) var stage = Stage.offered
     /// The state in transit, kept until the target runs the child.
     package private(set) var kept: HandedState?
+    /// Whether this is not the first commit of the kept state.
+    package private(set) var isRepeated = false
     /// When to resend the offer, time out the transfer, or remove this record.
     package var due: Instant
     /// How often the offer was sent.
@@ -113,6 +115,8 @@ extension MoveSource {
     package mutating func prepared() -> Action {
         guard stage == .handing else { return .nothing }
         stage = .committed
+        isRepeated = kept?.isReoffered ?? false
+        kept?.isReoffered = true  // for whichever instance gets it next
         return .commit
     }
 

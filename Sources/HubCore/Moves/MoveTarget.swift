@@ -18,6 +18,7 @@ package struct MoveTarget: Hashable, Sendable {
     package var madeAt = Instant.zero
     /// The instance enters service without a commit, because the source is lost.
     package var isRestored = false
+    private var isReoffered = false
 
     package enum Stage: UInt8, Hashable, Sendable {
         /// The initializer is running. → made, or gone
@@ -57,7 +58,17 @@ package struct MoveTarget: Hashable, Sendable {
     package mutating func received(_ state: HandedState, at now: Instant) -> Action {
         guard stage == .made else { return .nothing }
         (stage, heldEpoch, heldVersion, heldSince) = (.taking, state.gate.epoch, state.version, now)
+        isReoffered = state.isReoffered
         return .take(state)
+    }
+
+    /// Whether replicas or a store may have a newer state than the instance. An uninterrupted handover rules that out.
+    ///
+    /// - Parameter granted: the epoch that an authority granted, if there is one. A late grant, or one under another
+    ///   epoch, leaves room for an owner in between.
+    package func mayBeStale(granted: Epoch?, at now: Instant) -> Bool {
+        if stage != .prepared || isRestored || isReoffered { return true }
+        return granted.map { $0 != id || heldSince.duration(to: now) > Limits.pauseLimit } ?? false
     }
 
     /// The instance has applied the state.

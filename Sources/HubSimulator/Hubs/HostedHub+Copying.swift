@@ -177,14 +177,14 @@ extension HostedHub {
 
     /// Releases the answers that wait for an instance's replicas.
     ///
-    /// - Parameter isSafe: whether the child continues elsewhere with its full state.
-    func releaseAnswers(_ number: UInt64, isSafe: Bool) {
+    /// - Parameter isStopped: whether the state is discarded. Otherwise the calls fail.
+    func releaseAnswers(_ number: UInt64, isStopped: Bool) {
         guard let answers = instances[number]?.flow?.answers else { return }
         instances[number]?.flow?.answers = []
         instances[number]?.flow?.source.answersFailed()
         let failure = HubFailure(HubError(.processStopped, "not copied", outcome: .unknown))
         for (_, waiter, epoch) in answers {
-            if isSafe { replyNow(waiter, epoch, of: number) } else { answer(waiter, .hub(failure), epoch) }
+            if isStopped { replyNow(waiter, epoch, of: number) } else { answer(waiter, .hub(failure), epoch) }
         }
     }
 }
@@ -192,12 +192,11 @@ extension HostedHub {
 // MARK: - Children that are lost
 
 extension HostedHub {
-    /// Asks all members for replicas before replacing a lost instance.
+    /// Asks all members for replicas before replacing a lost instance, or after an interrupted move.
     ///
     /// - Returns: whether a search is needed.
     func searchCopies(_ number: UInt64) -> Bool {
-        guard let present = copies?.placement.present, let instance = instances[number], instance.behaviour.handsOver,
-            instance.order.cause != .start, !instance.isHidden, instance.handed == nil
+        guard let present = copies?.placement.present, let instance = instances[number], instance.behaviour.handsOver
         else { return false }
         let (child, others) = (instance.id.child, present.subtracting([name]))
         let own = copies?.vault.found(child, at: now)
@@ -219,12 +218,16 @@ extension HostedHub {
         change(&search)
         copies?.searches[number] = search.isOver ? nil : search
         guard search.isOver else { return }
+        let newer = search.best.flatMap { $0.supersedes(instances[number]?.handed) ? $0 : nil }
+        if let order = instances[number]?.opening {
+            return reveal(number, order, with: newer.flatMap { $0.state.gate.epoch < order.epoch ? $0.state : nil })
+        }
         if let id = instances[number]?.id, let epoch = search.best?.state.gate.epoch, epoch > id.epoch {
             post(.authorityAnswered(.outdated([id], by: epoch)))
             return later(.failed(number, .initializerThrew("its copy is of a later epoch")), after: 0)
         }
-        if let best = search.best { instances[number]?.take(best.state) }
-        instances[number]?.line = search.isComplete ? .unbroken : .newLine
+        if search.isComplete, newer != nil { instances[number]?.line = .unbroken }
+        if let newer { instances[number]?.take(newer.state) }
         initialize(number)
     }
 }

@@ -16,7 +16,7 @@ extension HostedHub {
             begin(ending: number, reason)
         case .ended(let number, let reason): ended(number, reason)
         case .sealed(let number, let order): sealed(number, order)
-        case .copied(let number, let order, let state, let limit): copied(number, order, state, by: limit)
+        case .copied(let number, let order, let state, let began): copied(number, order, state, since: began)
         case .sealingEnds(let number, let order): sealingEnds(number, order)
         case .takes(let number, let order): takes(number, order)
         case .turnEnds(let number, let turn, let caller): endTurn(number, turn, caller)
@@ -62,7 +62,7 @@ extension HostedHub {
         places[id] = number
         later(.gaveUp(number), after: Time(order.deadline))
         guard behaviour.canRun(on: seat) else { return later(.failed(number, .unknownKind), after: 20_000) }
-        if !searchCopies(number) { initialize(number) }
+        if order.cause == .start || order.isHidden || !searchCopies(number) { initialize(number) }
     }
 
     func initialize(_ number: UInt64) {
@@ -172,7 +172,7 @@ extension HostedHub {
             if order.cause == .shutdown { leaveBehind(child) }
             begin(ending: number, .stopped)
         case .running, .sealed:
-            instances[number]?.isSafe = Refusal(order.cause) != .notHere && !order.leavesState
+            instances[number]?.end = order
             if isForgotten(by: order, instance) { world.calls.beginsAnew(child, on: self) }
             if instance.phase == .sealed, case .superseded(_?) = order.cause { world.calls.dropped(child, on: self) }
             if order.cause == .shutdown { leaveBehind(child) }
@@ -224,8 +224,10 @@ extension HostedHub {
         guard let instance = instances[number] else { return }
         // Its turns end first.
         if instance.gate.runningCount > 0 { return later(.ended(number, reason), after: .milliseconds(20)) }
-        releaseAnswers(number, isSafe: instance.isSafe)
-        if instance.isSafe, rows[instance.id.child] != nil, let latest = instance.flow?.latest {
+        releaseAnswers(number, isStopped: instance.end?.cause == .stopped)
+        if case .superseded(_?)? = instance.end?.cause, instance.end?.leavesState == false,
+            rows[instance.id.child] != nil, let latest = instance.flow?.latest
+        {
             _ = copies?.vault.keep(latest, of: instance.id.child, from: name, at: now)
         }
         remove(number)

@@ -54,14 +54,17 @@ extension HostedHub {
         var state = HandedState(bytes: CallBook.bytes(of: instance.state), gate: gate)
         took(state, number)
         world.meddler?.change(&state)
-        copied(number, order, state, by: now.advanced(by: Limits.pauseLimit / 2))
+        copied(number, order, state, since: now)
     }
 
-    /// Hands over the state once the replicas hold it or time out.
-    func copied(_ number: UInt64, _ order: SealOrder, _ state: HandedState, by limit: Instant) {
+    /// Hands over the state once the replicas hold it, or no caller waits for them any more.
+    func copied(_ number: UInt64, _ order: SealOrder, _ state: HandedState, since began: Instant) {
         guard instances[number]?.gate.version == state.gate.version else { return }  // resumed meanwhile
-        if now < limit, instances[number]?.flow?.source.isHeld(state.gate.version) == false {
-            return later(.copied(number, order, state, limit), after: .milliseconds(2))
+        if let flow = instances[number]?.flow, !flow.source.isHeld(state.gate.version) {
+            if began.duration(to: now) < (flow.answers.isEmpty ? Limits.pauseLimit / 2 : order.retention) {
+                return later(.copied(number, order, state, began), after: .milliseconds(2))
+            }
+            if !flow.answers.isEmpty { return post(.instanceNotSealed(order.instance, .busy)) }
         }
         post(.instanceSealed(order.instance, state))
         if world.meddler?.servesAfterSealing == true { begin(instances[number]?.gate.open() ?? [], number) }
@@ -106,10 +109,18 @@ extension HostedHub {
             return
         }
         rename(number, as: id)
+        instances[number]?.opening = order
+        if !order.mayBeStale || !searchCopies(number) { reveal(number, order, with: nil) }
+    }
+
+    /// - Parameter newer: a replica that supersedes the moved state.
+    func reveal(_ number: UInt64, _ order: OpenOrder, with newer: HandedState?) {
+        if let newer { instances[number]?.take(newer) }
+        guard let instance = instances[number], instance.phase == .hidden else { return }
         let gate = instance.handed ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
-        let line: Continuation = order.activation == .handedOver ? .unbroken : .newLine
+        let line: Continuation = order.activation == .handedOver && newer == nil ? .unbroken : .newLine
         instances[number]?.gate = Gate(continuing: gate, under: order.epoch, as: line)
-        post(.instancesStarted([id]))
+        post(.instancesStarted([instance.id]))
         run(number)
     }
 

@@ -29,8 +29,10 @@ struct SimulatedInstance {
     var line = Continuation.newLine
     /// `nil` until it is in service, and where it has no copies.
     var flow: SimulatedFlow?
-    /// The instance was stopped or moved, so its answers need not wait for replicas.
-    var isSafe = false
+    /// The order that ends a serving instance.
+    var end: StopOrder?
+    /// An order to open that waits for a search for newer replicas.
+    var opening: OpenOrder?
 
     init(_ order: StartOrder) {
         id = order.instance

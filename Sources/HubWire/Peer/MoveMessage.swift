@@ -56,11 +56,13 @@ extension HandedState {
             for reply in gate.replies { writer.rememberedReply(reply) }
             writer.prefixed(bytes)
             if isRival { writer.extensionField(Self.rivalField, []) }
+            if isReoffered { writer.extensionField(Self.reofferedField, []) }
         }
     }
 
     /// Marks the state of a conflicting instance; nodes that cannot merge ignore the field and the state.
     fileprivate static let rivalField: UInt64 = 16
+    private static let reofferedField: UInt64 = 17
 
     init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
@@ -75,6 +77,7 @@ extension HandedState {
         for _ in 0..<(try fields.rowCount()) { gate.replies.append(try fields.rememberedReply()) }
         self.init(bytes: Array(try fields.prefixed()), stateVersion: stateVersion, gate: gate)
         isRival = try fields.takesExtensionField(Self.rivalField)
+        isReoffered = try fields.takesExtensionField(Self.reofferedField)
         try fields.skipExtensionFields()
     }
 }

@@ -82,7 +82,7 @@ extension CallDriver {
         _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan, by limit: Instant
     ) async throws {
         let promise = Promise<HubError?>()
-        copies.afterHeld { loss in
+        copies.afterHeld(by: limit) { loss in
             promise.fulfill(loss.map { HubError(unheld: "\(instance.id).\(method.name)", $0) })
         }
         let isLate: @Sendable () -> Void = {

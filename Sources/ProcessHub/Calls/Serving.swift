@@ -229,7 +229,7 @@ extension CallDriver {
         guard let copies = call.instance.copies, copies.isSynchronous, call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)
         else { return self.answer(call, answer, epoch) }
-        copies.afterHeld { loss in
+        copies.afterHeld(by: call.deadline) { loss in
             self.answer(call, loss.map { .error(HubError(unheld: call.place, $0)) } ?? answer, epoch)
         }
     }

@@ -19,21 +19,9 @@ extension HubCopies {
             return left
         }
         if let plan {
-            // Each wake is a new start, so an on-demand child accepts states from earlier starts.
-            let found = await search(
-                child, since: order.child.idle == nil ? order.since : .zero, isWaking: order.cause == .start)
-            left.copy = found.best
-            left.isUnbroken = found.isComplete && plan.isSynchronous
-            if let epoch = found.best?.state.gate.epoch, epoch > order.epoch {
-                (left.laterEpoch, left.fault) = (
-                    epoch, "its state was saved under a later epoch, by a node whose clock was ahead"
-                )
-                return left
-            }
-            if let fault = found.fault {
-                left.fault = fault
-                return left
-            }
+            left = await recover(
+                order.child, plan, since: order.since, under: order.epoch, isWaking: order.cause == .start)
+            if left.fault != nil { return left }
         }
         let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
         // Wait for a state that the standby is still applying, or it could overwrite the newest one.
@@ -50,11 +38,45 @@ extension HubCopies {
         return left
     }
 
+    func beginning(of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch) async
+        -> Beginning
+    {
+        guard let plan = plan(of: kind), !isSingle || storage != nil else { return Beginning() }
+        let look: @Sendable () async -> Beginning = {
+            await self.recover(child, plan, since: since, under: epoch, isWaking: false)
+        }
+        var found: Beginning
+        if plan.isSynchronous || moved == nil {
+            found = await look()
+        } else {
+            // A kind that saves at intervals keeps serving during a store outage.
+            found = (try? await calls.deadlines.within(Limits.pauseLimit, look)?.get()) ?? Beginning()
+            if found.laterEpoch == nil { found.fault = nil }
+        }
+        if found.copy?.supersedes(moved) != true { (found.copy, found.isUnbroken) = (nil, false) }
+        return found
+    }
+
+    private func recover(_ child: Child, _ plan: CopyPlan, since: Stamp, under epoch: Epoch, isWaking: Bool) async
+        -> Beginning
+    {
+        // Each wake is a new start, so an on-demand child accepts states from earlier starts.
+        let found = await search(
+            child.id, since: child.idle == nil ? since : .zero, isWaking: isWaking,
+            needsStore: plan.isSynchronous && storage?.isShared == true)
+        if let later = found.best?.state.gate.epoch, later > epoch {
+            return Beginning(
+                fault: "its state was saved under a later epoch, by a node whose clock was ahead", laterEpoch: later)
+        }
+        return Beginning(copy: found.best, isUnbroken: found.isComplete && plan.isSynchronous, fault: found.fault)
+    }
+
     /// Looks for the newest state of a child.
     ///
+    /// - Parameter needsStore: only the store is certain to have every acknowledged update.
     /// - Returns: `fault` says why the child must not start with what was found.
     func search(
-        _ child: ChildID, since: Stamp, isWaking: Bool
+        _ child: ChildID, since: Stamp, isWaking: Bool, needsStore: Bool = false
     ) async -> (best: FoundCopy?, isComplete: Bool, fault: String?) {
         var stored: FoundCopy?
         var fault: String?
@@ -62,6 +84,7 @@ extension HubCopies {
             stored = try await storage?.load([child])[child]
         } catch {
             fault = "its store cannot be read: \(error)"
+            if needsStore { return (nil, false, fault) }
         }
         let found = await search(child, since: since, stored: stored)
         if let repair {

@@ -18,16 +18,6 @@ extension HubCopies {
             isSynchronous: saving.isSynchronous || copying.isSynchronous, reads: copying.reads)
     }
 
-    func storesEveryReply(of kind: KindPlan) -> Bool {
-        storage?.isShared == true && kind.handover != nil && plan(of: kind)?.isSynchronous == true
-    }
-
-    func stored(_ child: ChildID, after moved: GateCopy?, before epoch: Epoch) async throws -> FoundCopy? {
-        guard let moved, let copy = try await storage?.load([child])[child], copy.hasState else { return nil }
-        let gate = copy.state.gate
-        return gate.epoch < epoch && (gate.epoch, gate.version) > (moved.epoch, moved.version) ? copy : nil
-    }
-
     /// The nodes that should hold a local instance's state. This node's own name represents the store.
     func holders(of flow: CopyFlow) -> [NodeName] {
         guard let storage, flow.hasState else { return nodes(of: flow.child, besides: own) }

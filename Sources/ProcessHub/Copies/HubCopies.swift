@@ -286,15 +286,15 @@ extension HubCopies: CopyKeeper {
         return CopyFlow(order.child, of: kind, by: plan) { [weak self] flow, step in self?.perform(step, of: flow) }
     }
 
-    func ended(_ instance: Instance, _ exit: ExitReason, isSafe: Bool) {
+    func ended(_ instance: Instance, _ exit: ExitReason, isStopped: Bool, isSuperseded: Bool) {
         guard let flow = instance.copies else { return }
         let isHeld = flow.isHeld
-        let latest = flow.end(isSafe: isSafe)
+        let latest = flow.end(isStopped: isStopped)
         // This state may not be queued yet if the store is still writing an earlier one.
-        if let latest, flow.hasState, !isHeld, !isSafe { storage?.save(latest, of: instance.child) }
+        if let latest, flow.hasState, !isHeld, !isStopped { storage?.save(latest, of: instance.child) }
         let now = Clock.elapsed()
         // A failed child usually restarts here. A moved child has no copy until its new host sends one.
-        var isKept = isSafe && tellsMembers && flow.hasState && calls.table[instance.id] != nil
+        var isKept = isSuperseded && tellsMembers && flow.hasState && calls.table[instance.id] != nil
         if case .failed = exit { isKept = true }
         if isKept { watch() }
         state.withLock { state in

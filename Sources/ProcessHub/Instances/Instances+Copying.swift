@@ -27,17 +27,20 @@ extension Instances {
     }
 
     /// Replicates a moving instance's final state, so replies waiting for replication are sent before the move.
-    func copy(_ state: HandedState, of instance: Instance) async {
+    ///
+    /// - Throws: `busy` if a caller is still waiting after `retention`. Moving would fail its call.
+    func copy(_ state: HandedState, of instance: Instance, _ retention: Duration) async throws(SealFault) {
         guard let copies = instance.copies, copies.isSynchronous else { return }
         copies.took(state)
-        let isHeld = Latch()
-        copies.afterHeld { _ in isHeld.open() }
-        _ = await isHeld.wait(atMost: Limits.pauseLimit / 2)
+        if await copies.untilHeld(atMost: Limits.pauseLimit / 2, forCallers: retention) { return }
+        if copies.callersWait > .zero { throw .busy }
     }
 
     /// Whether an ending instance's final state must be replicated for a successor.
     func isCopied(_ instance: Instance, _ end: End) -> Bool {
-        guard end.closing == .ended, let copies = instance.copies, copies.hasState, !instance.info.isStopAsked else {
+        guard end.closing == .ended || end.savesState, let copies = instance.copies, copies.hasState,
+            !instance.info.isStopAsked
+        else {
             return false
         }
         if end.sleeps { return true }
@@ -51,12 +54,7 @@ extension Instances {
             return false
         }
         copies.took(state, isLast: true)
-        let isHeld = Promise<Bool>()
-        copies.afterHeld { loss in isHeld.fulfill(loss == nil) }
-        let isLate: @Sendable () -> Void = { isHeld.fulfill(false) }
-        let timer = calls.deadlines.add(.action(isLate), at: Clock.elapsed().advanced(by: Limits.pauseLimit))
-        defer { calls.deadlines.cancel(timer) }
-        return await isHeld.value()
+        return await copies.untilHeld(atMost: Limits.pauseLimit, forCallers: instance.shutdown)
     }
 
     /// Notifies an instance that moved here of its active role, then starts its turns and body.
@@ -85,12 +83,8 @@ extension Instances {
         else { return nil }
         let order = start.order
         guard let kept = order.state else { return await copies.beginning(of: order, kind) }
-        guard order.role == .active, copies.storesEveryReply(of: kind) else { return nil }
-        do {
-            return Beginning(copy: try await copies.stored(order.child.id, after: kept.gate, before: order.epoch))
-        } catch {
-            return Beginning(fault: "its store cannot be read: \(error)")
-        }
+        guard order.role == .active else { return nil }
+        return await copies.beginning(of: order.child, kind, after: kept.gate, since: order.since, under: order.epoch)
     }
 
     /// Retires a standby instance, so that a new instance can reuse its actor.
@@ -106,7 +100,7 @@ extension SealFault {
     /// A description for operators.
     var text: String {
         switch self {
-        case .busy: "a call to it ran for too long"
+        case .busy: "a call to it ran, or waited for replicas or the store, for too long"
         case .bodyRuns: "its run() did not end in time after it was cancelled"
         case .noState(let reason): "its state could not be captured: \(reason)"
         case .tooLarge(let bytes): "its state has \(bytes) bytes, more than \(Limits.stateBytes)"

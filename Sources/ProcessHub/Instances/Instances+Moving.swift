@@ -53,7 +53,7 @@ extension Instances {
                 let report: InstanceOwner.Report
                 do throws(SealFault) {
                     let state = try await self.state(of: instance, sealing, order.retention)
-                    await self.copy(state, of: instance)
+                    try await self.copy(state, of: instance, order.retention)
                     report = .sealed(order.instance, state)
                 } catch {
                     report = .notSealed(order.instance, error)
@@ -199,34 +199,31 @@ extension Instances {
             let gate = hidden.gate ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
             goOn(from: gate, in: instance, under: order.epoch, isUnbroken: order.activation == .handedOver)
             instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
-            guard let copies = owner.copies, copies.storesEveryReply(of: instance.kind) else {
+            guard order.mayBeStale, let flow = instance.copies, flow.hasState else {
                 reveal(instance)
                 continue
             }
             state.withLock { $0.hidden.insert(instance) }
             // The task ends when the instance is revealed or discarded.
-            Task.detached { await self.catchUp(instance, from: hidden.gate, order, copies) }
+            Task.detached { await self.catchUp(instance, of: flow.child, from: hidden.gate, order) }
         }
     }
 
-    /// Reveals a hidden instance once it has any newer state from the store.
-    private func catchUp(_ instance: Instance, from gate: GateCopy?, _ order: OpenOrder, _ copies: any CopyKeeper) async
-    {
+    /// Reveals a hidden instance once it has any newer state from replicas or the store.
+    private func catchUp(_ instance: Instance, of child: Child, from gate: GateCopy?, _ order: OpenOrder) async {
         var failure: String?
         while state.withLock({ $0.hidden.find(instance.id, order.epoch) }) != nil {
-            do {
-                guard let copy = try await copies.stored(instance.child, after: gate, before: order.epoch) else {
-                    break
-                }
+            let found = await instance.owner.copies?.beginning(
+                of: child, instance.kind, after: gate, since: order.since, under: order.epoch)
+            // A later activation is a conflict, which is resolved once this instance runs.
+            if found?.laterEpoch != nil { break }
+            if let copy = found?.copy {
                 failure = await give(copy.state, to: instance)
                 goOn(from: copy.state.gate, in: instance, under: order.epoch, isUnbroken: false)
                 instance.info.update { $0.activation = .restored(version: copy.state.gate.version, age: copy.age) }
-                break
-            } catch {
-                // An ordinary move goes on during a store outage. With an authority, the grant may have taken long.
-                if order.activation == .handedOver, instance.owner.tenure == nil { break }
-                try? await Task.sleep(for: Limits.settleTime)
             }
+            if found?.fault == nil { break }
+            try? await Task.sleep(for: Limits.settleTime)
         }
         guard state.withLock({ $0.hidden.take(instance.id, order.epoch) }) != nil else { return }
         guard let failure else { return reveal(instance) }

@@ -38,6 +38,8 @@ final class Instances: Sendable {
         var manner = Manner.firm
         /// The instance lost to a duplicate, which may merge its state.
         var leavesState = false
+        /// The process moves without a handover.
+        var savesState = false
         /// The instance was idle. The next call starts a new one with its state.
         var sleeps = false
     }
@@ -340,6 +342,7 @@ extension Instances.End {
         shutdown = order.shutdown
         exit = .stopped
         leavesState = order.leavesState
+        savesState = order.savesState
         switch order.cause {
         case .stopped: (reason, closing) = (.stopped, .stopped)
         case .shutdown: (reason, closing) = (.shutdown, .ended)
@@ -477,7 +480,9 @@ extension Instances {
     private func hasEnded(_ instance: Instance, _ end: End, _ isReported: Bool) {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
-        instance.owner.copies?.ended(instance, exit, isSafe: end.closing != .ended && !end.leavesState)
+        let isStopped = end.closing == .stopped
+        instance.owner.copies?.ended(
+            instance, exit, isStopped: isStopped, isSuperseded: !isStopped && end.closing != .ended && !end.leavesState)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
         if instance.hasEnded(exit), isReported { reportEnd(of: instance, exit) }
     }

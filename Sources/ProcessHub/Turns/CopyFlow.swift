@@ -9,17 +9,14 @@ protocol CopyKeeper: AnyObject, Sendable {
     func flow(for order: StartOrder, of kind: KindPlan) -> CopyFlow?
     /// Finds the initial state for an instance whose predecessor was lost or failed.
     func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning
+    /// Looks for a state that is newer than the one from a move. After an interrupted move, another instance may have
+    /// served calls without this node's knowledge.
+    func beginning(of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch) async
+        -> Beginning
     /// An instance of this node has ended.
     ///
-    /// - Parameter isSafe: pending replies need not wait for copies, because the process was stopped or has moved.
-    func ended(_ instance: Instance, _ exit: ExitReason, isSafe: Bool)
-    /// Whether every acknowledged update of the kind is in a store that this node can read.
-    func storesEveryReply(of kind: KindPlan) -> Bool
-    /// The stored state, if it is newer than the one from a move. After an interrupted move, another instance may have
-    /// served calls without this node's knowledge.
-    ///
-    /// - Parameter epoch: that of the activation that is about to begin.
-    func stored(_ child: ChildID, after moved: GateCopy?, before epoch: Epoch) async throws -> FoundCopy?
+    /// - Parameter isSuperseded: the process continues on another node.
+    func ended(_ instance: Instance, _ exit: ExitReason, isStopped: Bool, isSuperseded: Bool)
 }
 
 /// The state recovered for a lost process.
@@ -40,6 +37,8 @@ struct Beginning {
 final class CopyFlow: Sendable {
     private struct Waiter {
         let version: UInt64
+        /// When the caller stops waiting; `nil` if this is not a reply.
+        let deadline: Instant?
         let go: @Sendable (_ loss: String?) -> Void
     }
 
@@ -171,16 +170,17 @@ final class CopyFlow: Sendable {
         update { _ in }
     }
 
-    /// Releases all waiting replies after the instance has ended.
+    /// Fails the waiting replies after the instance has ended.
     ///
+    /// - Parameter isStopped: sends them instead, because a stop discards the state anyway.
     /// - Returns: the last state that was taken.
-    func end(isSafe: Bool) -> FoundCopy? {
+    func end(isStopped: Bool) -> FoundCopy? {
         let (left, latest) = state.withLock { state in
             defer { state.waiters = [] }
             state.isOver = true
             return (state.waiters, state.latest)
         }
-        for waiter in left { waiter.go(isSafe ? nil : Self.ended) }
+        for waiter in left { waiter.go(isStopped ? nil : Self.ended) }
         return latest
     }
 
@@ -203,15 +203,42 @@ final class CopyFlow: Sendable {
     // MARK: Answers
 
     /// Calls `go` with `nil` once the copies have all changes so far, or with the reason if that fails.
-    func afterHeld(_ go: @escaping @Sendable (_ loss: String?) -> Void) {
+    func afterHeld(by deadline: Instant?, _ go: @escaping @Sendable (_ loss: String?) -> Void) {
         let loss = state.withLock { state -> String?? in
             let version = state.source?.version ?? 0
             if state.source?.isHeld(version) ?? false { return .some(nil) }
             if state.isOver { return Self.ended }
-            state.waiters.append(Waiter(version: version, go: go))
+            state.waiters.append(Waiter(version: version, deadline: deadline, go: go))
             return nil
         }
         if let loss { go(loss) }
+    }
+
+    /// How much longer a caller may wait for a delayed reply; zero if none does.
+    var callersWait: Duration {
+        let last = state.withLock { $0.waiters.lazy.compactMap(\.deadline).max() }
+        return last.map { max(.zero, Clock.elapsed().duration(to: $0)) } ?? .zero
+    }
+
+    /// Waits until the copies have all changes so far.
+    ///
+    /// - Parameters:
+    ///   - time: the usual time limit.
+    ///   - longest: the time limit while callers are waiting for replies.
+    /// - Returns: whether they have.
+    func untilHeld(atMost time: Duration, forCallers longest: Duration) async -> Bool {
+        let (isOver, isHeld) = (Latch(), Promise<Bool>())
+        afterHeld(by: nil) { loss in
+            isHeld.fulfill(loss == nil)
+            isOver.open()
+        }
+        let end = Clock.elapsed().advanced(by: longest)
+        var wait = time
+        while await !isOver.wait(atMost: wait) {
+            wait = min(callersWait, Clock.elapsed().duration(to: end))
+            if wait <= .zero { return false }
+        }
+        return await isHeld.value()
     }
 
     static let ended = "the process ended before its state was replicated"

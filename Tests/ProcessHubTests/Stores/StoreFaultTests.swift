@@ -10,9 +10,10 @@ import Testing
 @testable import ProcessHub
 
 /// A store that does not answer while it is told so.
-private final class HangingStore: HubStore {
+final class HangingStore: HubStore {
     let hangs = Atomic(false)
     let asked = Atomic(0)
+    let reads = Atomic(0)
     let memory: MemoryStore
 
     init(_ memory: MemoryStore = MemoryStore()) { self.memory = memory }
@@ -29,6 +30,7 @@ private final class HangingStore: HubStore {
     }
 
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
+        reads.wrappingAdd(keys.count { $0.part == .state }, ordering: .relaxed)
         try await hang()
         return memory.read(keys)
     }

@@ -127,28 +127,6 @@ struct StoreTests {
             }, body: body)
     }
 
-    @Test("a moved state never replaces acknowledged updates that are only in the store")
-    func staleMove() async throws {
-        try await run(Disks(2, areShared: true)) { cluster in
-            let hub = cluster.hubs[0]
-            let meter = try await hub.start(SafeMeter.self, id: "m")
-            #expect(try await meter.add(1) == 1)
-            // What an instance that these nodes never saw would have left behind.
-            let storage = try #require(hub.runtime.storage)
-            var later = try #require(try await storage.load(["m"])["m"])
-            later.state.bytes = [7]
-            later.state.gate.version += 6
-            later.number += 100
-            let isSaved = Latch()
-            storage.save(later, of: "m") { _ in isSaved.open() }
-            #expect(await isSaved.wait(atMost: .seconds(60)))
-            let target: NodeName = hub.lookup("m")?.host?.node == "a" ? "b" : "a"
-            try await hub.move("m", to: target)
-            try await eventually { hub.lookup("m")?.host?.node == target }
-            #expect(try await meter.add(1) == 8)
-        }
-    }
-
     @Test(
         "after all nodes restart, desired children return with their state and stopped ones do not",
         arguments: [true, false])

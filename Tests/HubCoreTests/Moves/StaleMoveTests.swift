@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@Suite("Whether a moved state may be stale")
+struct StaleMoveTests {
+    private func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1))) }
+
+    private func state(epoch time: UInt64 = 2, turns: UInt64 = 5) -> HandedState {
+        HandedState(bytes: [], gate: GateCopy(epoch: epoch(time), version: turns, since: epoch(1)))
+    }
+
+    private func target(with state: HandedState?) -> MoveTarget {
+        var target = MoveTarget(epoch(3), from: "a", Incarnation(rawValue: 1))
+        _ = target.made()
+        if let state { _ = target.received(state, at: .zero) }
+        _ = target.took()
+        return target
+    }
+
+    @Test("only an uninterrupted handover is trusted")
+    func trusted() {
+        var prepared = target(with: state())
+        let late = Instant.zero.advanced(by: .seconds(2))
+        #expect(!prepared.mayBeStale(granted: nil, at: late))
+        #expect(!prepared.mayBeStale(granted: epoch(3), at: .zero))
+        #expect(prepared.mayBeStale(granted: epoch(3), at: late))
+        #expect(prepared.mayBeStale(granted: epoch(4), at: .zero))
+        #expect(target(with: nil).mayBeStale(granted: nil, at: .zero))
+        prepared.isRestored = true
+        #expect(prepared.mayBeStale(granted: nil, at: .zero))
+    }
+
+    @Test("a state that was committed once is not trusted by the next target")
+    func reoffered() {
+        var source = MoveSource(to: "b", under: epoch(3), .handover, at: .zero)
+        _ = source.accepted(isMade: true, isRunning: true, mustLeave: false)
+        _ = source.sealed(state())
+        #expect(!target(with: source.kept).mayBeStale(granted: nil, at: .zero))
+        #expect(source.prepared() == .commit)
+        #expect(source.kept != nil && target(with: source.kept).mayBeStale(granted: nil, at: .zero))
+    }
+
+    @Test("a copy replaces it if it has a later epoch, or more turns in the same epoch")
+    func order() {
+        let copies = [state(epoch: 1, turns: 9), state(), state(turns: 6), state(epoch: 3, turns: 1)]
+        #expect(copies.map { FoundCopy(state: $0, number: 1).supersedes(state().gate) } == [false, false, true, true])
+    }
+}
