@@ -188,6 +188,7 @@ extension Hosting {
         if let instance = instance(place, &hub), let move = child.arriving {
             hub.step.send(.move(.declined(instance.child, move.id)), to: move.source)
         }
+        hub.registry.touch(child.slot.slot)  // The move may be committed already.
         drop(place, &hub)
     }
 

@@ -20,7 +20,9 @@ extension Hosting {
             if let met { child.met = met }
         }
         show(place, &hub)
-        hub.step.renew(RenewOrder(instance: old, epoch: epoch))
+        var order = RenewOrder(instance: old, epoch: epoch)
+        order.mayBeStale = met == nil
+        hub.step.renew(order)
         resume(sealed: place, &hub)
         hub.step.tell(.deactivated(old, .stopped))
         let new = InstanceID(child: old.child, epoch: epoch)
@@ -110,6 +112,8 @@ extension Hosting {
         if rival.receiver == nil, let place = children.place(of: slot), let child = children[place],
             child.phase == .active
         {
+            // The instance left this state itself, and its end is about to be reported.
+            if rival.epoch == child.epoch { return false }
             // A moving child merges the state at its target.
             guard child.move == nil, !child.isMerging, !child.isSuspended else { return false }
             // The loser may have renewed unseen. Its replicas and its stored state must not outrank the survivor.

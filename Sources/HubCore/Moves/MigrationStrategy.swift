@@ -97,7 +97,8 @@ extension MigrationStrategy where Self == HotSwap {
     ///
     /// - Parameters:
     ///   - retention: how long running turns may take to finish before a move.
-    ///   - handover: pass `false` to move processes without their state.
+    ///   - handover: pass `false` to move processes without transferring their state. Stored or replicated state is
+    ///     still restored.
     public static func hotSwap(retention: Duration = .seconds(5), handover: Bool = true) -> HotSwap {
         HotSwap(retention: retention, handover: handover)
     }

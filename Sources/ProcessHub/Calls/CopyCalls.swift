@@ -37,6 +37,9 @@ extension HubError {
 }
 
 extension Instance {
+    /// Why a copied update must still not be acknowledged: the next owner may already have read the older state.
+    var lostLease: String? { isOwned ? nil : "the node's lease ended before the state was saved" }
+
     /// Whether any of these turns is running in this instance.
     func runs(anyOf chain: [TurnID]) -> Bool {
         !chain.isEmpty && gate.withLock { gate in chain.contains { gate.runs($0) } }
@@ -83,7 +86,7 @@ extension CallDriver {
     ) async throws {
         let promise = Promise<HubError?>()
         copies.afterHeld(by: limit) { loss in
-            promise.fulfill(loss.map { HubError(unheld: "\(instance.id).\(method.name)", $0) })
+            promise.fulfill((loss ?? instance.lostLease).map { HubError(unheld: "\(instance.id).\(method.name)", $0) })
         }
         let isLate: @Sendable () -> Void = {
             let text = "\(instance.id).\(method.name): the state was not replicated in time"

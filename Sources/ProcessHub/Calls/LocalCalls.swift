@@ -231,9 +231,12 @@ extension CallDriver {
 
     /// Ends a turn and starts the turns that were waiting for it.
     func finish(_ turn: TurnID, of instance: Instance, method: MethodPlan? = nil) {
-        let next = instance.gate.withLock { $0.finish(turn) }
+        let next = instance.gate.withLock { gate in
+            defer { instance.copies?.turnEnded(gate.version, of: method) }
+            return gate.finish(turn)
+        }
         instance.turnOver(turn)
-        instance.copies?.turnEnded(instance.gate.withLock { $0.version }, of: method)
+        instance.copies?.copyChanges()
         if let call = follow(next, in: instance) { run(call) }
     }
 

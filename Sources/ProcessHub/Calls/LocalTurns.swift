@@ -49,18 +49,18 @@ extension CallDriver {
         of turn: LocalTurn, _ method: MethodPlan, _ arguments: Handed<Arguments>, _ answer: BoundedAnswer
     ) -> Task<Void, Never> {
         Task {
-            defer {
-                turn.instance.disown(turn.scope.id)
-                leave(turn)
-            }
+            var failure: (any Error)?
             do {
                 try await CallFrame.$current.withValue(turn.frame) {
                     try await method.call(on: turn.actor, arguments.value, into: answer.place)
                 }
-                answer.hasValue()
             } catch {
-                answer.promise.fulfill(.failure(self.told(error, by: turn.instance, method)))
+                failure = self.told(error, by: turn.instance, method)
             }
+            // End the turn first, so that a synchronous caller waits for its changes to be copied.
+            turn.instance.disown(turn.scope.id)
+            leave(turn)
+            if let failure { answer.promise.fulfill(.failure(failure)) } else { answer.hasValue() }
         }
     }
 

@@ -24,6 +24,7 @@ final class ReplyMemory: Sendable {
         let (next, epoch, growth) = call.instance.gate.withLock { gate in
             let before = gate.replyBytes
             let next = gate.finish(call.turn, reply: reply)
+            call.instance.copies?.turnEnded(gate.version, of: call.method)
             return (next, gate.epoch, gate.replyBytes - before)
         }
         let key = ExpiryRing.Key(owner: call.instance, request: call.request)

@@ -190,7 +190,7 @@ extension CallDriver {
         call.instance.disown(call.turn)
         let (next, epoch) = memory.finish(call, answer.stored, at: Clock.elapsed(), sweeping: deadlines)
         call.instance.turnOver(call.turn)
-        call.instance.copies?.turnEnded(call.instance.gate.withLock { $0.version }, of: call.method)
+        call.instance.copies?.copyChanges()
         reply(call, answer, epoch)
         return follow(next, in: call.instance, answering: answer)
     }
@@ -230,7 +230,9 @@ extension CallDriver {
             !call.instance.runs(anyOf: call.chain)
         else { return self.answer(call, answer, epoch) }
         copies.afterHeld(by: call.deadline) { loss in
-            self.answer(call, loss.map { .error(HubError(unheld: call.place, $0)) } ?? answer, epoch)
+            self.answer(
+                call, (loss ?? call.instance.lostLease).map { .error(HubError(unheld: call.place, $0)) } ?? answer,
+                epoch)
         }
     }
 

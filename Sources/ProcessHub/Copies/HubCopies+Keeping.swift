@@ -55,10 +55,23 @@ extension HubCopies {
             !$0.isOver && $0.vault.receive(copy, of: child, from: peer, route: route, at: now)
         }
         guard isKept else { return }
-        send(.held(child, copy.state.gate.epoch, number: copy.number), to: peer)
-        if let storage, !storage.isShared, copy.hasState { storage.save(copy, of: child) }
+        let held = CopyMessage.held(child, copy.state.gate.epoch, number: copy.number)
+        let disk = storage?.isShared == false && copy.hasState ? storage : nil
+        if let disk, isSynchronous(child) {
+            // If the write fails, the host's disk and this node's memory still have the state.
+            disk.save(copy, of: child) { _ in self.send(held, to: peer) }
+        } else {
+            send(held, to: peer)
+            disk?.save(copy, of: child)
+        }
         standBy(child)
         watch()
+    }
+
+    /// Also `true` for a child that this node has not heard of yet.
+    private func isSynchronous(_ child: ChildID) -> Bool {
+        let kind = calls.table[ProcessID(hub: hub, child: child)]?.kind
+        return kind.flatMap(calls.kinds.plan(of:)).flatMap(plan(of:))?.isSynchronous ?? true
     }
 
     /// Periodically asks hosts whether copies without recent updates are still needed.

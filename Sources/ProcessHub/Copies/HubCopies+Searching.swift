@@ -18,9 +18,9 @@ extension HubCopies {
         {
             return left
         }
-        if let plan {
+        if plan != nil {
             left = await recover(
-                order.child, plan, since: order.since, under: order.epoch, isWaking: order.cause == .start)
+                order.child, kind, since: order.since, under: order.epoch, isWaking: order.cause == .start)
             if left.fault != nil { return left }
         }
         let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
@@ -38,37 +38,36 @@ extension HubCopies {
         return left
     }
 
-    func beginning(of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch) async
-        -> Beginning
-    {
+    func beginning(
+        of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch, mayBeStale: Bool
+    ) async -> Beginning {
         guard let plan = plan(of: kind), !isSingle || storage != nil else { return Beginning() }
-        let look: @Sendable () async -> Beginning = {
-            await self.recover(child, plan, since: since, under: epoch, isWaking: false)
-        }
         var found: Beginning
-        if plan.isSynchronous || moved == nil {
-            found = await look()
+        if moved == nil || (plan.isSynchronous && mayBeStale) {
+            found = await recover(child, kind, since: since, under: epoch, isWaking: false)
         } else {
-            // A kind that saves at intervals keeps serving during a store outage.
-            found = (try? await calls.deadlines.within(Limits.pauseLimit, look)?.get()) ?? Beginning()
-            if found.laterEpoch == nil { found.fault = nil }
+            // Ordinary moves, and kinds that save at intervals, continue during a store outage.
+            let stored = await calls.deadlines.within(Limits.pauseLimit) { [storage] in
+                try await storage?.load([child.id])
+            }
+            let best = await search(child.id, since: since, stored: try? stored?.get()?[child.id], isBrief: true).best
+            // As in a conflict, a fresh start never beats accumulated state.
+            guard plan.isSynchronous || best?.state.gate.version ?? 0 > moved?.version ?? 0 else { return Beginning() }
+            found = Beginning(copy: best).checked(against: epoch)
         }
         if found.copy?.supersedes(moved) != true { (found.copy, found.isUnbroken) = (nil, false) }
         return found
     }
 
-    private func recover(_ child: Child, _ plan: CopyPlan, since: Stamp, under epoch: Epoch, isWaking: Bool) async
+    private func recover(_ child: Child, _ kind: KindPlan, since: Stamp, under epoch: Epoch, isWaking: Bool) async
         -> Beginning
     {
         // Each wake is a new start, so an on-demand child accepts states from earlier starts.
         let found = await search(
             child.id, since: child.idle == nil ? since : .zero, isWaking: isWaking,
-            needsStore: plan.isSynchronous && storage?.isShared == true)
-        if let later = found.best?.state.gate.epoch, later > epoch {
-            return Beginning(
-                fault: "its state was saved under a later epoch, by a node whose clock was ahead", laterEpoch: later)
-        }
-        return Beginning(copy: found.best, isUnbroken: found.isComplete && plan.isSynchronous, fault: found.fault)
+            needsStore: storesEveryReply(of: kind))
+        let isUnbroken = found.isComplete && plan(of: kind)?.isSynchronous == true
+        return Beginning(copy: found.best, isUnbroken: isUnbroken, fault: found.fault).checked(against: epoch)
     }
 
     /// Looks for the newest state of a child.
@@ -97,7 +96,8 @@ extension HubCopies {
         return (found.best, found.isComplete && fault == nil, found.best == nil ? fault : nil)
     }
 
-    private func search(_ child: ChildID, since: Stamp, stored: FoundCopy?) async -> CopySearch {
+    /// - Parameter isBrief: gives up on silent members early.
+    private func search(_ child: ChildID, since: Stamp, stored: FoundCopy?, isBrief: Bool = false) async -> CopySearch {
         let now = Clock.elapsed()
         let search = state.withLock { state -> Search in
             let members = tellsMembers || !state.placement.keepers.isEmpty ? state.placement.present : []
@@ -113,7 +113,7 @@ extension HubCopies {
         }
         if search.search.isOver { return search.search }
         ask(for: child)
-        if await !search.isOver.wait(atMost: Limits.copySearchOfStrangers) {
+        if await !search.isOver.wait(atMost: Limits.copySearchOfStrangers), !isBrief {
             giveUpStrangers(of: child)
             // Each state is on two disks, so one failing disk need not hold up every call that wakes a child.
             let silent = state.withLock { $0.searches[child]?.first { $0.isOver === search.isOver }?.search.silent }

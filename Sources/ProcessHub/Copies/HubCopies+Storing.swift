@@ -18,6 +18,10 @@ extension HubCopies {
             isSynchronous: saving.isSynchronous || copying.isSynchronous, reads: copying.reads)
     }
 
+    func storesEveryReply(of kind: KindPlan) -> Bool {
+        storage?.isShared == true && plan(of: kind)?.isSynchronous == true
+    }
+
     /// The nodes that should hold a local instance's state. This node's own name represents the store.
     func holders(of flow: CopyFlow) -> [NodeName] {
         guard let storage, flow.hasState else { return nodes(of: flow.child, besides: own) }
@@ -26,13 +30,9 @@ extension HubCopies {
 
     func store(_ copy: FoundCopy, of flow: CopyFlow) {
         let epoch = copy.state.gate.epoch
-        let tenure = calls.table.instance(ProcessID(hub: hub, child: flow.child.id))?.owner.tenure
         storage?.save(copy, of: flow.child.id) { [own] outcome in
             switch outcome {
-            case .kept:
-                // The next owner may already have read the store, and would overwrite this state.
-                if tenure?.holds == false { flow.notHeld("the node's lease ended before the store answered") }
-                flow.held(copy.number, under: epoch, by: own)
+            case .kept: flow.held(copy.number, under: epoch, by: own)
             case .refused: flow.notHeld("the store has the state of a later activation")
             case .failed(let why): flow.notHeld("the store write failed: \(why)")
             }

@@ -84,7 +84,8 @@ extension Instances {
         let order = start.order
         guard let kept = order.state else { return await copies.beginning(of: order, kind) }
         guard order.role == .active else { return nil }
-        return await copies.beginning(of: order.child, kind, after: kept.gate, since: order.since, under: order.epoch)
+        return await copies.beginning(
+            of: order.child, kind, after: kept.gate, since: order.since, under: order.epoch, mayBeStale: true)
     }
 
     /// Retires a standby instance, so that a new instance can reuse its actor.

@@ -76,9 +76,11 @@ extension Instances {
     /// The state of an instance in which no turn runs.
     ///
     /// - Throws: `busy` if a turn runs or ran meanwhile, because it is then unknown which calls the state includes.
+    ///   Also if the state may be outdated.
     func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
         guard let handover = instance.kind.handover else { throw .noState("it does not support handover") }
         let (actor, codec) = (instance.actor, calls.codec)
+        _ = await instance.copies?.check.withLock(\.self)?.wait(atMost: Limits.retention)
         let version = instance.gate.withLock { $0.version }
         let bytes: [UInt8]
         switch await inTime({ try await handover.take(actor, codec) }) {
@@ -87,6 +89,7 @@ extension Instances {
         }
         guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
         guard let gate = instance.gate.withLock({ $0.copy() }), gate.version == version else { throw .busy }
+        guard instance.copies?.check.withLock(\.self) == nil else { throw .busy }
         return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
     }
 
@@ -199,7 +202,9 @@ extension Instances {
             let gate = hidden.gate ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
             goOn(from: gate, in: instance, under: order.epoch, isUnbroken: order.activation == .handedOver)
             instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
-            guard order.mayBeStale, let flow = instance.copies, flow.hasState else {
+            // Without an authority, the source may be an outdated instance on one side of a partition.
+            let isUnfenced = owner.tenure == nil && owner.copies?.storesEveryReply(of: instance.kind) == true
+            guard order.mayBeStale || isUnfenced, let flow = instance.copies, flow.hasState else {
                 reveal(instance)
                 continue
             }
@@ -209,30 +214,7 @@ extension Instances {
         }
     }
 
-    /// Reveals a hidden instance once it has any newer state from replicas or the store.
-    private func catchUp(_ instance: Instance, of child: Child, from gate: GateCopy?, _ order: OpenOrder) async {
-        var failure: String?
-        while state.withLock({ $0.hidden.find(instance.id, order.epoch) }) != nil {
-            let found = await instance.owner.copies?.beginning(
-                of: child, instance.kind, after: gate, since: order.since, under: order.epoch)
-            // A later activation is a conflict, which is resolved once this instance runs.
-            if found?.laterEpoch != nil { break }
-            if let copy = found?.copy {
-                failure = await give(copy.state, to: instance)
-                goOn(from: copy.state.gate, in: instance, under: order.epoch, isUnbroken: false)
-                instance.info.update { $0.activation = .restored(version: copy.state.gate.version, age: copy.age) }
-            }
-            if found?.fault == nil { break }
-            try? await Task.sleep(for: Limits.settleTime)
-        }
-        guard state.withLock({ $0.hidden.take(instance.id, order.epoch) }) != nil else { return }
-        guard let failure else { return reveal(instance) }
-        begin(ending: instance, End(.failed(failure), instance), isReported: false)
-        instance.owner.report(
-            .failed(InstanceID(child: instance.child, epoch: order.epoch), .initializerThrew(failure)))
-    }
-
-    private func reveal(_ instance: Instance) {
+    func reveal(_ instance: Instance) {
         let pause = instance.owner.signal.tells(.active) ? instance.pauseTurns() : nil
         let displaced = calls.open(instance)
         instance.owner.report(.started([InstanceID(child: instance.child, epoch: instance.epoch)]))

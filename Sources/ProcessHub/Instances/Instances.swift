@@ -327,6 +327,7 @@ extension Instances {
         for order in orders {
             let id = owner.process(order.instance.child)
             if let instance = instance(order.instance, of: owner) {
+                if order.mayBeStale { check(instance, before: order) }
                 calls.renew(instance, under: order.epoch)
             } else if let ending = ending(id, order.instance.epoch) {
                 ending.gate.withLock { $0.take(order.epoch) }  // A later stop order uses the new epoch.
@@ -480,7 +481,7 @@ extension Instances {
     private func hasEnded(_ instance: Instance, _ end: End, _ isReported: Bool) {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
-        let isStopped = end.closing == .stopped
+        let isStopped = end.closing == .stopped || instance.info.isStopAsked
         instance.owner.copies?.ended(
             instance, exit, isStopped: isStopped, isSuperseded: !isStopped && end.closing != .ended && !end.leavesState)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }

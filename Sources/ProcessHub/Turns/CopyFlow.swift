@@ -11,8 +11,13 @@ protocol CopyKeeper: AnyObject, Sendable {
     func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning
     /// Looks for a state that is newer than the one from a move. After an interrupted move, another instance may have
     /// served calls without this node's knowledge.
-    func beginning(of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch) async
-        -> Beginning
+    ///
+    /// - Parameter mayBeStale: whether the move was interrupted.
+    func beginning(
+        of child: Child, _ kind: KindPlan, after moved: GateCopy?, since: Stamp, under epoch: Epoch, mayBeStale: Bool
+    ) async -> Beginning
+    /// Whether every acknowledged update of the kind is in a store that all nodes share.
+    func storesEveryReply(of kind: KindPlan) -> Bool
     /// An instance of this node has ended.
     ///
     /// - Parameter isSuperseded: the process continues on another node.
@@ -30,6 +35,14 @@ struct Beginning {
     var fault: String?
     /// Replicas and stores would reject this activation. It must restart with an epoch above this one.
     var laterEpoch: Epoch?
+
+    /// Adds a fault if the copy is from a later epoch than the activation's.
+    func checked(against epoch: Epoch) -> Beginning {
+        guard let later = copy?.state.gate.epoch, later > epoch else { return self }
+        return Beginning(
+            copy: copy, fault: "its state was saved under a later epoch, by a node whose clock was ahead",
+            laterEpoch: later)
+    }
 }
 
 /// Copies one instance's state to other nodes and to a store, and delays replies until they have it. ``CopySource``
@@ -51,6 +64,7 @@ final class CopyFlow: Sendable {
         var waiters: [Waiter] = []
         var wake: Instant?
         var isOver = false
+        var isStopped = false
 
         mutating func takeReady() -> [Waiter] {
             guard !waiters.isEmpty else { return [] }
@@ -67,6 +81,10 @@ final class CopyFlow: Sendable {
     let hasState: Bool
     /// Whether the instance ended because it was idle, with its state saved.
     let isAsleep = Atomic(false)
+    /// Set while the state may be outdated and must not be captured. The latch opens when the check is over.
+    let check = Mutex<Latch?>(nil)
+    /// The turns that had finished when the state changed last.
+    private let changed = Atomic<UInt64>(0)
     private let interval: Duration
     private let kind: KindPlan
     /// Methods that change nothing.
@@ -112,10 +130,17 @@ final class CopyFlow: Sendable {
         update { _ in }
     }
 
+    /// Call this under the gate's lock, so that no reply can show the turn without waiting for it.
+    ///
     /// - Parameter method: the called method; `nil` if unknown.
     func turnEnded(_ version: UInt64, of method: MethodPlan?) {
         guard hasState, method.map({ !reads.contains($0.name) }) ?? true else { return }
-        update { $0.turnEnded(version) }
+        changed.store(version, ordering: .releasing)
+    }
+
+    /// Schedules a snapshot if a turn has changed the state.
+    func copyChanges() {
+        if hasState { update { $0.turnEnded(changed.load(ordering: .acquiring)) } }
     }
 
     /// - Parameters:
@@ -124,7 +149,8 @@ final class CopyFlow: Sendable {
     func took(_ handed: HandedState?, isLast: Bool = false) {
         let now = Clock.elapsed()
         state.withLock { state in
-            guard let handed else {
+            // A snapshot can be overtaken by the final one.
+            guard let handed, state.latest?.supersedes(handed.gate) != true else {
                 state.source?.notTaken(at: now)
                 return
             }
@@ -177,7 +203,7 @@ final class CopyFlow: Sendable {
     func end(isStopped: Bool) -> FoundCopy? {
         let (left, latest) = state.withLock { state in
             defer { state.waiters = [] }
-            state.isOver = true
+            (state.isOver, state.isStopped) = (true, isStopped)
             return (state.waiters, state.latest)
         }
         for waiter in left { waiter.go(isStopped ? nil : Self.ended) }
@@ -205,8 +231,8 @@ final class CopyFlow: Sendable {
     /// Calls `go` with `nil` once the copies have all changes so far, or with the reason if that fails.
     func afterHeld(by deadline: Instant?, _ go: @escaping @Sendable (_ loss: String?) -> Void) {
         let loss = state.withLock { state -> String?? in
-            let version = state.source?.version ?? 0
-            if state.source?.isHeld(version) ?? false { return .some(nil) }
+            let version = max(state.source?.version ?? 0, changed.load(ordering: .acquiring))
+            if state.isStopped || state.source?.isHeld(version) ?? false { return .some(nil) }
             if state.isOver { return Self.ended }
             state.waiters.append(Waiter(version: version, deadline: deadline, go: go))
             return nil

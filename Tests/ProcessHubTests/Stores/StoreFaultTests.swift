@@ -15,8 +15,11 @@ final class HangingStore: HubStore {
     let asked = Atomic(0)
     let reads = Atomic(0)
     let memory: MemoryStore
+    let isShared: Bool
 
-    init(_ memory: MemoryStore = MemoryStore()) { self.memory = memory }
+    init(_ memory: MemoryStore = MemoryStore(), isShared: Bool = true) {
+        (self.memory, self.isShared) = (memory, isShared)
+    }
 
     private func hang() async throws {
         guard hangs.load(ordering: .relaxed) else { return }

@@ -104,7 +104,7 @@ struct StoredMoveTests {
     }
 
     @Test(
-        "only a move without a handover goes through the store, and it keeps the last changes",
+        "a kind that saves at intervals keeps its last changes, and reads the store only without a handover",
         arguments: ["hot", "cold", "no handover"])
     func lastChanges(strategy: String) async throws {
         let store = HangingStore()
