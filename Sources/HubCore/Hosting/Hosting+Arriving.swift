@@ -168,8 +168,8 @@ extension Hosting {
     /// Puts the hidden instance into service.
     mutating func open(_ place: UInt32, _ hub: inout HubContext) {
         guard let old = instance(place, &hub), let child = children[place] else { return }
-        // A lost source may have run the child again, under a higher epoch than that of this move.
-        let isUsable = isAboveAllEnded(old.epoch, &hub) && child.arriving?.isRestored != true
+        // After an interruption, the child may have run under a higher epoch than that of this move.
+        let isUsable = isAboveAllEnded(old.epoch, &hub) && child.arriving?.wasInterrupted != true
         let own = isUsable ? old.epoch : hub.registry.mintEpoch(at: hub.now)
         let epoch = child.claimed == .none ? own : child.claimed
         children.change(place) { child in

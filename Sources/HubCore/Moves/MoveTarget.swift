@@ -19,6 +19,7 @@ package struct MoveTarget: Hashable, Sendable {
     /// The instance enters service without a commit, because the source is lost.
     package var isRestored = false
     private var isReoffered = false
+    package var wasInterrupted: Bool { isRestored || isReoffered }
 
     package enum Stage: UInt8, Hashable, Sendable {
         /// The initializer is running. → made, or gone
@@ -67,7 +68,7 @@ package struct MoveTarget: Hashable, Sendable {
     /// - Parameter granted: the epoch that an authority granted, if there is one. A late grant, or one under another
     ///   epoch, leaves room for an owner in between.
     package func mayBeStale(granted: Epoch?, at now: Instant) -> Bool {
-        if stage != .prepared || isRestored || isReoffered { return true }
+        if stage != .prepared || wasInterrupted { return true }
         return granted.map { $0 != id || heldSince.duration(to: now) > Limits.pauseLimit } ?? false
     }
 

@@ -58,8 +58,13 @@ extension HubCopies {
         let held = CopyMessage.held(child, copy.state.gate.epoch, number: copy.number)
         let disk = storage?.isShared == false && copy.hasState ? storage : nil
         if let disk, isSynchronous(child) {
-            // If the write fails, the host's disk and this node's memory still have the state.
-            disk.save(copy, of: child) { _ in self.send(held, to: peer) }
+            // If this disk fails or hangs, the host's disk and this node's memory still have the state.
+            let limit = now.advanced(by: Limits.pauseLimit)
+            let timer = calls.deadlines.add(.action { self.send(held, to: peer) }, at: limit)
+            disk.save(copy, of: child) { _ in
+                self.calls.deadlines.cancel(timer)
+                self.send(held, to: peer)
+            }
         } else {
             send(held, to: peer)
             disk?.save(copy, of: child)

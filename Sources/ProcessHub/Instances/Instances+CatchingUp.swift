@@ -20,7 +20,7 @@ extension Instances {
             if gate == nil || instance.owner.copies?.storesEveryReply(of: instance.kind) == true {
                 failure = found.fault
             }
-            _ = calls.observe(later)
+            instance.owner.report(.outdated(instance.activation, by: later))
         } else if let copy = found.copy {
             failure = await give(copy.state, to: instance)
             if instance.isEnding { return }
@@ -37,11 +37,15 @@ extension Instances {
     /// Holds back the snapshots of an instance that is about to be renewed. If a saved state would win a conflict with
     /// it, the instance fails, and restarts from that state.
     func check(_ instance: Instance, before order: RenewOrder) {
-        guard let flow = instance.copies, flow.hasState, flow.check.withLock(\.self) == nil else { return }
+        guard let flow = instance.copies, flow.hasState else { return }
         let (isOver, old) = (Latch(), order.instance.epoch)
-        let own = GateCopy(
-            epoch: old, version: flow.confirmedTurns ?? instance.gate.withLock { $0.version }, since: old)
-        flow.check.withLock { $0 = isOver }
+        let turns = flow.confirmedTurns ?? instance.gate.withLock { $0.version }
+        // An unfinished check is repeated, because its reads are older than this renewal.
+        let own = flow.check.withLock { check in
+            let own = check?.own ?? GateCopy(epoch: old, version: turns, since: old)
+            check = (own, isOver)
+            return own
+        }
         // The task ends with the search or with the instance.
         Task.detached {
             defer { isOver.open() }
@@ -49,8 +53,8 @@ extension Instances {
                 let found = await self.newerState(
                     for: instance, of: flow.child, than: own, since: .zero, under: order.epoch)
             else { return }
-            guard let saved = found.copy?.state.gate, saved.epoch > old, saved.version > own.version else {
-                return flow.check.withLock { $0 = nil }
+            guard let saved = found.copy?.state.gate, saved.epoch > own.epoch, saved.version > own.version else {
+                return flow.check.withLock { if $0?.isOver === isOver { $0 = nil } }
             }
             let why = "a newer state was saved while its node was unreachable"
             self.begin(
@@ -71,7 +75,8 @@ extension Instances {
         repeat {
             let found = await instance.owner.copies?.beginning(
                 of: child, instance.kind, after: gate, since: since, under: epoch, mayBeStale: mayBeStale)
-            if found?.fault == nil || found?.laterEpoch != nil { return found }
+            guard let fault = found?.fault, found?.laterEpoch == nil else { return found }
+            instance.copies?.notHeld(fault)
             try? await Task.sleep(for: Limits.settleTime)
         } while !instance.isEnding
         return nil

@@ -12,6 +12,7 @@ extension Instances {
     /// - Returns: `nil` if the instance is moving or ending, or its turns do not end in time.
     /// - Throws: ``SealFault`` if the state could not be taken.
     func snapshot(of instance: Instance) async throws(SealFault) -> HandedState? {
+        await instance.copies?.untilChecked()
         await instance.untilTurnsResume(atMost: Limits.copyRetry)
         guard let pause = instance.pauseTurns() else { return nil }
         defer { calls.run(instance.resumeTurns(after: pause), in: instance) }
@@ -19,7 +20,7 @@ extension Instances {
         do throws(SealFault) {
             let state = try await restingState(of: instance)
             // A move that started meanwhile takes a newer state.
-            return instance.isSealed(by: pause) ? state : nil
+            return instance.isSealed(by: pause) && instance.copies?.isInDoubt != true ? state : nil
         } catch {
             if case .busy = error { return nil }
             throw error
@@ -38,23 +39,27 @@ extension Instances {
 
     /// Whether an ending instance's final state must be replicated for a successor.
     func isCopied(_ instance: Instance, _ end: End) -> Bool {
-        guard end.closing == .ended || end.savesState, let copies = instance.copies, copies.hasState,
-            !instance.info.isStopAsked
-        else {
+        guard end.closing == .ended || end.savesState, let copies = instance.copies, copies.hasState else {
             return false
         }
+        // The stop is not recorded yet, so waiting replies still need their save.
+        if instance.info.isStopAsked, !copies.isSynchronous { return false }
         if end.sleeps { return true }
         if case .failed = end.exit { return false }  // The state may have caused the failure.
         return true
     }
 
     /// - Returns: whether all required copies acknowledged the final state.
-    func copyLast(of instance: Instance) async -> Bool {
-        guard let copies = instance.copies, instance.isQuiet, let state = try? await restingState(of: instance) else {
+    func copyLast(of instance: Instance, _ end: End) async -> Bool {
+        await instance.copies?.untilChecked()
+        guard let copies = instance.copies, instance.isQuiet, let state = try? await restingState(of: instance),
+            !copies.isInDoubt
+        else {
             return false
         }
         copies.took(state, isLast: true)
-        return await copies.untilHeld(atMost: Limits.pauseLimit, forCallers: instance.shutdown)
+        return await copies.untilHeld(
+            atMost: end.savesState ? max(end.shutdown, Limits.pauseLimit) : Limits.pauseLimit, forCallers: end.shutdown)
     }
 
     /// Notifies an instance that moved here of its active role, then starts its turns and body.

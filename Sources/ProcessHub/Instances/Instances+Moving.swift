@@ -53,6 +53,8 @@ extension Instances {
                 let report: InstanceOwner.Report
                 do throws(SealFault) {
                     let state = try await self.state(of: instance, sealing, order.retention)
+                    await instance.copies?.untilChecked()
+                    if instance.copies?.isInDoubt == true { throw .noState("it may be outdated") }
                     try await self.copy(state, of: instance, order.retention)
                     report = .sealed(order.instance, state)
                 } catch {
@@ -76,11 +78,9 @@ extension Instances {
     /// The state of an instance in which no turn runs.
     ///
     /// - Throws: `busy` if a turn runs or ran meanwhile, because it is then unknown which calls the state includes.
-    ///   Also if the state may be outdated.
     func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
         guard let handover = instance.kind.handover else { throw .noState("it does not support handover") }
         let (actor, codec) = (instance.actor, calls.codec)
-        _ = await instance.copies?.check.withLock(\.self)?.wait(atMost: Limits.retention)
         let version = instance.gate.withLock { $0.version }
         let bytes: [UInt8]
         switch await inTime({ try await handover.take(actor, codec) }) {
@@ -89,7 +89,6 @@ extension Instances {
         }
         guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
         guard let gate = instance.gate.withLock({ $0.copy() }), gate.version == version else { throw .busy }
-        guard instance.copies?.check.withLock(\.self) == nil else { throw .busy }
         return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
     }
 

@@ -481,7 +481,7 @@ extension Instances {
     private func hasEnded(_ instance: Instance, _ end: End, _ isReported: Bool) {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
-        let isStopped = end.closing == .stopped || instance.info.isStopAsked
+        let isStopped = end.closing == .stopped
         instance.owner.copies?.ended(
             instance, exit, isStopped: isStopped, isSuperseded: !isStopped && end.closing != .ended && !end.leavesState)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
@@ -514,7 +514,7 @@ extension Instances {
             warn("a process did not stop in time and was abandoned", instance, waitingFor: instance.unfinished)
         }
         if end.leavesState { await leaveState(of: instance) }
-        if self.isCopied(instance, end) { isCopied = await copyLast(of: instance) }
+        if self.isCopied(instance, end) { isCopied = await copyLast(of: instance, end) }
         guard !instance.kind.hasNoEnd, let process = instance.actor as? any HubProcess else { return isCopied }
         let terminated = Latch()
         // The task ends when `terminate` returns, even if the wait below has timed out.

@@ -81,8 +81,8 @@ final class CopyFlow: Sendable {
     let hasState: Bool
     /// Whether the instance ended because it was idle, with its state saved.
     let isAsleep = Atomic(false)
-    /// Set while the state may be outdated and must not be captured. The latch opens when the check is over.
-    let check = Mutex<Latch?>(nil)
+    /// Set while the state may be outdated and must not be copied or moved. `own` is compared with the saved states.
+    let check = Mutex<(own: GateCopy, isOver: Latch)?>(nil)
     /// The turns that had finished when the state changed last.
     private let changed = Atomic<UInt64>(0)
     private let interval: Duration
@@ -107,6 +107,10 @@ final class CopyFlow: Sendable {
     }
 
     var latest: FoundCopy? { state.withLock { $0.latest } }
+
+    var isInDoubt: Bool { check.withLock { $0 != nil } }
+
+    func untilChecked() async { _ = await check.withLock { $0?.isOver }?.wait(atMost: Limits.retention) }
 
     /// Whether all required copies have the latest state.
     var isHeld: Bool {

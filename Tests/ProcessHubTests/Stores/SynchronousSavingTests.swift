@@ -81,16 +81,15 @@ struct SynchronousSavingTests {
         }
     }
 
-    @Test("with a store on each node, a reply waits for the second node's disk")
+    @Test("with a store on each node, a reply waits for the second node's disk, but survives its failure")
     func secondDisk() async throws {
         let second = HangingStore(isShared: false)
         try await run([second, Disk(isShared: false)]) { _, tab in
             second.hangs.store(true, ordering: .relaxed)
-            let error = await failure { _ = try await withDeadline(.milliseconds(300)) { try await tab.add(2) } }
-            second.hangs.store(false, ordering: .relaxed)
-            #expect(error?.code == .deadlineExceeded)
-            let numbers = try await tab.add(2)
-            #expect(numbers == [1, 2])
+            defer { second.hangs.store(false, ordering: .relaxed) }
+            let began = ContinuousClock.now
+            _ = try await withDeadline(.seconds(10)) { try await tab.add(2) }
+            #expect(.now - began > Limits.pauseLimit / 2)
         }
     }
 
