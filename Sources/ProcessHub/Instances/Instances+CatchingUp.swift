@@ -34,10 +34,12 @@ extension Instances {
             .failed(InstanceID(child: instance.child, epoch: order.epoch), .initializerThrew(failure)))
     }
 
-    /// Holds back the snapshots of an instance that is about to be renewed. If a saved state would win a conflict with
-    /// it, the instance fails, and restarts from that state.
-    func check(_ instance: Instance, before order: RenewOrder) {
-        guard let flow = instance.copies, flow.hasState else { return }
+    /// Gives an instance its new epoch. If it may be outdated, its snapshots wait for a search. If a saved state would win
+    /// a conflict with it, the instance fails, and restarts from that state.
+    func renew(_ instance: Instance, _ order: RenewOrder) {
+        guard order.mayBeStale, let flow = instance.copies, flow.hasState else {
+            return calls.renew(instance, under: order.epoch)
+        }
         let (isOver, old) = (Latch(), order.instance.epoch)
         let turns = flow.confirmedTurns ?? instance.gate.withLock { $0.version }
         // An unfinished check is repeated, because its reads are older than this renewal.
@@ -46,6 +48,8 @@ extension Instances {
             check = (own, isOver)
             return own
         }
+        // Before the search, because the hub expects the instance to leave its state under the new epoch.
+        calls.renew(instance, under: order.epoch)
         // The task ends with the search or with the instance.
         Task.detached {
             defer { isOver.open() }

@@ -327,8 +327,7 @@ extension Instances {
         for order in orders {
             let id = owner.process(order.instance.child)
             if let instance = instance(order.instance, of: owner) {
-                if order.mayBeStale { check(instance, before: order) }
-                calls.renew(instance, under: order.epoch)
+                renew(instance, order)
             } else if let ending = ending(id, order.instance.epoch) {
                 ending.gate.withLock { $0.take(order.epoch) }  // A later stop order uses the new epoch.
             }
