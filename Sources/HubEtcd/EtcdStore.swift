@@ -26,6 +26,8 @@ public struct EtcdStore: HubStore {
     private final class Hints: Sendable {
         /// Whether the states written last had ownership keys.
         let hasOwners = Atomic(false)
+        /// How many keys to read at once. etcd builds a whole answer in memory, even one that is too long to accept.
+        let readWidth = Atomic(8)
     }
 
     private let hints = Hints()
@@ -49,7 +51,7 @@ public struct EtcdStore: HubStore {
         client = Result { () throws(HubError) in
             try EtcdClient(endpoints, tls: tls, user: user, patience: Self.patience)
         }
-        removal = RemovalLease()
+        removal = RemovalLease(prefix: prefix)
     }
 
     private init(_ store: EtcdStore, for cluster: ClusterName) {
@@ -179,8 +181,17 @@ extension EtcdStore {
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         let client = try client.get()
         var found: [StoredRecord] = []
-        for start in stride(from: 0, to: keys.count, by: EtcdTransaction.steps) {
-            found += try await keys[start...].prefix(EtcdTransaction.steps).inParts { try await read($0, from: client) }
+        var rest = keys[...]
+        while !rest.isEmpty {
+            let width = hints.readWidth.load(ordering: .relaxed)
+            // After a timeout, the retry asks for less.
+            var next = max(1, width / 2)
+            defer { hints.readWidth.store(next, ordering: .relaxed) }
+            let records = try await rest.prefix(width).inParts { try await read($0, from: client) }
+            let fitting = Self.requestBytes / max(1, records.map(\.value.count).max() ?? 0)
+            next = max(1, min(fitting, rest.count < width ? width : 2 * width, EtcdTransaction.steps))
+            found += records
+            rest = rest.dropFirst(width)
         }
         return found
     }

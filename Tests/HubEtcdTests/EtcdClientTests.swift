@@ -45,7 +45,7 @@ struct EtcdClientTests {
         #expect(try await store.read([record("small").key]).count == 1)
     }
 
-    @Test("a user restricted to the prefix can do everything, even after the token expires")
+    @Test("a user restricted to the prefix works before authentication is enabled, and after a token expires")
     func users() async throws {
         let etcd = try await EtcdServer(flags: ["--auth-token-ttl=2", "--bcrypt-cost=4"])
         let range = ["/process-hub/", "/process-hub0"].map { Data($0.utf8).base64EncodedString() }
@@ -56,14 +56,15 @@ struct EtcdClientTests {
         }
         let permission = #"{"permType": "READWRITE", "key": "\#(range[0])", "range_end": "\#(range[1])"}"#
         etcd.post("auth/role/grant", #"{"name": "hub", "perm": \#(permission)}"#)
-        etcd.post("auth/enable")
         let user = EtcdUser(name: "hub", password: "secret")
         let authority = EtcdAuthority(etcd.endpoints, user: user, leaseTime: .seconds(60))
         let store = EtcdStore(etcd.endpoints, user: user)
         try await use(authority, store, under: 1)
+        etcd.post("auth/enable")
+        try await use(authority, store, under: 2)
         // To ask whether a token holds would renew it. etcd looks once a second.
         try await Task.sleep(for: .milliseconds(3_200))
-        try await use(authority, store, under: 2)
+        try await use(authority, store, under: 3)
         for (store, why) in [
             (EtcdStore(etcd.endpoints), "user name is empty"),
             (EtcdStore(etcd.endpoints, user: EtcdUser(name: "hub", password: "wrong")), "authentication failed"),

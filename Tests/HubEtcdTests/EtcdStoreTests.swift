@@ -128,6 +128,17 @@ struct EtcdStoreTests {
         #expect(try await store.write([record("full", version: [2], value: [])]).isEmpty)
     }
 
+    @Test("a tombstone lease that elections kept alive is revoked after 31 days")
+    func overdue() async throws {
+        let etcd = try await EtcdServer()
+        var leases: [String] = []
+        for days in [-32.0, -30, 0] {
+            leases.append(try await RemovalLease(prefix: "/p/").id(from: client(etcd), on: .now + days * 86_400))
+        }
+        let left = (etcd.post("lease/leases")["leases"] as? [[String: String]] ?? []).compactMap { $0["ID"] }
+        #expect(Set(left) == Set(leases.dropFirst()))
+    }
+
     @Test("a stalled member is skipped")
     func members() async throws {
         let etcd = try await EtcdServer(members: 3)

@@ -16,6 +16,7 @@ final class EtcdClient: Sendable {
     private struct State {
         /// The member to ask first.
         var member = 0
+        /// Empty while etcd has authentication turned off.
         var token: String?
         var trust: TLSConfiguration?
     }
@@ -109,8 +110,13 @@ final class EtcdClient: Sendable {
         if let token = state.withLock({ $0.token }) { return token }
         guard let user else { return nil }
         let login = try JSONEncoder().encode(EtcdLogin(name: user.name, password: user.password))
-        let answer = try await post(member, "auth/authenticate", ByteBuffer(bytes: login), nil)
-        let token = try JSONDecoder().decode(EtcdLogin.Answer.self, from: answer).token
+        let token: String
+        do {
+            let answer = try await post(member, "auth/authenticate", ByteBuffer(bytes: login), nil)
+            token = try JSONDecoder().decode(EtcdLogin.Answer.self, from: answer).token
+        } catch let fault as EtcdFault where fault.message.contains("authentication is not enabled") {
+            token = ""
+        }
         state.withLock { $0.token = token }
         return token
     }
@@ -123,7 +129,7 @@ final class EtcdClient: Sendable {
         request.headers.add(name: "Content-Type", value: "application/json")
         // Makes a member without a leader fail immediately.
         request.headers.add(name: "Grpc-Metadata-hasleader", value: "true")
-        if let token { request.headers.add(name: "Authorization", value: token) }
+        if let token, !token.isEmpty { request.headers.add(name: "Authorization", value: token) }
         request.tlsConfiguration = try trust()
         request.body = .bytes(body)
         return request

@@ -48,7 +48,7 @@ struct EtcdFault: Error, CustomStringConvertible {
             status == .payloadTooLarge
             || ["too many operations", "request is too large", "larger than max"].contains { message.contains($0) }
         isOfMember = !isOfLength && (status.code >= 500 || [408, 429].contains(status.code))
-        isOfToken = status == .unauthorized || message.contains("auth")
+        isOfToken = status == .unauthorized || ["auth", "user name is empty"].contains { message.contains($0) }
     }
 
     var description: String { "etcd: \(Escaped(message))" }

@@ -1,20 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import Synchronization
 
-/// Expires tombstones 30 to 31 days after they were written. All tombstones of one day share a lease.
+/// Expires tombstones 30 to 31 days after they were written. The tombstones that a node writes in one day share a lease.
+///
+/// Every election in etcd resets a lease to its full time, so one this long may never expire. Each therefore has a key
+/// with its date, and whoever obtains a new lease revokes the overdue ones.
 final class RemovalLease: Sendable {
     private static let day: Int64 = 86_400
+    private static let life = 31 * day
+    private let base: String
     private let last = Mutex<(id: String, end: ContinuousClock.Instant)?>(nil)
 
-    func id(from client: EtcdClient) async throws -> String {
+    /// No cluster's keys begin like these, because a percent sign in its name is escaped.
+    init(prefix: String) { base = "\(prefix)%removal/" }
+
+    func id(from client: EtcdClient, on date: Date = .now) async throws -> String {
         let now = ContinuousClock.now
         if let last = last.withLock({ $0 }), now < last.end { return last.id }
-        let lease: EtcdLeaseMessage = try await client.send("lease/grant", EtcdLeaseMessage(seconds: 31 * Self.day))
+        let lease: EtcdLeaseMessage = try await client.send("lease/grant", EtcdLeaseMessage(seconds: Self.life))
         guard let id = lease.id else { throw EtcdFault(message: "no lease was granted") }
+        let seconds = Int64(date.timeIntervalSince1970)
+        let note = EtcdStep.put(key(at: seconds) + Data("/\(id)".utf8), id, lease: id)
+        let overdue = EtcdStep.get(from: Data(base.utf8), to: key(at: seconds - Self.life), limit: 4)
+        let answer: EtcdTransaction.Answer = try await client.send("kv/txn", EtcdTransaction(success: [note, overdue]))
         last.withLock { $0 = (id, now + .seconds(Self.day)) }
+        // Another node may have been faster. What fails is found again with the next lease.
+        for entry in answer.entries {
+            _ = try? await client.send("lease/revoke", EtcdLeaseMessage(id: entry.text), for: EtcdNothing.self)
+        }
         return id
     }
+
+    private func key(at seconds: Int64) -> Data { Data((base + String(format: "%012lld", max(0, seconds))).utf8) }
 
     /// Drops the cached lease, after etcd reported it missing.
     func forget() { last.withLock { $0 = nil } }
