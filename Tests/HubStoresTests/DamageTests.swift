@@ -42,6 +42,13 @@ struct DamageTests {
         return (files, found, problems.all)
     }
 
+    @Test("an unfinished table is deleted, and files of other programs are kept", arguments: [true, false])
+    func leftovers(isOurs: Bool) throws {
+        let name = (isOurs ? table : "settings") + ".new"
+        _ = try open(name, [1, 2, 3])
+        #expect(folder.names.contains(name) == !isOurs)
+    }
+
     @Test("a journal truncated at any point keeps its earlier records and is reported")
     func cutJournal() throws {
         let (bytes, ends) = try written(merged: false)

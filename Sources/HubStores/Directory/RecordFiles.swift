@@ -210,7 +210,9 @@ extension RecordFiles.Contents {
             case .table(let numbers): tables.insert(try Table(file, numbers: numbers), at: 0)
             }
         }
-        for name in names where name.hasSuffix(RecordFiles.unfinishedEnding) { folder.remove(name) }
+        for name in names where name.hasSuffix(RecordFiles.unfinishedEnding) {
+            if StoredName(String(name.dropLast(RecordFiles.unfinishedEnding.count))) != nil { folder.remove(name) }
+        }
         // Include damaged files, so that no name is reused.
         let known = names.compactMap { StoredName($0.split(separator: ".").prefix(2).joined(separator: ".")) }
         nextNumber = 1 + (known.map(\.last).max() ?? 0)

@@ -34,7 +34,9 @@ final class StoreFile: Sendable {
         return Int(info.st_size)
     }
 
-    /// Reads up to `count` bytes. Unreadable sectors are returned as zeros, which the checksums detect.
+    /// Reads up to `count` bytes.
+    ///
+    /// - Throws: also for `EIO`. A volume that is away for a moment reports that too, so the records may be intact.
     func bytes(at offset: Int, count: Int) throws -> [UInt8] {
         var fault: CInt = 0
         let bytes = [UInt8](unsafeUninitializedCapacity: count) { memory, filled in
@@ -45,10 +47,6 @@ final class StoreFile: Sendable {
                     filled += got
                 } else if got == 0 {
                     break
-                } else if errno == EIO {
-                    let lost = min(4_096 - (offset + filled) % 4_096, rest.count)
-                    rest[..<lost].initializeMemory(as: UInt8.self, repeating: 0)
-                    filled += lost
                 } else if errno != EINTR {
                     fault = errno
                     break

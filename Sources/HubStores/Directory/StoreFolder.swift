@@ -105,10 +105,13 @@ final class StoreFolder: Sendable {
         guard let stream = opendir(path) else { throw DirectoryStoreError(path: path, systemCode: errno) }
         defer { closedir(stream) }
         var names: [String] = []
-        while let entry = readdir(stream) {
+        while true {
+            errno = 0  // Only this tells an error from the end of the directory.
+            guard let entry = readdir(stream) else { break }
             guard let place = MemoryLayout<dirent>.offset(of: \.d_name) else { continue }
             names.append(String(cString: (UnsafeRawPointer(entry) + place).assumingMemoryBound(to: CChar.self)))
         }
+        guard errno == 0 else { throw DirectoryStoreError(path: path, systemCode: errno) }
         return names
     }
 
