@@ -5,13 +5,11 @@ import Dispatch
 
 /// One libpq connection. A real service would use its existing client.
 final class Database: Sendable {
-    private let options: String
     private let connection: Connection
     /// libpq blocks, so it must stay off the concurrency thread pool.
     private let queue = DispatchQueue(label: "postgres")
 
     init(_ options: String) {
-        self.options = options
         connection = Connection(options)
     }
 
@@ -44,8 +42,11 @@ final class Connection: @unchecked Sendable {  // used by the queue of its datab
     fileprivate func open() throws {
         if let handle, PQstatus(handle) == CONNECTION_OK { return }
         PQfinish(handle)
-        handle = PQconnectdb(options)
+        handle = PQconnectdb("connect_timeout=5 tcp_user_timeout=10000 keepalives_idle=5 \(options)")
         guard PQstatus(handle) == CONNECTION_OK else { throw fault }
+        // A node that vanishes in a transaction would otherwise lock its rows for hours, and block its successor.
+        try query("set idle_in_transaction_session_timeout = '5s'")
+        try query("set statement_timeout = '10s'")
     }
 
     private var fault: DatabaseError { DatabaseError(description: String(cString: PQerrorMessage(handle))) }

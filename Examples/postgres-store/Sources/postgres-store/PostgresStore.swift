@@ -11,13 +11,17 @@ struct PostgresStore: HubStore {
     init(_ options: String) async throws {
         database = Database(options)
         // With the collation "C", names are compared and sorted by their bytes.
-        _ = try await database.run {
+        try await database.run {
+            // Nodes that create the table at the same moment would collide.
+            try $0.query("begin")
+            try $0.query("select pg_advisory_xact_lock(hashtext('hub_records'))")
             try $0.query(
                 """
                 create table if not exists hub_records (
                     hub text collate "C", part text collate "C", child text collate "C",
                     version bytea not null, value bytea not null, primary key (hub, part, child))
                 """)
+            try $0.query("commit")
         }
     }
 
