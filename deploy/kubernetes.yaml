@@ -35,6 +35,7 @@ spec:
   serviceName: phub-nodes
   replicas: 3
   # CoreDNS may repeat an answer for 30 seconds. After a quicker rollout it names only pods that are gone.
+  # This also spaces out the pods after a full restart: with a directory store, raise formerMembersTime.
   minReadySeconds: 30
   selector:
     matchLabels:

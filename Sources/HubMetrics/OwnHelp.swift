@@ -8,7 +8,7 @@ extension PrometheusMetrics {
             "Metrics omitted because the limit was reached or the name is used by another type.",
         "process_hub_certificate_seconds_left": "Seconds until the node's or the CA's certificate expires.",
         "process_hub_dropped_answers_total": "Replies dropped because the send queue was full.",
-        "process_hub_dropped_casts_total": "Queued casts dropped because their process stopped or moved.",
+        "process_hub_dropped_casts_total": "Casts that were accepted but could not be delivered.",
         "process_hub_dropped_hook_calls_total": "Events dropped because a hook was too slow.",
         "process_hub_dropped_machine_messages_total": "Messages between nodes dropped: queue full or no connection.",
         "process_hub_failed_casts_total": "Casts whose turn ended with an error.",

@@ -61,6 +61,8 @@ package struct CopySource: Hashable, Sendable {
     /// The nodes that have a copy or are about to.
     package var nodes: [NodeName] { holders.map(\.node) }
 
+    package var hasHolders: Bool { !holders.isEmpty }
+
     package func isHolder(_ node: NodeName) -> Bool { holders.contains { $0.node == node } }
 
     /// Whether every wanted holder has acknowledged at least this version.

@@ -297,9 +297,11 @@ extension Gate {
     /// A snapshot of the gate, to go with a copy of the process's state.
     ///
     /// - Returns: `nil` while a turn runs, because the state is inconsistent then.
-    package func copy() -> GateCopy? {
-        running.isEmpty ? traffic.window.copy(epoch: epoch, version: version, since: since) : nil
-    }
+    package func copy() -> GateCopy? { running.isEmpty ? copyOfFinishedTurns() : nil }
+
+    /// A snapshot that omits running turns. A state taken later may include parts of them, so an activation that
+    /// continues from it must begin a new line.
+    package func copyOfFinishedTurns() -> GateCopy { traffic.window.copy(epoch: epoch, version: version, since: since) }
 
     /// Evicts a request because it expired or the node needs memory.
     ///

@@ -12,7 +12,8 @@ extension Hosting {
         abandonMove(of: place, child, &hub)
         if child.hasNoInstance { return drop(place, &hub) }
         switch cause {
-        case .stopped: order(place, .stopped, &hub)
+        // Another instance fell asleep. This one may have the newer state, so it saves; the store decides by epoch.
+        case .stopped: order(place, hub.registry.isAsleep(slot) ? .superseded(nil) : .stopped, &hub)
         case .superseded(let route):
             let isMet =
                 child.phase == .active && hub.registry.kind(of: slot).map(hub.settings.handovers.contains) ?? false

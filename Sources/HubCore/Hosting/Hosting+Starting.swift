@@ -67,7 +67,9 @@ extension Hosting {
     }
 
     mutating func orderStart(of place: UInt32, _ slot: Slot, _ instance: InstanceID, _ hub: inout HubContext) {
-        guard let child = hub.registry.child(of: slot), let hosted = children[place] else { return drop(place, &hub) }
+        guard var child = hub.registry.child(of: slot), let hosted = children[place] else { return drop(place, &hub) }
+        // Saved with its state, for the strategy that places it when it wakes.
+        if child.idle != nil, !hub.isPlacedByHand(slot) { child.nodes = hub.registry.placedOn(slot) }
         set(.starting, place)
         if child.revision != hosted.revision { children.change(place) { $0.revision = child.revision } }
         let kept = hosted.state

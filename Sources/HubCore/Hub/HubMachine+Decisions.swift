@@ -280,6 +280,7 @@ extension HubMachine {
         let slot = hub.registry.slot(of: item.child)
         let desired = slot.flatMap { hub.registry.desired(of: $0) }
         guard let slot, let desired else {
+            if item.isAsleep { return recordStop(of: item.child, request, place) }
             if item.known > .zero { return }  // the record has not arrived yet; the requester retries
             let outcome: ChildOutcome =
                 request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)
@@ -302,11 +303,15 @@ extension HubMachine {
         if !request.work.isUndo, hub.registry.stamp(of: slot) > request.stamp {
             return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
+        recordStop(of: item.child, request, place)
+    }
+
+    private mutating func recordStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-        let name = request.work.isUndo ? undone : request.operation
+        let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
         let recorded = hub.registry.setDesired(
-            .stopped, since: since, for: item.child, origin: name, at: hub.now, into: &hub.step.actions)
+            .stopped, since: since, for: child, origin: name, at: hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }

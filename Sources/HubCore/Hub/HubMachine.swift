@@ -88,7 +88,12 @@ package struct HubMachine: Machine, Hashable {
         case .startAsked(let id, let children, let options):
             requests.ask(id, .start(children, options), deadline: options.deadline, &hub)
         case .stopAsked(let id, let children, let options):
-            requests.ask(id, .stop(children), deadline: options.deadline, chain: options.chain, &hub)
+            // The stop must outrank the stored states, even if the clock was set back.
+            if let epoch = options.sleepers.values.max() {
+                _ = hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
+            }
+            let work = AskedOperation.Work.stop(children, asleep: Set(options.sleepers.keys))
+            requests.ask(id, work, deadline: options.deadline, chain: options.chain, &hub)
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             let item = ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags)
             requests.ask(id, .change(item), deadline: deadline, &hub)

@@ -33,7 +33,7 @@ package struct AskedOperation: Hashable, Sendable {
 
     package enum Work: Hashable, Sendable {
         case start([Child], StartOptions)
-        case stop([ChildID])
+        case stop([ChildID], asleep: Set<ChildID> = [])
         case change(ChangeItem)
         /// Rolls back a start of these children, except those that failed.
         case undo([Child], failed: [ChildOutcome?])
@@ -69,7 +69,7 @@ extension AskedOperation.Work {
     package var count: Int {
         switch self {
         case .start(let children, _), .undo(let children, _): children.count
-        case .stop(let children): children.count
+        case .stop(let children, _): children.count
         case .change: 1
         }
     }
@@ -77,7 +77,7 @@ extension AskedOperation.Work {
     package func id(at index: Int) -> ChildID {
         switch self {
         case .start(let children, _), .undo(let children, _): children[index].id
-        case .stop(let children): children[index]
+        case .stop(let children, _): children[index]
         case .change(let item): item.child
         }
     }

@@ -82,6 +82,8 @@ package struct StopItem: Hashable, Sendable {
     package var child: ChildID
     /// The stamp of the requester's newest record. An owner that is behind waits for that record.
     package var known: Stamp
+    /// The child has a stored state to erase, although the owner may have no record of it.
+    package var isAsleep = false
 
     package init(place: UInt8, child: ChildID, known: Stamp) {
         self.place = place

@@ -60,7 +60,9 @@ extension PlacementQuestion {
         if case .owners = reason { return .owners(owners(of: strategy)) }
         if isStart, let options { try strategy.validate(children, options) }
         guard let rows = strategy.place(children, options, copies: 1, in: view) else {
-            if isStart, let child = children.first(where: { !nodes(of: $0).isEmpty }) { throw .unread(child.id) }
+            if isStart, let child = children.first(where: { !nodes(of: $0).isEmpty && !isAsleep($0.id) }) {
+                throw .unread(child.id)
+            }
             return try byOwners(strategy)
         }
         if isStart { return .nodes(try checked(rows)) }
@@ -100,6 +102,8 @@ extension PlacementQuestion {
 
     private func nodes(of child: Child) -> [NodeName] { options?.nodes[child.id] ?? child.nodes }
 
+    private func isAsleep(_ child: ChildID) -> Bool { options?.sleepers.contains(child) ?? false }
+
     private func check(_ row: [NodeName], for child: ChildID, _ members: Set<NodeName>) throws(HubError) {
         guard !row.isEmpty, row.count <= Limits.peers else {
             let what =
@@ -107,8 +111,8 @@ extension PlacementQuestion {
                 ? "the distribution chose no node for \(child)" : "\(child) is assigned to \(row.count) nodes"
             throw HubError(row.isEmpty ? .tooFewNodes : .invalidConfiguration, what, outcome: .notExecuted)
         }
-        // A declared child may list absent nodes and waits for them.
-        if options?.isDeclared ?? false { return }
+        // A declared or sleeping child may list absent nodes and waits for them.
+        if options?.isDeclared ?? false || isAsleep(child) { return }
         for name in row where name != .anywhere && !members.contains(name) {
             throw HubError(
                 .unknownNode, "\(child) is assigned to \(name), which is not a member that takes children",

@@ -15,6 +15,8 @@ public struct StartOptions: Hashable, Sendable {
     public var nodes: [ChildID: [NodeName]]
     /// Whether the children are declared in the configuration.
     package var isDeclared = false
+    /// The children that are asleep. Their nodes were recorded earlier, perhaps by another strategy, and may be absent.
+    package var sleepers: Set<ChildID> = []
 
     public init(
         deadline: Duration = Self.defaultDeadline, onFailure: FailurePolicy = .continue,
@@ -50,6 +52,8 @@ public struct StopOptions: Hashable, Sendable {
     public var deadline: Duration
     /// The turns of other nodes that wait for the stop.
     package var chain: [TurnID] = []
+    /// The children that are asleep, which the registry does not know, with the epochs of their stored states.
+    package var sleepers: [ChildID: Epoch] = [:]
 
     public init(deadline: Duration = Self.defaultDeadline) { self.deadline = deadline }
 }

@@ -65,6 +65,7 @@ extension Registry {
         else {
             return .refused
         }
+        if staysAwake(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
         guard write(desiredEntry, to: slot, mark: 0, at: now) else {
             free(slot)
             return .refused

@@ -173,7 +173,9 @@ extension Requests {
         var items: [StopItem] = []
         for place in places {
             let id = operation.work.id(at: operation.index(chunk: chunk, place: place))
-            items.append(StopItem(place: place, child: id, known: knownStamp(of: id, &hub)))
+            var item = StopItem(place: place, child: id, known: knownStamp(of: id, &hub))
+            if case .stop(_, let asleep) = operation.work { item.isAsleep = asleep.contains(id) }
+            items.append(item)
         }
         return items
     }

@@ -21,6 +21,7 @@ extension OperationMessage {
                     writer.revisions(of: items.map(\.child))
                 }
                 if case .start(let items, _) = request.work { writer.idleTimes(of: items.map(\.child)) }
+                request.encodeSleepers(into: &writer)
             case .answered(let operation, let chunk, let items):
                 writer.u8(2)
                 writer.request(operation)
@@ -49,6 +50,7 @@ extension OperationMessage {
             try request.decodePlacements(from: &fields)
             try request.decodeRevisions(from: &fields)
             try request.decodeIdleTimes(from: &fields)
+            try request.decodeSleepers(from: &fields)
             self = .asked(request)
         case 2:
             let operation = try fields.request()
@@ -120,6 +122,26 @@ extension OperationRequest {
         guard var times = try IdleColumn(from: &fields), case .start(var items, let existing) = work else { return }
         for place in items.indices { items[place].child.idle = try times.next() }
         work = .start(items, existing)
+    }
+}
+
+// Which children of a stop are asleep is an extension field; an older deciding node reports them as unknown.
+extension OperationRequest {
+    private static var sleepersField: UInt64 { 21 }
+
+    fileprivate func encodeSleepers(into writer: inout ByteWriter) {
+        guard case .stop(let items) = work, items.contains(where: \.isAsleep) else { return }
+        writer.extensionField(Self.sleepersField, items.map { $0.isAsleep ? 1 : 0 })
+    }
+
+    fileprivate mutating func decodeSleepers(from fields: inout ByteReader) throws(WireFault) {
+        var ahead = fields
+        guard !ahead.isAtEnd, try ahead.varint() == Self.sleepersField else { return }
+        var field = try ahead.prefixedReader()
+        fields = ahead
+        guard case .stop(var items) = work else { return }
+        for place in items.indices { items[place].isAsleep = try field.u8() != 0 }
+        work = .stop(items)
     }
 }
 

@@ -74,12 +74,6 @@ extension CallDriver {
         cast.handle.runs(task)
     }
 
-    /// Discards a cast that the gate refused.
-    func drop(_ cast: LocalCast) {
-        disarm(cast)
-        meters.count(.droppedCast)
-    }
-
     private func expire(_ cast: LocalCast, _ turn: TurnID, of instance: Instance) {
         withdraw(turn, of: instance, .deadlinePassed)
         cast.handle.cancel()
@@ -87,5 +81,55 @@ extension CallDriver {
 
     private func disarm(_ cast: LocalCast) {
         if let timer = cast.disarm() { deadlines.cancel(timer) }
+    }
+}
+
+// MARK: - Forwarding
+
+/// A cast that did not run on this node. Its sender gets no refusal, so this node has to send it on.
+struct StrayCast {
+    let method: MethodPlan
+    let arguments: [UInt8]
+    let trace: CallTrace
+    let deadline: Instant
+
+    init(_ method: MethodPlan, _ arguments: [UInt8], _ trace: CallTrace, until deadline: Instant) {
+        (self.method, self.arguments, self.trace, self.deadline) = (method, arguments, trace, deadline)
+    }
+}
+
+extension CallDriver {
+    func forward(_ cast: LocalCast, after refusal: Refusal, at instance: Instance) {
+        disarm(cast)
+        guard let arguments = try? encode(cast.arguments.value, for: instance.id, cast.method) else {
+            return meters.count(.droppedCast)
+        }
+        let trace = ServiceContext.$current.withValue(cast.context) { CallTrace.current }
+        forward(StrayCast(cast.method, arguments, trace, until: cast.deadline), after: refusal, at: instance)
+    }
+
+    /// Forwards a cast that an instance refused, if the process continues in another one.
+    func forward(_ cast: StrayCast, after refusal: Refusal, at instance: Instance) {
+        switch refusal {
+        case .redirect(let route): forward(cast, to: instance.id, from: route.epoch)
+        case .notHere:
+            let later = Stamp(time: instance.epoch.stamp.time &+ 1, incarnation: Incarnation(rawValue: 0))
+            forward(cast, to: instance.id, from: Epoch(later))
+        default: meters.count(.droppedCast)
+        }
+    }
+
+    /// - Parameter epoch: the lowest epoch that may run the cast. It never falls, so a cast cannot travel in circles.
+    func forward(_ cast: StrayCast, to id: ProcessID, from epoch: Epoch) {
+        guard !isOver, !id.hub.isOfCopies, underWay.claim(1) else { return meters.count(.droppedCast) }
+        let machine = OutgoingCall(request: mintRequest(), deadline: cast.deadline, seen: epoch)
+        let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine)
+        // Begin here, so that casts keep their order.
+        begin(call, routing(of: id), at: Clock.elapsed())
+        // The task ends when the cast is sent, or at its deadline.
+        Task.detached {
+            if (try? await self.result(of: call)) == nil { self.meters.count(.droppedCast) }
+            self.underWay.release(1)
+        }
     }
 }

@@ -40,6 +40,22 @@ extension Instance {
     /// Why a copied update must still not be acknowledged: the next owner may already have read the older state.
     var lostLease: String? { isOwned ? nil : "the node's lease ended before the state was saved" }
 
+    /// Holds the next turn back if the reply to the one that is ending needs a snapshot. That reply would otherwise wait
+    /// for the next turn, which may be long or may itself wait for the reply. Pass the result to ``copyChanges(during:)``.
+    ///
+    /// - Parameter method: `nil` if the turn has no reply that waits.
+    func pauseForSnapshot(after method: MethodPlan?) -> Sealing? {
+        guard let copies, let method, !kind.isConcurrent, copies.needsSnapshot(after: method),
+            gate.withLock({ $0.runningCount == 1 })
+        else { return nil }
+        return pauseTurns()
+    }
+
+    /// Call this after a turn has ended.
+    func copyChanges(during pause: Sealing?) {
+        if let pause { owner.copies?.snapshot(self, during: pause) } else { copies?.copyChanges() }
+    }
+
     /// Whether any of these turns is running in this instance.
     func runs(anyOf chain: [TurnID]) -> Bool {
         !chain.isEmpty && gate.withLock { gate in chain.contains { gate.runs($0) } }

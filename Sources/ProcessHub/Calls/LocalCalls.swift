@@ -211,14 +211,14 @@ extension CallDriver {
     /// Removes a local call from a gate's queue, if it is still queued.
     func withdraw(_ turn: TurnID, of instance: Instance, _ reason: Refusal) {
         let withdrawal = instance.gate.withLock { $0.withdraw(turn) }
-        for waiter in withdrawal.refused { refuse(waiter, reason) }
+        for waiter in withdrawal.refused { refuse(waiter, reason, at: instance) }
     }
 
-    func refuse(_ waiter: Waiter, _ refusal: Refusal) {
+    func refuse(_ waiter: Waiter, _ refusal: Refusal, at instance: Instance) {
         switch waiter {
         case .local(let continuation): continuation.resume(returning: .refused(refusal))
         case .wire(let call): answer(call, .refusal(refusal))
-        case .cast(let cast): drop(cast)
+        case .cast(let cast): forward(cast, after: refusal, at: instance)
         }
     }
 
@@ -231,12 +231,13 @@ extension CallDriver {
 
     /// Ends a turn and starts the turns that were waiting for it.
     func finish(_ turn: TurnID, of instance: Instance, method: MethodPlan? = nil) {
+        let pause = instance.pauseForSnapshot(after: method)
         let next = instance.gate.withLock { gate in
             defer { instance.copies?.turnEnded(gate.version, of: method) }
             return gate.finish(turn)
         }
         instance.turnOver(turn)
-        instance.copies?.copyChanges()
+        instance.copyChanges(during: pause)
         if let call = follow(next, in: instance) { run(call) }
     }
 

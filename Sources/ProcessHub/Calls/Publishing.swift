@@ -84,7 +84,7 @@ extension CallDriver {
             table.close(instance, successor: route)
         }
         let stop = instance.gate.withLock { $0.stop() }
-        for waiter in stop.refused { refuse(waiter, refusal) }
+        for waiter in stop.refused { refuse(waiter, refusal, at: instance) }
         if cancellingTurns { for turn in stop.cancelled { instance.cancel(turn) } }
         if waiting.hasCallersOfProcesses { changed(instance.id) }
     }

@@ -30,7 +30,7 @@ final class RemoteCall: Sendable {
     let arguments: [UInt8]
     let chain: [TurnID]
     /// Captured in the caller's task, because a retry may be sent from any thread.
-    let trace = CallTrace.current
+    let trace: CallTrace
     /// A cast ends when it was sent.
     let isCast: Bool
     let deadline: Instant
@@ -38,15 +38,19 @@ final class RemoteCall: Sendable {
     let order: UInt64
     private let state: Mutex<State>
 
-    init(
-        _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], chain: [TurnID], isCast: Bool,
-        machine: OutgoingCall
-    ) {
+    enum Sort {
+        case call(chain: [TurnID])
+        case cast(CallTrace)
+    }
+
+    init(_ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ sort: Sort, machine: OutgoingCall) {
         self.id = id
         self.method = method
         self.arguments = arguments
-        self.chain = chain
-        self.isCast = isCast
+        switch sort {
+        case .call(let turns): (chain, trace, isCast) = (turns, .current, false)
+        case .cast(let own): (chain, trace, isCast) = ([], own, true)
+        }
         deadline = machine.deadline
         order = machine.request.sequence
         state = Mutex(State(machine: machine))

@@ -52,14 +52,18 @@ extension CallDriver {
         let machine = OutgoingCall(
             request: mintRequest(), deadline: frame.limit ?? now.advanced(by: callDeadline),
             isIdempotent: method.isIdempotent, seen: entry?.route?.epoch ?? .none)
-        let call = RemoteCall(id, method, arguments, chain: chain, isCast: isCast, machine: machine)
+        let call = RemoteCall(id, method, arguments, isCast ? .cast(.current) : .call(chain: chain), machine: machine)
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
-        return try await conduct(call, known ?? routing(entry, of: id), at: now)
+        begin(call, known ?? routing(entry, of: id), at: now)
+        return try await result(of: call)
+    }
+
+    func begin(_ call: RemoteCall, _ routing: Routing, at now: Instant) {
+        perform(call.tell { $0.begin(routing, at: now) }, for: call)
     }
 
     @inline(__always)
-    private func conduct(_ call: RemoteCall, _ routing: Routing, at now: Instant) async throws -> [UInt8] {
-        perform(call.tell { $0.begin(routing, at: now) }, for: call)
+    func result(of call: RemoteCall) async throws -> [UInt8] {
         // Armed after sending, to overlap with the event loop's wake-up.
         let timer = deadlines.add(.remote(call), at: call.deadline)
         if !call.armLast(timer) { deadlines.cancel(timer) }
@@ -213,6 +217,10 @@ extension CallDriver {
         let now = Clock.elapsed()
         guard let instance = table.instance(call.id) else {
             return call.tell { $0.refused(.notHere, sending: sending, at: now) }
+        }
+        // The id was started again as another kind.
+        guard instance.kind.kind == call.method.kind else {
+            return call.tell { $0.refused(.stopped, sending: sending, at: now) }
         }
         let order = CallOrder(
             request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments,

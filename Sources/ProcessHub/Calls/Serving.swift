@@ -21,23 +21,24 @@ extension CallDriver {
         guard let named = session.method(envelope.method) else { throw reader.fault(.invalidField) }
         let isForCopy = envelope.flags & CallEnvelope.forCopy != 0
         let id = ProcessID(hub: isForCopy ? envelope.hub.ofCopies : envelope.hub, child: envelope.child)
-        let instance: Instance
-        let method: MethodPlan
-        switch find(id, named) {
-        case .success(let found): (instance, method) = found
-        case .failure(let missing):
-            if wantsAnswer { session.send(missing.answer, epoch: .none, stream: stream) }
-            return
-        }
         let now = Clock.elapsed()
         let order = CallOrder(
             request: envelope.request, mode: envelope.mode, chain: wantsAnswer ? envelope.chain : [],
             deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments,
             trace: CallTrace(bytes: envelope.trace))
-        let call = WireCall(
-            origin: .session(session), stream: stream, wantsAnswer: wantsAnswer, instance: instance, method: method,
-            order: order, turn: mintTurn())
-        arrive(call, order.mode, at: now)
+        switch find(id, named) {
+        case .success(let (instance, method)):
+            let call = WireCall(
+                origin: .session(session), stream: stream, wantsAnswer: wantsAnswer, instance: instance, method: method,
+                order: order, turn: mintTurn())
+            arrive(call, order.mode, at: now)
+        case .failure(let missing) where wantsAnswer: session.send(missing.answer, epoch: .none, stream: stream)
+        case .failure(let missing):
+            guard case .failure(.refusal, _) = missing.answer,
+                let method = kinds.plan(of: named.kind)?.methods[named.name]
+            else { return meters.count(.droppedCast) }
+            forward(StrayCast(method, arguments, order.trace, until: order.deadline), to: id, from: order.mode.hint)
+        }
     }
 
     /// Why a call from the wire cannot reach a gate.
@@ -188,9 +189,10 @@ extension CallDriver {
         }
         scope.end()
         call.instance.disown(call.turn)
+        let snapshot = call.instance.pauseForSnapshot(after: call.wantsAnswer ? call.method : nil)
         let (next, epoch) = memory.finish(call, answer.stored, at: Clock.elapsed(), sweeping: deadlines)
         call.instance.turnOver(call.turn)
-        call.instance.copies?.copyChanges()
+        call.instance.copyChanges(during: snapshot)
         reply(call, answer, epoch)
         return follow(next, in: call.instance, answering: answer)
     }
@@ -246,12 +248,15 @@ extension CallDriver {
         if let timer { untrack(call, timer) }
         if charge > 0 { waitingBytes.release(charge) }
         guard isFirst else { return }
+        guard call.wantsAnswer else {
+            guard case .failure(.refusal(let refusal), _) = answer else { return }
+            let cast = StrayCast(call.method, call.arguments, call.trace, until: call.deadline)
+            return forward(cast, after: refusal, at: call.instance)
+        }
         switch call.origin {
         case .session(let session):
-            guard call.wantsAnswer else { return }
             if !session.send(answer, epoch: epoch, stream: call.stream) { meters.count(.droppedAnswer) }
-        case .loopback:
-            if call.wantsAnswer { answered(call.stream, answer, epoch, from: nil) }
+        case .loopback: answered(call.stream, answer, epoch, from: nil)
         }
     }
 }
@@ -286,7 +291,7 @@ extension CallDriver {
     /// - Returns: the turn to cancel, if it is running and no other attempt waits for it.
     private func withdraw(_ call: WireCall, _ reason: Refusal) -> TurnID? {
         let withdrawal = call.instance.gate.withLock { $0.withdraw(call.turn, of: call.request) }
-        for waiter in withdrawal.refused { refuse(waiter, reason) }
+        for waiter in withdrawal.refused { refuse(waiter, reason, at: call.instance) }
         return withdrawal.cancelled
     }
 

@@ -66,7 +66,8 @@ extension HubCopies {
         let found = await search(
             child.id, since: child.idle == nil ? since : .zero, isWaking: isWaking,
             needsStore: storesEveryReply(of: kind))
-        let isUnbroken = found.isComplete && plan(of: kind)?.isSynchronous == true
+        // The state of a concurrent kind may include parts of unfinished calls, which must not run again.
+        let isUnbroken = found.isComplete && plan(of: kind)?.isSynchronous == true && !kind.isConcurrent
         return Beginning(copy: found.best, isUnbroken: isUnbroken, fault: found.fault).checked(against: epoch)
     }
 

@@ -5,6 +5,13 @@ internal import Synchronization
 
 // Children that sleep when idle and wake on the next call.
 
+/// A child that exists only in a store.
+struct SleepingChild {
+    var child: Child
+    /// The epoch of its stored state.
+    var epoch: Epoch
+}
+
 extension HubCopies {
     struct Sleeper {
         let idle: Duration
@@ -17,10 +24,10 @@ extension HubCopies {
     }
 
     /// Puts a local instance to sleep after `idle` without calls.
-    func watch(_ child: ChildID, _ idle: Duration) {
+    func watch(_ child: ChildID, _ idle: Duration, turns: UInt64) {
         let now = Clock.elapsed()
-        let next = now.advanced(by: idle)
-        state.withLock { $0.sleepers[child] = Sleeper(idle: idle, turns: 0, since: now, next: next) }
+        let next = now.advanced(by: idle / 4)
+        state.withLock { $0.sleepers[child] = Sleeper(idle: idle, turns: turns, since: now, next: next) }
         look(at: child, on: next)
     }
 
@@ -37,14 +44,10 @@ extension HubCopies {
         let next = state.withLock { state -> Instant? in
             // Ignore timers of an earlier instance.
             guard var sleeper = state.sleepers[child], sleeper.next == instant else { return nil }
-            if isBusy || turns != sleeper.turns {
-                (sleeper.turns, sleeper.since) = (turns, now)
-                sleeper.next = now.advanced(by: sleeper.idle / 4)  // The last call may have been long ago.
-            } else if !isStored {
-                sleeper.next = now.advanced(by: Limits.wakingPause)
-            } else {
-                sleeper.next = sleeper.since.advanced(by: sleeper.idle)
-            }
+            if isBusy || turns != sleeper.turns { (sleeper.turns, sleeper.since) = (turns, now) }
+            // Calls record no time, so the last one is known only to within the interval of these checks.
+            sleeper.next = min(sleeper.since.advanced(by: sleeper.idle), now.advanced(by: sleeper.idle / 4))
+            if sleeper.next <= now, isBusy || !isStored { sleeper.next = now.advanced(by: Limits.wakingPause) }
             state.sleepers[child] = sleeper
             return sleeper.next
         }
@@ -63,13 +66,13 @@ extension HubCopies {
         }
     }
 
-    /// The specification of a sleeping child; `nil` if there is none.
-    ///
+    /// - Returns: `nil` if the child is not asleep.
     /// - Throws: ``HubError`` if the store cannot be read or members do not respond.
-    func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
+    func sleeping(_ child: ChildID) async throws(HubError) -> SleepingChild? {
         guard storage != nil else { return nil }
         let found = await search(child, since: .zero, isWaking: true)
         if let fault = found.fault { throw HubError(.notStored, "\(child): \(fault)", outcome: .notExecuted) }
-        return found.best?.child
+        guard let copy = found.best, let child = copy.child else { return nil }
+        return SleepingChild(child: child, epoch: copy.state.gate.epoch)
     }
 }

@@ -241,7 +241,7 @@ extension HubCopies {
             let version = instance.gate.withLock { $0.version }
             flow.begin(version: version, on: holders(of: flow))
             if placements != state.withLock({ $0.placements }) { _ = chooseHolders(of: flow) }
-            if let idle = flow.child.idle { watch(activation.child, idle) }
+            if let idle = flow.child.idle { watch(activation.child, idle, turns: version) }
         }
     }
 
@@ -330,10 +330,15 @@ extension HubCopies: CopyKeeper {
             let nothing = GateCopy(epoch: epoch, version: 0, since: epoch)
             return flow.took(HandedState(bytes: [], stateVersion: 0, gate: nothing))
         }
+        snapshot(instance, during: nil)
+    }
+
+    func snapshot(_ instance: Instance, during pause: Instance.Sealing?) {
+        guard let flow = instance.copies else { return }
         // The task ends when the snapshot completes or times out.
         Task.detached {
             do throws(SealFault) {
-                flow.took(try await self.instances.snapshot(of: instance))
+                flow.took(try await self.instances.snapshot(of: instance, during: pause))
             } catch {
                 flow.took(nil)
                 self.warn("could not snapshot a process's state for replication", flow.child.id, error.text)

@@ -111,9 +111,10 @@ final class HubEffectHandler: Sendable {
         case .publish(let rows): publish(rows)
         case .answer(let number, let answers): state.operation(number)?.answer(answers)
         case .record(let records):
-            let isAsked = state.hasOperations
+            // What a joining node first learns from its members, it did not find in the store.
+            let writesAll = state.hasOperations || !ready.isOpen
             let life = instances.calls.incarnation
-            storage?.record(records) { isAsked || $0.stamp.incarnation == life }
+            storage?.record(records) { writesAll || $0.stamp.incarnation == life }
         case .finished(let number, let isRolledBack): finishOnceKept(number, isRolledBack: isRolledBack)
         case .ask(let action): claimant?.ask(action)
         case .place: break  // by `HubDistribution`

@@ -45,7 +45,7 @@ extension HubRuntime {
     /// - Throws: ``HubError`` if the lookup in the store fails.
     func wake(_ children: [ChildID]) async throws {
         let asleep = try await sleeping(children.filter { !isKnown($0) })
-        if !asleep.isEmpty { _ = await start(asleep) }
+        if !asleep.isEmpty { _ = await start(asleep.map(\.child), areAsleep: true) }
     }
 
     /// The children with an idle time among these, awake or asleep.
@@ -59,13 +59,14 @@ extension HubRuntime {
             }
             if child.idle != nil { sleepers[id] = child }
         }
-        for child in try await sleeping(unknown) { sleepers[child.id] = child }
+        for sleeper in try await sleeping(unknown) { sleepers[sleeper.child.id] = sleeper.child }
         return sleepers
     }
 
-    private func sleeping(_ ids: [ChildID]) async throws -> [Child] {
-        try await withThrowingTaskGroup(of: Child?.self) { group in
-            var found: [Child] = []
+    /// Those of the children that are asleep.
+    func sleeping(_ ids: [ChildID]) async throws -> [SleepingChild] {
+        try await withThrowingTaskGroup(of: SleepingChild?.self) { group in
+            var found: [SleepingChild] = []
             for (place, id) in ids.enumerated() {
                 if place >= Limits.copiesPerMessage, case let child?? = try await group.next() { found.append(child) }
                 try Task.checkCancellation()
@@ -76,20 +77,25 @@ extension HubRuntime {
         }
     }
 
-    private func sleeping(_ child: ChildID) async throws(HubError) -> Child? {
+    private func sleeping(_ child: ChildID) async throws(HubError) -> SleepingChild? {
         // Wait for previous members. Starting without the one that has the state would overwrite it.
         while storage?.isShared == false, !isReunited, !isOver {
             guard (try? await Task.sleep(for: Limits.storeRetry)) != nil else { return nil }
         }
-        return try await copies.sleeping(child)
+        do throws(HubError) {
+            return try await copies.sleeping(child)
+        } catch {
+            throw isPartitioned ? HubError(refused: .partitioned, "\(child)", outcome: .notExecuted) : error
+        }
     }
 
     private func wake(_ child: ChildID, _ origin: Child?) async {
         var (isStarted, fault) = (false, nil as HubError?)
         do throws(HubError) {
             // The stored specification takes precedence over the caller's.
-            if let made = try await sleeping(child) ?? origin {
-                fault = await start([made])
+            let sleeper = try await sleeping(child)
+            if let made = sleeper?.child ?? origin {
+                fault = await start([made], areAsleep: sleeper != nil)
                 isStarted = fault == nil
             }
         } catch {
@@ -108,11 +114,13 @@ extension HubRuntime {
     }
 
     /// - Returns: the error if a start failed.
-    private func start(_ children: [Child]) async -> HubError? {
+    private func start(_ children: [Child], areAsleep: Bool) async -> HubError? {
+        // `.keep` lets concurrent callers on any node share one start.
+        var options = StartOptions(existing: .keep)
+        let record = OperationRecord(children.map(\.id))
+        if areAsleep { options.sleepers = Set(record.children) }
         do throws(HubError) {
-            // `.keep` lets concurrent callers on any node share one start.
-            let record = OperationRecord(children.map(\.id))
-            try await start(children, StartOptions(existing: .keep), as: record).outcome().check()
+            try await start(children, options, as: record).outcome().check()
             return nil
         } catch {
             return error

@@ -332,11 +332,13 @@ extension HubRuntime {
             options.deadline = time
             for (place, id) in record.children.enumerated() {
                 guard let sleeper = sleepers[id] else { continue }
+                let isRevised = options.isDeclared && children[place].revision >= sleeper.revision
                 if options.existing != .keep || sleeper.kind != children[place].kind {
                     let route = self.calls.table[ProcessID(hub: self.id, child: id)]?.route
                     taken[place] = ChildFailure(id, .alreadyStarted(route))
-                } else if children[place].idle == nil || !options.isDeclared {
+                } else if children[place].idle == nil || !isRevised {
                     children[place] = sleeper
+                    options.sleepers.insert(id)
                 }
             }
             _ = self.start(children, options, refusing: taken, as: record)
@@ -382,7 +384,7 @@ extension HubRuntime {
         _ children: [Child], _ options: StartOptions, refusing taken: [Int: ChildFailure] = [:],
         as record: OperationRecord
     ) -> OperationRecord {
-        var (accepted, refused) = sift(children, options.nodes, taken, isUnique: options.onFailure == .rollBack)
+        var (accepted, refused) = sift(children, options, taken)
         if options.onFailure == .rollBack, !refused.isEmpty {
             refused = Self.rolledBack(record.children, because: refused)
             accepted = []
@@ -396,20 +398,21 @@ extension HubRuntime {
     }
 
     /// Rejects invalid children before any node sees them.
-    ///
-    /// - Parameter isUnique: whether to reject duplicate ids here. Otherwise the machine rejects them.
     private func sift(
-        _ children: [Child], _ nodes: [ChildID: [NodeName]], _ taken: [Int: ChildFailure], isUnique: Bool
+        _ children: [Child], _ options: StartOptions, _ taken: [Int: ChildFailure]
     ) -> (accepted: [Child], refused: [Int: ChildFailure]) {
         var refused = taken
         var seen: Set<ChildID> = []
-        let isUnique = isUnique && children.count > 1
+        // Without a rollback, the machine rejects duplicate ids.
+        let isUnique = options.onFailure == .rollBack && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
         // Use indices: copying a child retains each of its fields.
         for place in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[place])
-                if isHashed, !children[place].nodes.isEmpty || !(nodes[children[place].id] ?? []).isEmpty {
+                if isHashed, !children[place].nodes.isEmpty || !(options.nodes[children[place].id] ?? []).isEmpty,
+                    !options.sleepers.contains(children[place].id)
+                {
                     throw .unread(children[place].id)
                 }
                 guard !isUnique || seen.insert(children[place].id).inserted else {
@@ -449,12 +452,23 @@ extension HubRuntime {
         letGo(accepted, before: record)
         var options = options
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
-        let event = { @Sendable [accepted, options] (number: OperationID, time: Duration) -> HubEvent in
+        if storage == nil || accepted.allSatisfy(isKnown) { return stop(accepted, options, as: record) }
+        return prepare(record, within: options.deadline) { [accepted] in
+            try await self.sleeping(accepted.filter { !self.isKnown($0) })
+        } then: { [accepted, options] sleepers, time in
             var options = options
             options.deadline = time
-            return .stopAsked(number, accepted, options)
+            for sleeper in sleepers { options.sleepers[sleeper.child.id] = sleeper.epoch }
+            _ = self.stop(accepted, options, as: record)
         }
-        return ask(record, waking: accepted, options.deadline, event)
+    }
+
+    private func stop(_ ids: [ChildID], _ options: StopOptions, as record: OperationRecord) -> OperationRecord {
+        ask(record, ids.isEmpty, options.deadline) { number, time in
+            var options = options
+            options.deadline = time
+            return .stopAsked(number, ids, options)
+        }
     }
 
     func restart(_ id: ChildID, deadline: Duration) throws(HubError) -> OperationRecord {

@@ -7,18 +7,28 @@ internal import Synchronization
 // Replication support: state snapshots between turns, and role notifications.
 
 extension Instances {
-    /// Briefly pauses an instance between turns and takes its state.
+    /// Briefly pauses an instance between turns and takes its state. The turns of a concurrent kind may overlap for
+    /// ever, so its state is taken while they are suspended.
     ///
+    /// - Parameter pause: the pause, if the last turn has already begun it.
     /// - Returns: `nil` if the instance is moving or ending, or its turns do not end in time.
     /// - Throws: ``SealFault`` if the state could not be taken.
-    func snapshot(of instance: Instance) async throws(SealFault) -> HandedState? {
-        await instance.copies?.untilChecked()
-        await instance.untilTurnsResume(atMost: Limits.copyRetry)
-        guard let pause = instance.pauseTurns() else { return nil }
+    func snapshot(of instance: Instance, during pause: Instance.Sealing?) async throws(SealFault) -> HandedState? {
+        if pause == nil {
+            await instance.copies?.untilChecked()
+            await instance.untilTurnsResume(atMost: Limits.copyRetry)
+        }
+        guard let pause = pause ?? instance.pauseTurns() else { return nil }
         defer { calls.run(instance.resumeTurns(after: pause), in: instance) }
-        guard await instance.turnsEnded(for: pause, atMost: Limits.pauseLimit) else { return nil }
         do throws(SealFault) {
-            let state = try await restingState(of: instance)
+            let state: HandedState
+            if instance.kind.isConcurrent {
+                let finished = instance.gate.withLock { $0.copyOfFinishedTurns() }
+                state = try await self.state(of: instance) { finished }
+            } else {
+                guard await instance.turnsEnded(for: pause, atMost: Limits.pauseLimit) else { return nil }
+                state = try await restingState(of: instance)
+            }
             // A move that started meanwhile takes a newer state.
             return instance.isSealed(by: pause) && instance.copies?.isInDoubt != true ? state : nil
         } catch {

@@ -79,16 +79,23 @@ extension Instances {
     ///
     /// - Throws: `busy` if a turn runs or ran meanwhile, because it is then unknown which calls the state includes.
     func restingState(of instance: Instance) async throws(SealFault) -> HandedState {
+        let version = instance.gate.withLock { $0.version }
+        return try await state(of: instance) {
+            instance.gate.withLock { $0.version == version ? $0.copy() : nil }
+        }
+    }
+
+    /// - Parameter gate: called once the process has given its state; `nil` rejects that state.
+    func state(of instance: Instance, gate: () -> GateCopy?) async throws(SealFault) -> HandedState {
         guard let handover = instance.kind.handover else { throw .noState("it does not support handover") }
         let (actor, codec) = (instance.actor, calls.codec)
-        let version = instance.gate.withLock { $0.version }
         let bytes: [UInt8]
         switch await inTime({ try await handover.take(actor, codec) }) {
         case .success(let taken): bytes = taken
         case .failure(let error): throw .noState(Self.text(of: error))
         }
         guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
-        guard let gate = instance.gate.withLock({ $0.copy() }), gate.version == version else { throw .busy }
+        guard let gate = gate() else { throw .busy }
         return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
     }
 
@@ -214,6 +221,7 @@ extension Instances {
     }
 
     func reveal(_ instance: Instance) {
+        instance.isHidden.store(false, ordering: .relaxed)
         let pause = instance.owner.signal.tells(.active) ? instance.pauseTurns() : nil
         let displaced = calls.open(instance)
         instance.owner.report(.started([InstanceID(child: instance.child, epoch: instance.epoch)]))

@@ -515,6 +515,10 @@ extension Instances {
         if end.leavesState { await leaveState(of: instance) }
         if self.isCopied(instance, end) { isCopied = await copyLast(of: instance, end) }
         guard !instance.kind.hasNoEnd, let process = instance.actor as? any HubProcess else { return isCopied }
+        // It never owned the child, and its epoch may be above the owner's. A database must not accept its writes.
+        if instance.isHidden.load(ordering: .relaxed) || instance.info.facts.role == .passive {
+            instance.info.update { $0.epoch = .none }
+        }
         let terminated = Latch()
         // The task ends when `terminate` returns, even if the wait below has timed out.
         _ = ImmediateTask.begin {

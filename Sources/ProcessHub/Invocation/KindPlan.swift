@@ -44,6 +44,11 @@ final class KindPlan: Sendable {
                 .invalidConfiguration, "\(kind) declares \(stranger) read-only but has no such method",
                 outcome: .notExecuted)
         }
+        if let version = handover?.version, version < 1 {
+            throw HubError(
+                .invalidConfiguration, "\(kind) has the state version \(version), but versions begin at 1",
+                outcome: .notExecuted)
+        }
         let plans = names.map { name, function in
             MethodPlan(
                 kind: kind, name: name, identifier: function.identifier, isIdempotent: idempotent.contains(name),

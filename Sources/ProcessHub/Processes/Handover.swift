@@ -25,7 +25,7 @@ public protocol Handover: HubProcess {
     /// The state passed from the old instance to the new one.
     associatedtype State: Codable & Sendable
 
-    /// The version of ``State``; 1 by default. Increase it when the old format can no longer be decoded.
+    /// The version of ``State``, from 1, which is the default. Increase it when the format or its meaning changes.
     static var stateVersion: Int { get }
     /// How soon changes are saved to the ``HubConfiguration/store``, if there is one; within a second by default.
     static var saving: CopyPace { get }
@@ -33,7 +33,8 @@ public protocol Handover: HubProcess {
     /// Returns the state. In a move, it is called on the old instance after its turns and ``HubProcess/run()`` end.
     ///
     /// If it throws, the process stays where it is, and the move may be retried. For a ``Replicated`` process or a hub
-    /// with a store, it is also called between turns while `run()` is executing.
+    /// with a store, it is also called between turns while `run()` is executing. For a kind with concurrent turns, it
+    /// is then called while calls are suspended.
     func prepareHandoverState() async throws -> State
 
     /// Applies a received state to the new instance, before its first turn. A replica of a ``Replicated`` process
@@ -42,9 +43,9 @@ public protocol Handover: HubProcess {
     /// If it throws, the new instance ends and the old one keeps running.
     func alterHandoverState(_ received: State) async throws
 
-    /// Converts a state written with another ``stateVersion``.
+    /// Converts a state written with another ``stateVersion``. After a rollback, that may be a later one.
     ///
-    /// The default implementation decodes it as the current ``State``.
+    /// The default implementation decodes an earlier version as the current ``State``, and throws for a later one.
     static func migrate(_ old: EncodedState) throws -> State
 
     /// Merges the states of two instances that ran on different sides of a network partition.
@@ -61,7 +62,14 @@ public protocol Handover: HubProcess {
 extension Handover {
     public static var stateVersion: Int { 1 }
     public static var saving: CopyPace { .every(.seconds(1)) }
-    public static func migrate(_ old: EncodedState) throws -> State { try old.decode(State.self) }
+    public static func migrate(_ old: EncodedState) throws -> State {
+        guard old.version <= stateVersion else {
+            throw HubError(
+                .invalidConfiguration, "the state has version \(old.version), but \(kind) reads only \(stateVersion)",
+                outcome: .notExecuted)
+        }
+        return try old.decode(State.self)
+    }
     public static func resolveConflict(mine: Held<State>, theirs: Held<State>) -> State {
         ConflictTrial.current?.keepsMine = true
         return mine.state

@@ -7,6 +7,10 @@ internal import Synchronization
 protocol CopyKeeper: AnyObject, Sendable {
     /// - Returns: `nil` if the child needs no copies.
     func flow(for order: StartOrder, of kind: KindPlan) -> CopyFlow?
+    /// Takes an instance's state for its copies.
+    ///
+    /// - Parameter pause: a pause of its turns to use and to end.
+    func snapshot(_ instance: Instance, during pause: Instance.Sealing?)
     /// Finds the initial state for an instance whose predecessor was lost or failed.
     func beginning(of order: StartOrder, _ kind: KindPlan) async -> Beginning
     /// Looks for a state that is newer than the one from a move. After an interrupted move, another instance may have
@@ -142,6 +146,16 @@ final class CopyFlow: Sendable {
         changed.store(version, ordering: .releasing)
     }
 
+    /// Whether the reply to a turn that is about to end will wait for a snapshot that has yet to be taken.
+    func needsSnapshot(after method: MethodPlan) -> Bool {
+        guard isSynchronous, !isInDoubt else { return false }
+        return state.withLock { state in
+            guard state.source?.hasHolders == true else { return false }
+            return !reads.contains(method.name)
+                || changed.load(ordering: .acquiring) > state.latest?.state.gate.version ?? 0
+        }
+    }
+
     /// Schedules a snapshot if a turn has changed the state.
     func copyChanges() {
         if hasState { update { $0.turnEnded(changed.load(ordering: .acquiring)) } }
@@ -155,12 +169,14 @@ final class CopyFlow: Sendable {
         state.withLock { state in
             // A snapshot can be overtaken by the final one.
             guard let handed, state.latest?.supersedes(handed.gate) != true else {
+                state.source?.turnEnded(changed.load(ordering: .acquiring))
                 state.source?.notTaken(at: now)
                 return
             }
             let last = state.latest?.state
             let isNews = handed.bytes != last?.bytes || handed.gate.epoch != last?.gate.epoch
             if isLast, !kind.hasNoBody { state.source?.renewed() }
+            state.source?.turnEnded(min(changed.load(ordering: .acquiring), handed.gate.version))
             guard let number = state.source?.took(handed.gate.version, isNews: isNews, at: now) else { return }
             state.latest = FoundCopy(state: handed, number: number, child: state.sleeper)
         }

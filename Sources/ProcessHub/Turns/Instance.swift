@@ -121,6 +121,8 @@ final class Instance: Sendable {
     /// Copies the state to other nodes or a store; `nil` if the child needs no copies.
     let copies: CopyFlow?
     private let shutdownNanoseconds: Int64
+    /// Whether it is the target of a move and has not been put into service.
+    let isHidden: Atomic<Bool>
     /// Written only under the ``state`` lock, so no body starts once it is set. Read without the lock after every turn.
     private let endingFlag = Atomic<Bool>(false)
     /// Whether the start was reported to the hub. Accessed under the ``state`` lock.
@@ -137,6 +139,7 @@ final class Instance: Sendable {
         self.kind = kind
         self.actor = actor
         self.info = info
+        isHidden = Atomic(order.isHidden)
         shutdownNanoseconds = order.child.shutdown.wholeNanoseconds
         copies = owner.copies?.flow(for: order, of: kind)
         gate = Mutex(InstanceGate(epoch: order.epoch, concurrent: kind.isConcurrent))

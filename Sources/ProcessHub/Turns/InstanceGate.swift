@@ -129,4 +129,6 @@ extension InstanceGate {
 
     /// The gate state to include in a snapshot; `nil` while a turn runs.
     func copy() -> GateCopy? { gate.copy() }
+
+    func copyOfFinishedTurns() -> GateCopy { gate.copyOfFinishedTurns() }
 }

@@ -35,6 +35,7 @@ final class HubCluster {
         var forgotten: Set<ChildID> = []
         var activated: [InstanceID: Int] = [:]
         var notes: [HubNote] = []
+        var stops: [StopOrder] = []
         /// What outlives it.
         var disk = Disk()
         var drained: (moved: Int, failed: [ChildID])?
@@ -302,6 +303,7 @@ final class HubCluster {
                 post(.turnsCounted(instance, turns), to: node.name, after: 20_000)
             }
         case .stopInstances(let orders):
+            node.stops += orders
             for order in orders {
                 if order.leavesState { leaveState(order.instance, node) }
                 end(order.instance, node)

@@ -37,6 +37,12 @@ struct OperationMessageTests {
         return .asked(request)
     }
 
+    static var sleepersStop: OperationMessage {
+        var items = [StopItem(place: 0, child: "x", known: .zero), StopItem(place: 4, child: "y", known: .zero)]
+        items[1].isAsleep = true
+        return request(.stop(items))
+    }
+
     static var placedStart: OperationMessage {
         let items = (["a", "b", "c"] as [ChildID]).enumerated().map { place, id in
             StartItem(place: UInt8(place), child: Child(id: id, kind: "k"), placedOn: Array(["n", "*"].prefix(place)))
@@ -76,7 +82,7 @@ struct OperationMessageTests {
         .operation(request(.change(ChangeItem(child: "x", known: stamp, metadata: nil, tags: ["t"])))),
         .operation(request(.change(ChangeItem(child: "x", known: stamp, metadata: [:], tags: nil)))),
         .operation(request(.change(ChangeItem(restarting: "x")))),
-        .operation(declaration), .operation(awaitedStop),
+        .operation(declaration), .operation(awaitedStop), .operation(sleepersStop),
         .operation(
             .answered(
                 key, chunk: 7,

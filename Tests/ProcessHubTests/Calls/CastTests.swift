@@ -58,6 +58,28 @@ struct CastTests {
         }
     }
 
+    @Test("casts follow a process that moves, and each runs once", arguments: [0, 2])
+    func moves(caller: Int) async throws {
+        try await Cluster.run(3) {
+            $0.processes = [Meter.self]
+        } body: { cluster in
+            let meter = try await cluster.hubs[caller].start(Meter.self, id: "m")
+            let isOver = Latch()
+            let moves = Task {
+                defer { isOver.open() }
+                for host in ["a", "b", "a", "b", "a"] as [NodeName] { try await cluster.hubs[1].move("m", to: host) }
+            }
+            var sent = 0
+            while !isOver.isOpen, sent < 5_000 {
+                try await meter.cast { try await $0.add(1) }
+                sent += 1
+                _ = await isOver.wait(atMost: .microseconds(200))
+            }
+            try await moves.value
+            try await eventually(within: 30) { try await meter.add(0) == sent }
+        }
+    }
+
     @Test("only the call to the given process is cast, and a closure without one is an error")
     func target() async throws {
         try await Pair.run { pair in

@@ -65,7 +65,7 @@ struct SleeperTests {
             try await putToSleep(["m"], in: hub)
             try await eventually { await failure { try await hub.update("m", tags: ["gold"]) } == nil }
             try await eventually { !hub.runtime.isKnown("m") }
-            #expect(try await hub.runtime.copies.sleeping("m")?.tags == ["gold"])
+            #expect(try await hub.runtime.copies.sleeping("m")?.child.tags == ["gold"])
         }
     }
 

@@ -76,12 +76,14 @@ enum StateHandoverGuide {
             var name: String
             var amount: Int
         }
+        struct UnknownVersion: Error {}
         private var items: [Item] = []
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
         static var stateVersion: Int { 2 }
         static func migrate(_ old: EncodedState) throws -> [Item] {
-            try old.decode([String].self).map { Item(name: $0, amount: 1) }
+            guard old.version == 1 else { throw UnknownVersion() }
+            return try old.decode([String].self).map { Item(name: $0, amount: 1) }
         }
 
         func prepareHandoverState() -> [Item] { items }
