@@ -37,6 +37,15 @@ struct KnownHubs: Sendable {
         return try find(id, in: name)
     }
 
+    /// Finds the hub of a child without waking it.
+    func hub(of id: ChildID, in name: HubID?) async throws -> Hub {
+        let hubs = try named(name)
+        if hubs.allSatisfy({ $0.lookup(id) == nil }) {
+            for hub in hubs where try await hub.isAsleep(id) { return hub }
+        }
+        return try find(id, in: name).0
+    }
+
     /// Finds the hub that runs a kind, falling back to a case-insensitive match of the kind's name.
     func hub(running name: String, named hub: HubID?) throws -> (Hub, ProcessKind) {
         let hubs = try named(hub)

@@ -23,8 +23,7 @@ struct ProcessRoutes: Sendable {
             },
             .post("/v1/processes", query: ["hub"]) { try await start($0) },
             .delete(one, query: ["hub"]) {
-                let (hub, entry) = try await hubs.wake($0.id(), in: $0.hub())
-                try await hub.stop(ChildID(entry.id))
+                try await hubs.hub(of: $0.id(), in: $0.hub()).stop($0.id())
                 return .json(ChangeAnswer())
             },
             .post("\(one)/call", query: ["hub"]) { request in

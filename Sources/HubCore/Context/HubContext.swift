@@ -114,6 +114,8 @@ struct FormerMembers: Hashable, Sendable {
     var missing: Set<NodeName> = []
     /// When to stop waiting for them.
     var until = Instant.distantFuture
+    /// The latest start that this node recalled from its store.
+    var lastStart = Stamp.zero
 
     /// Whether all have rejoined, or the wait timed out.
     func areBack(at now: Instant) -> Bool { missing.isEmpty || now >= until }

@@ -13,6 +13,8 @@ package struct CopyPlacement: Sendable {
     package private(set) var present: Set<NodeName> = []
     /// The members that accept new copies.
     private var candidates: PlacementView
+    /// Cordoned and flapping members, which hold copies only if there are too few others.
+    private var reserves: [PlacementView.Candidate] = []
     /// Members that said that they keep copies, and of which kinds.
     package private(set) var keepers: [NodeName: Set<ProcessKind>] = [:]
     /// Until when each new member is assumed to keep copies without having announced it.
@@ -53,10 +55,8 @@ package struct CopyPlacement: Sendable {
         presumed = presumed.filter { now < $0.value }
         for name in new { presumed[name] = changes.insert(now.advanced(by: Limits.copyStranger)).memberAfterInsert }
         (members, present) = (view.members, names)
-        let inService = members.filter { $0.service == .inService }.map {
-            PlacementView.Candidate(
-                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
-        }
+        let inService = members.filter { $0.service == .inService }.map(PlacementView.Candidate.init)
+        reserves = members.filter { $0.service == .damped }.map(PlacementView.Candidate.init)
         candidates = PlacementView(version: view.version, node: node, members: inService)
         return (new, changes.sorted())
     }
@@ -75,9 +75,18 @@ package struct CopyPlacement: Sendable {
     ///
     /// - Parameter least: the minimum number of nodes including `host`, regardless of the strategy.
     package func nodes(of child: Child, besides host: NodeName, atLeast least: Int = 1, at now: Instant) -> [NodeName] {
-        var able = candidates
-        able.members = candidates.members.filter { $0.name == host || keeps($0.name, child.kind, at: now) }
         let others = max(copies(of: child), least) - 1
+        let chosen = choose(others, of: candidates.members, for: child, besides: host, at: now)
+        if chosen.count >= others || reserves.isEmpty { return chosen }
+        let missing = min(others - chosen.count, reserves.count)
+        return chosen + choose(missing, of: reserves, for: child, besides: host, at: now)
+    }
+
+    private func choose(
+        _ others: Int, of members: [PlacementView.Candidate], for child: Child, besides host: NodeName, at now: Instant
+    ) -> [NodeName] {
+        var able = candidates
+        able.members = members.filter { $0.name == host || keeps($0.name, child.kind, at: now) }
         guard others > 0, !able.members.isEmpty else { return [] }
         let copies = min(others, able.members.count) + 1
         var named = distribution.owners(of: [child.id], copies: copies, in: able).first ?? []

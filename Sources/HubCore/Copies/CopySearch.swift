@@ -51,7 +51,11 @@ package struct CopySearch: Hashable, Sendable {
     }
 
     /// The same for a child that was running, whose copies were kept up to date.
-    package var mayMissState: Bool { silent > (latest == nil ? 0 : 1) }
+    ///
+    /// - Parameter isHolder: its last host sent its states to this node. Any other disk may have an outdated one.
+    package func mayMissState(lost: Int, isHolder: Bool) -> Bool {
+        silent > (latest == nil ? 0 : 1) || (lost > 1 && !isHolder)
+    }
 
     /// Stops waiting for all remaining members.
     package mutating func giveUp() {

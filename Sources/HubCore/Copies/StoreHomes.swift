@@ -4,13 +4,10 @@
 package struct StoreHomes: Sendable {
     private var view: PlacementView
 
-    /// - Parameter excluded: members that take no states, in addition to those that drain.
+    /// - Parameter excluded: members that take no states, in addition to those that drain or have no weight.
     package init(_ members: [Member], on node: NodeName, without excluded: Set<NodeName>) {
-        let staying = members.filter { $0.service != .draining && !excluded.contains($0.name) }.map {
-            PlacementView.Candidate(
-                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
-        }
-        view = PlacementView(version: 0, node: node, members: staying)
+        let staying = members.filter { $0.service != .draining && $0.traits.weight > 0 && !excluded.contains($0.name) }
+        view = PlacementView(version: 0, node: node, members: staying.map(PlacementView.Candidate.init))
     }
 
     package var hasPeers: Bool { view.members.contains { $0.name != view.node } }

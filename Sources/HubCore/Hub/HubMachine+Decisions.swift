@@ -183,7 +183,10 @@ extension HubMachine {
                 return acknowledgements.say(
                     .decided(.failed(.rolledBack), stamp: hub.registry.stamp(of: slot)), place, &hub)
             }
-            if request.isDeclared, hub.isStoppedOnPurpose(slot) {
+            let isErased =
+                item.sleptUnder != .none && !hub.registry.isAsleep(slot)
+                && hub.registry.stamp(of: slot) > item.sleptUnder.stamp
+            if isErased || (request.isDeclared && hub.isStoppedOnPurpose(slot)) {
                 return acknowledgements.say(
                     .decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
             }
@@ -288,8 +291,9 @@ extension HubMachine {
         }
         let origin = hub.registry.origin(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
-        // A child that has just fallen asleep still has a state to erase.
-        if desired == .stopped, origin != DesiredChild.sleep || request.work.isUndo {
+        // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
+        let isAsleep = origin == DesiredChild.sleep || (item.isAsleep && origin != request.operation)
+        if desired == .stopped, !isAsleep || request.work.isUndo {
             guard origin == request.operation || (request.work.isUndo && origin == undone) else {
                 let outcome: ChildOutcome =
                     request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)

@@ -5,6 +5,7 @@
 extension HubMachine {
     mutating func look(at slot: Slot) {
         hub.budget -= 1
+        endReunionIfAlive(slot)
         reconcile(slot)
         // A child that is withheld from peers is also hidden from local readers.
         if !hub.registry.isWithheld(slot) { hub.publish(slot) }

@@ -16,6 +16,7 @@ extension HubMachine {
         if isBorn { return beginSweep() }
         isRecalled = true
         hub.formerMembers.missing = Set(members).subtracting([hub.node])
+        hub.formerMembers.lastStart = records.desiredEntries.lazy.map(\.since).max() ?? .zero
     }
 
     /// Whether all previous members have rejoined, or the wait timed out.
@@ -29,10 +30,12 @@ extension HubMachine {
         hub.due.add(.confirmation, at: hub.formerMembers.until)
     }
 
-    /// Stops waiting for previous members if another member has copies, because then this is not a full restart.
-    mutating func endReunionIfAlive() {
-        guard !hub.formerMembers.missing.isEmpty,
-            hub.memberLives.contains(where: { $0 != hub.incarnation && hub.registry.knowsCopies(of: $0) })
+    /// Stops waiting for previous members if another node runs a child that it would have waited with, because then this
+    /// is not a full restart. A new start does not wait, so it proves nothing.
+    mutating func endReunionIfAlive(_ slot: Slot) {
+        guard !hub.formerMembers.missing.isEmpty, hub.registry.hasForeignCopy(slot),
+            hub.registry.desired(of: slot) == .running,
+            hub.registry.since(of: slot) <= hub.formerMembers.lastStart || hub.registry.child(of: slot)?.idle != nil
         else { return }
         hub.formerMembers.missing = []
         beginSweep()

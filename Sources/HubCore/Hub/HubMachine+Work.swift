@@ -150,7 +150,6 @@ extension HubMachine {
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
             openIfConfirmed()
-            endReunionIfAlive()
         case .continueWork: break
         case .becameReady: becameReady()
         case .dropped(let child): hub.step.tell(.droppedAsStopped(child))

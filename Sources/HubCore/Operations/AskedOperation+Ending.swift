@@ -10,12 +10,17 @@ extension AskedOperation {
     ///
     /// - Returns: the operation that performs the rollback.
     package mutating func beginUndo(deadline: Instant) -> AskedOperation? {
-        guard case .start(let children, _) = work else { return nil }
+        guard case .start(let children, let options) = work else { return nil }
         phase = .undoing
         open = []
         let asked = Array(children.prefix(next))
         let key = RequestID(caller: key.caller, sequence: key.sequence | Self.undoBit)
-        return AskedOperation(key: key, work: .undo(asked, failed: kept), stamp: stamp, deadline: deadline)
+        // A child that was asleep existed before this start, and a stop would erase its state.
+        var spared = kept
+        for index in asked.indices where options.sleepers[asked[index].id] != nil {
+            spared[index] = .failed(.rolledBack)
+        }
+        return AskedOperation(key: key, work: .undo(asked, failed: spared), stamp: stamp, deadline: deadline)
     }
 
     /// Marks the sequence number of a rollback. Callers' numbers never have this bit.

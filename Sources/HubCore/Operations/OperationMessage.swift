@@ -69,6 +69,8 @@ package struct StartItem: Hashable, Sendable {
     package var child: Child
     /// The nodes that a strategy chose for the child, if any.
     package var placedOn: [NodeName]
+    /// For a start that only wakes the child, the epoch of its stored state. It fails if the child was stopped since.
+    package var sleptUnder = Epoch.none
 
     package init(place: UInt8, child: Child, placedOn: [NodeName] = []) {
         self.place = place

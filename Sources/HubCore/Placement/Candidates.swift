@@ -90,10 +90,7 @@ package struct Candidates: Sendable {
         let living = Set(lives.values)
         narrowed = narrowed.mapValues { Narrowed(lacking: $0.lacking.intersection(living)) }
             .filter { !$0.value.lacking.isEmpty }
-        let candidates = members.map {
-            PlacementView.Candidate(
-                name: $0.name, weight: $0.traits.weight, zone: $0.traits.zone, labels: $0.traits.labels)
-        }
+        let candidates = members.map(PlacementView.Candidate.init)
         base = Choice(PlacementView(version: view.version, node: view.node, members: candidates))
     }
 

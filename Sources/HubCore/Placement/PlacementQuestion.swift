@@ -102,7 +102,7 @@ extension PlacementQuestion {
 
     private func nodes(of child: Child) -> [NodeName] { options?.nodes[child.id] ?? child.nodes }
 
-    private func isAsleep(_ child: ChildID) -> Bool { options?.sleepers.contains(child) ?? false }
+    private func isAsleep(_ child: ChildID) -> Bool { options?.sleepers[child] != nil }
 
     private func check(_ row: [NodeName], for child: ChildID, _ members: Set<NodeName>) throws(HubError) {
         guard !row.isEmpty, row.count <= Limits.peers else {

@@ -16,7 +16,8 @@ public struct StartOptions: Hashable, Sendable {
     /// Whether the children are declared in the configuration.
     package var isDeclared = false
     /// The children that are asleep. Their nodes were recorded earlier, perhaps by another strategy, and may be absent.
-    package var sleepers: Set<ChildID> = []
+    /// The value is ``StartItem/sleptUnder``.
+    package var sleepers: [ChildID: Epoch] = [:]
 
     public init(
         deadline: Duration = Self.defaultDeadline, onFailure: FailurePolicy = .continue,

@@ -156,7 +156,9 @@ extension Requests {
             let items = places.map { place in
                 let index = operation.index(chunk: chunk, place: place)
                 let nodes = operation.isRecorded ? operation.nodes(at: index) : []
-                return StartItem(place: place, child: children[index], placedOn: nodes)
+                var item = StartItem(place: place, child: children[index], placedOn: nodes)
+                if !options.sleepers.isEmpty { item.sleptUnder = options.sleepers[item.child.id] ?? .none }
+                return item
             }
             return .start(items, options.existing)
         case .stop: return .stop(stopItems(of: operation, chunk, places, &hub))

@@ -37,3 +37,10 @@ public struct PlacementView: Hashable, Sendable {
         }
     }
 }
+
+extension PlacementView.Candidate {
+    init(_ member: Member) {
+        self.init(
+            name: member.name, weight: member.traits.weight, zone: member.traits.zone, labels: member.traits.labels)
+    }
+}

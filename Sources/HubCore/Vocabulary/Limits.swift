@@ -78,6 +78,8 @@ package enum Limits {
     /// A node's memory for cached replies, and for queued arguments. ``MemoryLimits`` lowers both if memory is small.
     package static let nodeReplyBytes = 256 << 20
     package static let nodeWaitingBytes = 64 << 20
+    /// What a cast that is being forwarded counts as, in addition to its arguments.
+    package static let forwardedCastBytes = 1 << 10
     /// The lower bound of each of those two limits.
     package static let nodeMemoryBytes = 4 << 20
     /// Deduplication window entries across all processes of a node.

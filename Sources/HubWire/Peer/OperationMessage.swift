@@ -125,13 +125,20 @@ extension OperationRequest {
     }
 }
 
-// Which children of a stop are asleep is an extension field; an older deciding node reports them as unknown.
+// Which children are asleep is an extension field; an older deciding node has no store and no sleeping children.
 extension OperationRequest {
     private static var sleepersField: UInt64 { 21 }
 
     fileprivate func encodeSleepers(into writer: inout ByteWriter) {
-        guard case .stop(let items) = work, items.contains(where: \.isAsleep) else { return }
-        writer.extensionField(Self.sleepersField, items.map { $0.isAsleep ? 1 : 0 })
+        var field = ByteWriter()
+        switch work {
+        case .stop(let items) where items.contains(where: \.isAsleep):
+            for item in items { field.u8(item.isAsleep ? 1 : 0) }
+        case .start(let items, _) where items.contains(where: { $0.sleptUnder != .none }):
+            for item in items { field.epoch(item.sleptUnder) }
+        default: return
+        }
+        writer.extensionField(Self.sleepersField, field.bytes)
     }
 
     fileprivate mutating func decodeSleepers(from fields: inout ByteReader) throws(WireFault) {
@@ -139,9 +146,15 @@ extension OperationRequest {
         guard !ahead.isAtEnd, try ahead.varint() == Self.sleepersField else { return }
         var field = try ahead.prefixedReader()
         fields = ahead
-        guard case .stop(var items) = work else { return }
-        for place in items.indices { items[place].isAsleep = try field.u8() != 0 }
-        work = .stop(items)
+        switch work {
+        case .stop(var items):
+            for place in items.indices { items[place].isAsleep = try field.u8() != 0 }
+            work = .stop(items)
+        case .start(var items, let existing):
+            for place in items.indices { items[place].sleptUnder = try field.epoch() }
+            work = .start(items, existing)
+        case .undo, .change: break
+        }
     }
 }
 

@@ -74,6 +74,12 @@ extension CallDriver {
         cast.handle.runs(task)
     }
 
+    /// Discards a cast that the gate refused.
+    func drop(_ cast: LocalCast) {
+        disarm(cast)
+        meters.count(.droppedCast)
+    }
+
     private func expire(_ cast: LocalCast, _ turn: TurnID, of instance: Instance) {
         withdraw(turn, of: instance, .deadlinePassed)
         cast.handle.cancel()
@@ -99,13 +105,21 @@ struct StrayCast {
 }
 
 extension CallDriver {
-    func forward(_ cast: LocalCast, after refusal: Refusal, at instance: Instance) {
-        disarm(cast)
-        guard let arguments = try? encode(cast.arguments.value, for: instance.id, cast.method) else {
-            return meters.count(.droppedCast)
+    /// Forwards the casts of this node that were queued at an instance when it closed.
+    func forward(_ casts: [LocalCast], after refusal: Refusal, at instance: Instance) {
+        for cast in casts { disarm(cast) }
+        // The task ends after one pass. Encoding runs the user's code, which must not block the hub's driver.
+        Task.detached {
+            for cast in casts {
+                guard let arguments = try? self.encode(cast.arguments.value, for: instance.id, cast.method) else {
+                    self.meters.count(.droppedCast)
+                    continue
+                }
+                let trace = ServiceContext.$current.withValue(cast.context) { CallTrace.current }
+                self.forward(
+                    StrayCast(cast.method, arguments, trace, until: cast.deadline), after: refusal, at: instance)
+            }
         }
-        let trace = ServiceContext.$current.withValue(cast.context) { CallTrace.current }
-        forward(StrayCast(cast.method, arguments, trace, until: cast.deadline), after: refusal, at: instance)
     }
 
     /// Forwards a cast that an instance refused, if the process continues in another one.
@@ -121,7 +135,8 @@ extension CallDriver {
 
     /// - Parameter epoch: the lowest epoch that may run the cast. It never falls, so a cast cannot travel in circles.
     func forward(_ cast: StrayCast, to id: ProcessID, from epoch: Epoch) {
-        guard !isOver, !id.hub.isOfCopies, underWay.claim(1) else { return meters.count(.droppedCast) }
+        let bytes = cast.arguments.count + Limits.forwardedCastBytes
+        guard !isOver, !id.hub.isOfCopies, waitingBytes.claim(bytes) else { return meters.count(.droppedCast) }
         let machine = OutgoingCall(request: mintRequest(), deadline: cast.deadline, seen: epoch)
         let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine)
         // Begin here, so that casts keep their order.
@@ -129,7 +144,7 @@ extension CallDriver {
         // The task ends when the cast is sent, or at its deadline.
         Task.detached {
             if (try? await self.result(of: call)) == nil { self.meters.count(.droppedCast) }
-            self.underWay.release(1)
+            self.waitingBytes.release(bytes)
         }
     }
 }

@@ -211,14 +211,14 @@ extension CallDriver {
     /// Removes a local call from a gate's queue, if it is still queued.
     func withdraw(_ turn: TurnID, of instance: Instance, _ reason: Refusal) {
         let withdrawal = instance.gate.withLock { $0.withdraw(turn) }
-        for waiter in withdrawal.refused { refuse(waiter, reason, at: instance) }
+        for waiter in withdrawal.refused { refuse(waiter, reason) }
     }
 
-    func refuse(_ waiter: Waiter, _ refusal: Refusal, at instance: Instance) {
+    func refuse(_ waiter: Waiter, _ refusal: Refusal) {
         switch waiter {
         case .local(let continuation): continuation.resume(returning: .refused(refusal))
         case .wire(let call): answer(call, .refusal(refusal))
-        case .cast(let cast): forward(cast, after: refusal, at: instance)
+        case .cast(let cast): drop(cast)
         }
     }
 

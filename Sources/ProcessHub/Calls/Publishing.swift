@@ -84,7 +84,15 @@ extension CallDriver {
             table.close(instance, successor: route)
         }
         let stop = instance.gate.withLock { $0.stop() }
-        for waiter in stop.refused { refuse(waiter, refusal, at: instance) }
+        var casts: [LocalCast] = []
+        for waiter in stop.refused {
+            if case .cast(let cast) = waiter, closing != .stopped {
+                casts.append(cast)
+            } else {
+                refuse(waiter, refusal)
+            }
+        }
+        if !casts.isEmpty { forward(casts, after: refusal, at: instance) }
         if cancellingTurns { for turn in stop.cancelled { instance.cancel(turn) } }
         if waiting.hasCallersOfProcesses { changed(instance.id) }
     }

@@ -291,7 +291,7 @@ extension CallDriver {
     /// - Returns: the turn to cancel, if it is running and no other attempt waits for it.
     private func withdraw(_ call: WireCall, _ reason: Refusal) -> TurnID? {
         let withdrawal = call.instance.gate.withLock { $0.withdraw(call.turn, of: call.request) }
-        for waiter in withdrawal.refused { refuse(waiter, reason, at: call.instance) }
+        for waiter in withdrawal.refused { refuse(waiter, reason) }
         return withdrawal.cancelled
     }
 

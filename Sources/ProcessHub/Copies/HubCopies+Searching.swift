@@ -26,7 +26,7 @@ extension HubCopies {
         let standby = state.withLock { $0.standbys.removeValue(forKey: child) }
         // Wait for a state that the standby is still applying, or it could overwrite the newest one.
         let isReady = await standby?.taking?.wait(atMost: Limits.pauseLimit) ?? true
-        if let standby, standby.isMade, isReady,
+        if let standby, standby.isMade, isReady, standby.arguments == order.child.arguments,
             let instance = calls.table.instance(ProcessID(hub: hub.ofCopies, child: child)),
             left.copy != nil || plan == nil
         {
@@ -88,9 +88,12 @@ extension HubCopies {
         }
         let found = await search(child, since: since, stored: stored)
         if let repair {
+            let lost = repair.recentlyLost
             let mayMissSleeper = found.mayMissSleeper(
-                isOwnDiskSilent: fault != nil, lost: repair.recentlyLost, isReplicated: repair.isSettled)
-            if isWaking ? mayMissSleeper && storage?.hasSleepers == true : found.mayMissState {
+                isOwnDiskSilent: fault != nil, lost: lost.hadOnlyCopies ? 2 : lost.count, isReplicated: repair.isSettled
+            )
+            let mayMissState = found.mayMissState(lost: lost.count, isHolder: state.withLock { $0.vault[child] != nil })
+            if isWaking ? mayMissSleeper && storage?.hasSleepers == true : mayMissState {
                 return (nil, false, fault ?? "members that may have its state are not responding")
             }
         }

@@ -40,7 +40,7 @@ extension HubCopies {
         let now = Clock.elapsed()
         let (turns, isBusy) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
         // An instance cannot sleep until its state is stored.
-        let isStored = instance.copies?.isHeld ?? true
+        let isStored = instance.copies.map { $0.isHeld && $0.holdsAllChanges } ?? true
         let next = state.withLock { state -> Instant? in
             // Ignore timers of an earlier instance.
             guard var sleeper = state.sleepers[child], sleeper.next == instant else { return nil }

@@ -44,6 +44,7 @@ extension HubCopies {
         let kept = state.withLock { state -> CopyVault.Kept? in
             guard let kept = state.vault[child], state.standbys[child] != nil else { return nil }
             state.standbys[child]?.epoch = epoch
+            state.standbys[child]?.arguments = recorded.arguments
             state.standbys[child]?.taken = kept.copy
             return kept
         }

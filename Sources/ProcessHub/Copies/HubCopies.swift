@@ -31,6 +31,8 @@ final class HubCopies: Sendable {
     /// An instance that waits to take over.
     struct Standby {
         var epoch = Epoch.none
+        /// It is promoted only if the active instance is to get the same ones.
+        var arguments: [UInt8] = []
         var isMade = false
         /// Set while a state is being applied, and opened afterwards.
         var taking: Latch?

@@ -21,7 +21,9 @@ extension Node {
         guard components[component.id] === component else { return }
         if let machine = membership.withLock({ $0 }) {
             machine.post(.hubStopped(component.id, isOver: false))
+            let end = Clock.elapsed().advanced(by: time)
             await component.drain(within: time)
+            await component.keep(by: end)
             machine.post(.hubStopped(component.id))
         }
         components.remove(component)

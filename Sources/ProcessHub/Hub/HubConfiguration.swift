@@ -76,14 +76,18 @@ public struct HubConfiguration: Sendable {
                 .invalidConfiguration, "synchronization.interval must be positive, not \(synchronization.interval)",
                 outcome: .notExecuted)
         }
-        if redundancy.active(of: "x", among: ["a", "b"]).count > 1,
-            let kind = processes.first(where: { $0 is any Replicated.Type })
-        {
+        let hasSeveralActive = redundancy.active(of: "x", among: ["a", "b"]).count > 1
+        if hasSeveralActive, let kind = processes.first(where: { $0 is any Replicated.Type }) {
             throw HubError(
                 .invalidConfiguration, "\(kind) is Replicated, so it cannot have several active instances",
                 outcome: .notExecuted)
         }
-        if authority != nil, redundancy.active(of: "x", among: ["a", "b"]).count > 1 {
+        if hasSeveralActive, store != nil, let kind = processes.first(where: { $0 is any Handover.Type }) {
+            throw HubError(
+                .invalidConfiguration, "\(kind) has one stored state, so it cannot have several active instances",
+                outcome: .notExecuted)
+        }
+        if hasSeveralActive, authority != nil {
             throw HubError(
                 .invalidConfiguration, "an authority allows one active instance, but the redundancy has several",
                 outcome: .notExecuted)

@@ -40,12 +40,19 @@ extension HubRuntime {
         waking.withLock { if case .failed(let fault, _)? = $0[child] { fault } else { nil } }
     }
 
-    /// Starts those of the children that are asleep, and waits for the result. Start failures are ignored.
+    /// Starts a child if it is asleep, and waits until it runs.
     ///
-    /// - Throws: ``HubError`` if the lookup in the store fails.
-    func wake(_ children: [ChildID]) async throws {
-        let asleep = try await sleeping(children.filter { !isKnown($0) })
-        if !asleep.isEmpty { _ = await start(asleep.map(\.child), areAsleep: true) }
+    /// - Returns: whether it was asleep.
+    @discardableResult
+    func wake(_ child: ChildID) async throws(HubError) -> Bool {
+        guard !isKnown(child), let sleeper = try await sleeping(child) else { return false }
+        do throws(HubError) {
+            try await start(sleeper.child, sleptUnder: sleeper.epoch)
+            return true
+        } catch {
+            if error.code == .unknownProcess { return false }  // It was stopped meanwhile.
+            throw error
+        }
     }
 
     /// The children with an idle time among these, awake or asleep.
@@ -93,10 +100,10 @@ extension HubRuntime {
         var (isStarted, fault) = (false, nil as HubError?)
         do throws(HubError) {
             // The stored specification takes precedence over the caller's.
-            let sleeper = try await sleeping(child)
-            if let made = sleeper?.child ?? origin {
-                fault = await start([made], areAsleep: sleeper != nil)
-                isStarted = fault == nil
+            isStarted = try await wake(child) || isKnown(child)
+            if !isStarted, let origin {
+                try await start(origin, sleptUnder: nil)
+                isStarted = true
             }
         } catch {
             fault = error
@@ -113,17 +120,10 @@ extension HubRuntime {
             }, at: until)
     }
 
-    /// - Returns: the error if a start failed.
-    private func start(_ children: [Child], areAsleep: Bool) async -> HubError? {
+    private func start(_ child: Child, sleptUnder epoch: Epoch?) async throws(HubError) {
         // `.keep` lets concurrent callers on any node share one start.
         var options = StartOptions(existing: .keep)
-        let record = OperationRecord(children.map(\.id))
-        if areAsleep { options.sleepers = Set(record.children) }
-        do throws(HubError) {
-            try await start(children, options, as: record).outcome().check()
-            return nil
-        } catch {
-            return error
-        }
+        options.sleepers[child.id] = epoch
+        try await start([child], options, as: OperationRecord([child.id])).outcome().check()
     }
 }

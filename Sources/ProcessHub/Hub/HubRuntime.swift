@@ -8,7 +8,7 @@ internal import Synchronization
 
 /// Runs one hub's state machine on one node: feeds it events and performs its effects.
 final class HubRuntime: NodeComponent {
-    private struct State {
+    struct State {
         /// Operations requested before the node was running.
         var early: [Early] = []
         var view: MemberView?
@@ -17,7 +17,7 @@ final class HubRuntime: NodeComponent {
     }
 
     /// An operation that waits for the node to run.
-    private struct Early {
+    struct Early {
         let record: OperationRecord
         let deadline: Instant
         let event: @Sendable (Duration) -> HubEvent
@@ -29,14 +29,14 @@ final class HubRuntime: NodeComponent {
     let instances: Instances
     let logger: Logger
     let hooks: HookDispatcher
-    private let declared: [Child]
-    private let driver: Driver<HubMachine>
-    private let handler: HubEffectHandler
+    let declared: [Child]
+    let driver: Driver<HubMachine>
+    let handler: HubEffectHandler
     private let distribution: HubDistribution
     private let recall: StoreRecall?
     /// Whether children are placed by hashing unless explicitly moved. Hashing would ignore a child's preferred nodes.
     let isHashed: Bool
-    private let state = Mutex(State())
+    let state = Mutex(State())
     /// Children that are being started on demand.
     let waking = Mutex<[ChildID: Waking]>([:])
 
@@ -107,7 +107,7 @@ extension HubRuntime {
 
     var mayJoin: Bool { recall?.mayJoin.isOpen ?? true }
     var isPrepared: Bool { recall?.isPrepared.isOpen ?? true }
-    private var hasBegun: Bool { state.withLock { $0.hasBegun } }
+    var hasBegun: Bool { state.withLock { $0.hasBegun } }
 
     func prepareToJoin() async {
         recall?.start()
@@ -186,6 +186,7 @@ extension HubRuntime {
         }
     }
 
+    var isOver: Bool { state.withLock { $0.isOver } }
     var isPartitioned: Bool { handler.isPartitioned.load(ordering: .relaxed) }
 
     func resetClusterSize() { driver.post(.clusterSizeReset) }
@@ -268,8 +269,8 @@ extension HubRuntime {
     private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
-        // Otherwise the remaining members have the states and will write them.
-        guard let storage, isLast else { return }
+        // The members that took the children have their states and will write them.
+        guard let storage, isLast || !handler.drainResult.withLock({ $0.left.isEmpty }) else { return }
         let left = await storage.finish(by: end)
         guard left > 0 else { return }
         logger.error(
@@ -285,6 +286,7 @@ extension HubRuntime {
         var receipt = handler.endEmptying(emptying)
         do throws(StoreRepair.Unfinished) {
             try await copies.repair?.evacuate(copies: 2, by: end)
+            try await copies.repair?.checkNotAlone(by: end)
         } catch {
             let why = "the stored states from this id on may lack a copy: \(error.why)"
             receipt.failed.append(DrainReceipt.Failed(hub: id, child: error.child, why: why))
@@ -312,315 +314,4 @@ extension HubRuntime {
     }
 
     func ended() async { await claimant?.ended() }
-}
-
-// MARK: - Operations
-
-extension HubRuntime {
-    /// Starts children. One that is asleep counts as started already.
-    func start(_ children: [Child], _ options: StartOptions) -> OperationRecord {
-        let record = OperationRecord(children.map(\.id))
-        guard let storage, storage.hasSleepers || !handler.ready.isOpen else {
-            return start(children, options, as: record)
-        }
-        return prepare(record, within: options.deadline) {
-            // A rollback stops what this operation started, so another one must wake the children that it keeps.
-            if options.onFailure == .rollBack, options.existing == .keep { try await self.wake(record.children) }
-            return try await self.sleepers(among: record.children)
-        } then: { sleepers, time in
-            var (children, options, taken) = (children, options, [Int: ChildFailure]())
-            options.deadline = time
-            for (place, id) in record.children.enumerated() {
-                guard let sleeper = sleepers[id] else { continue }
-                let isRevised = options.isDeclared && children[place].revision >= sleeper.revision
-                if options.existing != .keep || sleeper.kind != children[place].kind {
-                    let route = self.calls.table[ProcessID(hub: self.id, child: id)]?.route
-                    taken[place] = ChildFailure(id, .alreadyStarted(route))
-                } else if children[place].idle == nil || !isRevised {
-                    children[place] = sleeper
-                    options.sleepers.insert(id)
-                }
-            }
-            _ = self.start(children, options, refusing: taken, as: record)
-        }
-    }
-
-    /// Runs an operation's asynchronous first step once the hub is ready, then calls `next` with the remaining time.
-    private func prepare<Value: Sendable>(
-        _ record: OperationRecord, within time: Duration, _ step: @escaping @Sendable () async throws -> Value,
-        then next: @escaping @Sendable (Value, Duration) -> Void
-    ) -> OperationRecord {
-        let end = Clock.elapsed().advanced(by: time)
-        // The task ends by the deadline.
-        Task.detached {
-            let result = await self.calls.deadlines.within(time) {
-                try await self.whenReady()
-                return try await step()
-            }
-            switch result {
-            case .success(let value)?: next(value, Clock.elapsed().duration(to: end))
-            case .failure(let fault as HubError)?: record.fail(fault)
-            case .failure?, nil: record.fail(self.neverAsked())
-            }
-        }
-        return record
-    }
-
-    /// Submits an operation after waking its sleeping children, which the registry does not know.
-    private func ask(
-        _ record: OperationRecord, waking ids: [ChildID], _ time: Duration,
-        _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
-    ) -> OperationRecord {
-        if storage == nil || ids.allSatisfy(isKnown) { return ask(record, ids.isEmpty, time, event) }
-        return prepare(record, within: time) {
-            try await self.wake(ids)
-        } then: { _, time in
-            _ = self.ask(record, false, time, event)
-        }
-    }
-
-    /// Starts children without looking for sleeping ones.
-    func start(
-        _ children: [Child], _ options: StartOptions, refusing taken: [Int: ChildFailure] = [:],
-        as record: OperationRecord
-    ) -> OperationRecord {
-        var (accepted, refused) = sift(children, options, taken)
-        if options.onFailure == .rollBack, !refused.isEmpty {
-            refused = Self.rolledBack(record.children, because: refused)
-            accepted = []
-        }
-        record.refuse(refused)
-        return ask(record, accepted.isEmpty, options.deadline) { [accepted] number, time in
-            var options = options
-            options.deadline = time
-            return .startAsked(number, accepted, options)
-        }
-    }
-
-    /// Rejects invalid children before any node sees them.
-    private func sift(
-        _ children: [Child], _ options: StartOptions, _ taken: [Int: ChildFailure]
-    ) -> (accepted: [Child], refused: [Int: ChildFailure]) {
-        var refused = taken
-        var seen: Set<ChildID> = []
-        // Without a rollback, the machine rejects duplicate ids.
-        let isUnique = options.onFailure == .rollBack && children.count > 1
-        if isUnique { seen.reserveCapacity(children.count) }
-        // Use indices: copying a child retains each of its fields.
-        for place in children.indices {
-            do throws(HubError) {
-                try ChildRules.check(children[place])
-                if isHashed, !children[place].nodes.isEmpty || !(options.nodes[children[place].id] ?? []).isEmpty,
-                    !options.sleepers.contains(children[place].id)
-                {
-                    throw .unread(children[place].id)
-                }
-                guard !isUnique || seen.insert(children[place].id).inserted else {
-                    throw HubError(.duplicate, of: children[place].id)
-                }
-            } catch {
-                refused[place] = ChildFailure(children[place].id, error)
-            }
-        }
-        if refused.isEmpty { return (children, refused) }
-        return (children.indices.filter { refused[$0] == nil }.map { children[$0] }, refused)
-    }
-
-    private static func rolledBack(_ ids: [ChildID], because refused: [Int: ChildFailure]) -> [Int: ChildFailure] {
-        var all = refused
-        for (place, id) in ids.enumerated() where all[place] == nil {
-            all[place] = ChildFailure(id, HubError(.rolledBack, of: id))
-        }
-        return all
-    }
-
-    func stop(_ ids: [ChildID], _ options: StopOptions) -> OperationRecord {
-        var refused: [Int: ChildFailure] = [:]
-        var accepted: [ChildID] = []
-        var seen: Set<ChildID> = []
-        for (place, id) in ids.enumerated() {
-            do throws(HubError) {
-                try id.validate()
-                // A duplicate id is not an error; one stop covers both.
-                if seen.insert(id).inserted { accepted.append(id) }
-            } catch {
-                refused[place] = ChildFailure(id, error)
-            }
-        }
-        let record = OperationRecord(ids)
-        record.refuse(refused)
-        letGo(accepted, before: record)
-        var options = options
-        options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
-        if storage == nil || accepted.allSatisfy(isKnown) { return stop(accepted, options, as: record) }
-        return prepare(record, within: options.deadline) { [accepted] in
-            try await self.sleeping(accepted.filter { !self.isKnown($0) })
-        } then: { [accepted, options] sleepers, time in
-            var options = options
-            options.deadline = time
-            for sleeper in sleepers { options.sleepers[sleeper.child.id] = sleeper.epoch }
-            _ = self.stop(accepted, options, as: record)
-        }
-    }
-
-    private func stop(_ ids: [ChildID], _ options: StopOptions, as record: OperationRecord) -> OperationRecord {
-        ask(record, ids.isEmpty, options.deadline) { number, time in
-            var options = options
-            options.deadline = time
-            return .stopAsked(number, ids, options)
-        }
-    }
-
-    func restart(_ id: ChildID, deadline: Duration) throws(HubError) -> OperationRecord {
-        try id.validate()
-        let record = OperationRecord([id])
-        letGo([id], before: record)
-        return ask(record, waking: [id], deadline) { number, time in .restartAsked(number, id, deadline: time) }
-    }
-
-    /// Avoids a deadlock when a process awaits its own stop: the process counts as stopped once the stop reaches it.
-    private func letGo(_ children: [ChildID], before record: OperationRecord) {
-        for process in calls.occupied(among: children, of: id) {
-            process.awaitsOwnStop { [weak record, child = process.id.child, count = children.count] in
-                record?.stopArrived(at: child, on: self.calls.name, of: count)
-            }
-        }
-    }
-
-    /// - Throws: ``HubError`` if the change exceeds a limit. Nothing is changed in that case.
-    func change(
-        _ id: ChildID, metadata: [String: MetadataValue]?, tags: Set<String>?, deadline: Duration
-    ) throws(HubError) -> OperationRecord {
-        try id.validate()
-        if let metadata { try ChildRules.check(metadata: metadata, of: id) }
-        if let tags { try ChildRules.check(tags: tags, of: id) }
-        return ask(OperationRecord([id]), waking: [id], deadline) { number, time in
-            .changeAsked(number, id, metadata: metadata, tags: tags, deadline: time)
-        }
-    }
-
-    func move(_ id: ChildID, to node: NodeName, deadline: Duration) throws(HubError) -> OperationRecord {
-        try id.validate()
-        return ask(OperationRecord([id]), waking: [id], deadline) { number, time in
-            .moveAsked(number, id, to: node, deadline: time)
-        }
-    }
-
-    /// Submits an operation to the machine, or queues it until the node runs.
-    private func ask(
-        _ record: OperationRecord, _ isEmpty: Bool, _ time: Duration,
-        _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
-    ) -> OperationRecord {
-        if record.isOfNothing {
-            record.fail(HubError(.noChildren, "no children were specified", outcome: .notExecuted))
-            return record
-        }
-        if isEmpty {
-            record.finish(isRolledBack: false)
-            return record
-        }
-        let number = instances.nextOperation()
-        let deadline = Clock.elapsed().advanced(by: time)
-        handler.add(record, as: number)
-        arm(record, number, at: deadline)
-        let (isReady, isOver, isFull) = state.withLock { state in
-            let isFull = !state.hasBegun && state.early.count >= Limits.operations
-            if !state.hasBegun, !state.isOver, !isFull {
-                state.early.append(Early(record: record, deadline: deadline) { event(number, $0) })
-            }
-            return (state.hasBegun, state.isOver, isFull)
-        }
-        if isOver {
-            handler.remove(number)
-            record.fail(left())
-        } else if isFull {
-            handler.remove(number)
-            let full = "\(Limits.operations) operations are already waiting for node \(calls.name) to run"
-            record.fail(HubError(.overloaded, full, outcome: .notExecuted))
-        } else if isReady, record.isSent() {
-            driver.post(event(number, time))
-        }
-        return record
-    }
-
-    private func arm(_ record: OperationRecord, _ number: OperationID, at instant: Instant) {
-        record.arm(calls.deadlines, at: instant) { self.overdue(record, number, since: instant) }
-    }
-
-    /// Handles an operation's deadline. The machine enforces it too, so a submitted operation gets a grace period.
-    private func overdue(_ record: OperationRecord, _ number: OperationID, since deadline: Instant) {
-        if record.wasSent, deadline.duration(to: Clock.elapsed()) < Limits.operationGrace {
-            return arm(record, number, at: deadline.advanced(by: Limits.operationGrace))
-        }
-        handler.remove(number)
-        if record.wasSent {
-            record.abandon(HubError(.deadlineExceeded, "the deadline passed", outcome: .unknown))
-        } else {
-            state.withLock { state in state.early.removeAll { $0.record === record } }
-            record.fail(neverAsked())
-        }
-    }
-
-    /// The error for an operation that timed out before it was submitted.
-    private func neverAsked() -> HubError {
-        let why = isPrepared ? "has not been run" : "has not been run, or waits for the store of hub \(id)"
-        return hasBegun
-            ? HubError(.deadlineExceeded, "the deadline passed before the children were found", outcome: .notExecuted)
-            : HubError(.nodeNotRunning, "node \(calls.name) \(why)", outcome: .notExecuted)
-    }
-
-    private func left() -> HubError {
-        HubError(.nodeStopped, "hub \(id) does not run on node \(calls.name) any more", outcome: .notExecuted)
-    }
-}
-
-// MARK: - Children that the configuration declares
-
-extension HubRuntime {
-    /// Starts the declared children, retrying until each is desired or has failed permanently.
-    private func ensureDeclared() {
-        guard !declared.isEmpty else { return }
-        var options = StartOptions(existing: .keep)
-        options.isDeclared = true
-        // The task ends with the hub, which fails its operations and ends the retry loop.
-        Task.detached {
-            var missing = self.declared
-            while !missing.isEmpty, !self.isOver {
-                do throws(HubError) {
-                    let outcome = try await self.start(missing, options).outcome()
-                    missing = self.unsettled(of: missing, after: outcome)
-                } catch {
-                    if self.isOver { return }
-                    guard error.code == .notStored || error.code == .deadlineExceeded else {
-                        return self.logger.error(
-                            "the declared children could not be started", metadata: ["why": "\(error)"])
-                    }
-                }
-                if !missing.isEmpty { try? await Task.sleep(for: Limits.declaredRetry, clock: .continuous) }
-            }
-        }
-    }
-
-    /// Returns the children to retry, and logs permanent failures.
-    private func unsettled(of children: [Child], after outcome: OperationOutcome) -> [Child] {
-        zip(children, outcome.children).compactMap { child, decision in
-            guard let error = decision.1.error(of: child.id) else { return nil }
-            if Self.passing.contains(error.code) { return child }
-            if Self.settled.contains(error.code) { return nil }
-            logger.error(
-                "a declared child could not be started",
-                metadata: ["child": "\(Escaped(child.id.rawValue))", "why": "\(error)"])
-            return nil
-        }
-    }
-
-    /// Transient errors, which are retried.
-    private static let passing: Set<HubError.Code> = [
-        .deadlineExceeded, .noOwner, .partitioned, .overloaded, .nodeStopped,
-    ]
-
-    /// The child was stopped explicitly, or an older member without declarations reports it as running.
-    private static let settled: Set<HubError.Code> = [.unknownProcess, .alreadyStarted]
-
-    var isOver: Bool { state.withLock { $0.isOver } }
 }

@@ -32,7 +32,12 @@ extension Hub {
 
     /// Wakes a sleeping child and waits until it runs. Its kind is unknown until then.
     package func wake(_ id: ChildID) async throws {
-        if runtime.storage != nil { try await runtime.wake([id]) }
+        if runtime.storage != nil { try await runtime.wake(id) }
+    }
+
+    package func isAsleep(_ id: ChildID) async throws -> Bool {
+        if runtime.storage == nil { return false }
+        return try await !runtime.sleeping([id]).isEmpty
     }
 
     /// Calls a method, wherever the child runs.

@@ -92,11 +92,14 @@ extension Instances {
     }
 
     /// Finds the initial state for an instance whose predecessor was lost, failed or went to sleep.
-    func beginning(of start: PendingStart, _ kind: KindPlan) async -> Beginning? {
+    ///
+    /// - Parameter arguments: the child's arguments after the hooks.
+    func beginning(of start: PendingStart, _ kind: KindPlan, arguments: [UInt8]) async -> Beginning? {
         guard let copies = start.owner.copies, start.order.cause != .start || start.order.child.idle != nil,
             !start.order.isHidden
         else { return nil }
-        let order = start.order
+        var order = start.order
+        order.child.arguments = arguments
         guard let kept = order.state else { return await copies.beginning(of: order, kind) }
         guard order.role == .active else { return nil }
         return await copies.beginning(

@@ -10,7 +10,7 @@ extension Instances {
     func suspend(_ instances: [InstanceID], for owner: InstanceOwner) {
         for id in instances {
             guard let instance = instance(id, of: owner) else { continue }
-            for waiter in instance.gate.withLock({ $0.suspend() }) { calls.refuse(waiter, .partitioned, at: instance) }
+            for waiter in instance.gate.withLock({ $0.suspend() }) { calls.refuse(waiter, .partitioned) }
             instance.copies?.notHeld(CopyFlow.partitioned)
             instance.pauseBody()
         }

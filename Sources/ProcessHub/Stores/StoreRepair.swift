@@ -24,7 +24,7 @@ final class StoreRepair: Sendable {
     private struct State {
         var members: [Member] = []
         /// When members disappeared without handing over their states.
-        var lost: [NodeName: Instant] = [:]
+        var lost: [NodeName: (at: Instant, hadOnlyCopies: Bool)] = [:]
         var requests: [UInt64: Request] = [:]
         /// Random, so that a reply to an earlier hub of this node matches nothing.
         var lastRequest = UInt64.random(in: 0..<(1 << 62))
@@ -60,10 +60,12 @@ final class StoreRepair: Sendable {
     /// Whether a pass has been completed since the members last changed.
     var isSettled: Bool { state.withLock { $0.isSettled } }
 
-    /// How many members disappeared without draining and may still come back.
-    var recentlyLost: Int {
+    /// How many members disappeared without draining and may still come back, and whether one of them may have been
+    /// the only node with some states.
+    var recentlyLost: (count: Int, hadOnlyCopies: Bool) {
         let now = Clock.elapsed()
-        return state.withLock { $0.lost.values.count { $0.duration(to: now) < delay } }
+        let lost = state.withLock { $0.lost.values.filter { $0.at.duration(to: now) < delay } }
+        return (lost.count, lost.contains(where: \.hadOnlyCopies))
     }
 
     func see(_ view: MemberView) {
@@ -71,10 +73,12 @@ final class StoreRepair: Sendable {
         let (now, present) = (Clock.elapsed(), Set(members.map(\.name)))
         let (outdated, lost) = state.withLock { state -> (Task<Void, Never>?, [Request]) in
             let before = state.staying.map(\.incarnation)
-            for member in state.staying where view.departure(of: member.name, member.incarnation) != .left {
-                state.lost[member.name] = now
+            let disks = state.staying.filter { $0.traits.weight > 0 }
+            for member in disks where view.departure(of: member.name, member.incarnation) != .left {
+                // One of two nodes was alone until the other joined.
+                state.lost[member.name] = (now, disks.count <= 2 && !state.isSettled)
             }
-            state.lost = state.lost.filter { !present.contains($0.key) && $0.value.duration(to: now) < delay }
+            state.lost = state.lost.filter { !present.contains($0.key) && $0.value.at.duration(to: now) < delay }
             state.members = members
             guard state.staying.map(\.incarnation) != before, !state.isOver else { return (nil, []) }
             state.isSettled = false
@@ -114,6 +118,14 @@ final class StoreRepair: Sendable {
         state.withLock { $0.evacuations += 1 }
         defer { state.withLock { $0.evacuations -= 1 } }
         try await pass(copies: copies, without: [node], by: end)
+    }
+
+    /// - Throws: if this node has states and no member can take them.
+    func checkNotAlone(by end: Instant) async throws(Unfinished) {
+        guard storage.hasSleepers, !homes(without: [node]).hasPeers else { return }
+        if let first = try await page(after: nil, by: end).first {
+            throw Unfinished(child: first.child, why: "no other member stores states")
+        }
     }
 }
 

@@ -124,6 +124,12 @@ final class CopyFlow: Sendable {
         }
     }
 
+    /// Whether they also have the changes that no snapshot has captured yet.
+    var holdsAllChanges: Bool {
+        guard hasState else { return true }
+        return state.withLock { $0.source?.isHeld(changed.load(ordering: .acquiring)) ?? false }
+    }
+
     /// For synchronous copying, the number of turns that may have been acknowledged to callers.
     var confirmedTurns: UInt64? { isSynchronous ? state.withLock { $0.source?.confirmed } : nil }
 

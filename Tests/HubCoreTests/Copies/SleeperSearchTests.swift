@@ -18,4 +18,11 @@ struct SleeperSearchTests {
             #expect(search.mayMissSleeper(isOwnDiskSilent: own == 1, lost: lost, isReplicated: isReplicated) == mayMiss)
         }
     }
+
+    @Test("after two nodes are lost, only a node that held a running child's copy may take it over")
+    func running() {
+        let search = CopySearch(asking: [], since: .zero)
+        #expect(search.mayMissState(lost: 2, isHolder: false))
+        #expect(!search.mayMissState(lost: 2, isHolder: true) && !search.mayMissState(lost: 1, isHolder: false))
+    }
 }

@@ -50,6 +50,23 @@ struct RecordingTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a new start on the first node to restart does not end the wait of the second")
+    func second() {
+        let (cluster, runs, _) = cluster()
+        for name in Self.names { cluster.kill(name) }
+        cluster.boot("a")
+        cluster.view(of: ["a"])
+        let start = cluster.start([Child(id: "new", kind: "ok")], on: "a")
+        #expect(cluster.run(.seconds(5)) { cluster.finished[start] == false })
+        cluster.boot("b")
+        cluster.view(of: ["a", "b"])
+        cluster.run(.seconds(10))
+        #expect(cluster.live.flatMap(\.running) == ["new"])
+        cluster.boot("c")
+        cluster.view(of: Self.names)
+        #expect(cluster.run(.seconds(5)) { cluster.runsOnceEverywhere(runs) })
+    }
+
     @Test("a restarted node does not wait for missing nodes if a member stayed up")
     func alive() {
         let (cluster, runs, _) = cluster()

@@ -42,6 +42,21 @@ struct SleepingTests {
         #expect(cluster.live.allSatisfy { $0.rows["c-\(seed)"] != .gone })
     }
 
+    @Test("a wake that read the store before a stop does not undo that stop")
+    func lateWake() {
+        let cluster = HubCluster()
+        for name in Self.names { cluster.boot(name) }
+        cluster.view(of: Self.names)
+        let slept = Epoch(Stamp(time: 5, incarnation: Incarnation(rawValue: 1)))
+        var (stopping, waking) = (StopOptions(), StartOptions(existing: .keep))
+        (stopping.sleepers, waking.sleepers) = (["c": slept], ["c": slept])
+        let stop = cluster.stop(["c"], on: "a", stopping)
+        #expect(cluster.run(.seconds(5)) { cluster.answers[stop]?["c"]?.isFailure == false })
+        let wake = cluster.start([Child(id: "c", kind: "ok")], on: "b", waking)
+        cluster.run(.seconds(5))
+        #expect(cluster.answers[wake]?["c"] == .failed(.unknown) && cluster.live.flatMap(\.running).isEmpty)
+    }
+
     @Test("with a store, it ends in a way that saves its state", arguments: 1...5)
     func withStore(seed: Int) throws {
         let (_, successor) = try healed(hasStore: true, seed: seed)

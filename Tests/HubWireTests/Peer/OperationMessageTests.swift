@@ -43,6 +43,12 @@ struct OperationMessageTests {
         return request(.stop(items))
     }
 
+    static var wake: OperationMessage {
+        var item = StartItem(place: 0, child: Child(id: "x", kind: "k"))
+        (item.child.idle, item.sleptUnder) = (.seconds(1), Epoch(stamp))
+        return request(.start([item], .keep))
+    }
+
     static var placedStart: OperationMessage {
         let items = (["a", "b", "c"] as [ChildID]).enumerated().map { place, id in
             StartItem(place: UInt8(place), child: Child(id: id, kind: "k"), placedOn: Array(["n", "*"].prefix(place)))
@@ -82,7 +88,7 @@ struct OperationMessageTests {
         .operation(request(.change(ChangeItem(child: "x", known: stamp, metadata: nil, tags: ["t"])))),
         .operation(request(.change(ChangeItem(child: "x", known: stamp, metadata: [:], tags: nil)))),
         .operation(request(.change(ChangeItem(restarting: "x")))),
-        .operation(declaration), .operation(awaitedStop), .operation(sleepersStop),
+        .operation(declaration), .operation(awaitedStop), .operation(sleepersStop), .operation(wake),
         .operation(
             .answered(
                 key, chunk: 7,

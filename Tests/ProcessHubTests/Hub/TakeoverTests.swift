@@ -2,6 +2,7 @@
 
 import Distributed
 import HubTransport
+import Synchronization
 import TestSupport
 import Testing
 
@@ -41,6 +42,18 @@ distributed actor SlowToEnd: Replicated {
     func terminate(_ reason: TerminationReason) async { try? await Task.sleep(for: .milliseconds(300)) }
 }
 
+distributed actor Till: Replicated {
+    private let currency: String
+    init(_ currency: String, actorSystem: HubActorSystem) {
+        self.actorSystem = actorSystem
+        self.currency = currency
+    }
+
+    distributed func ownCurrency() -> String { currency }
+    func prepareHandoverState() -> Int { 0 }
+    func alterHandoverState(_ received: Int) {}
+}
+
 @Suite("Copies that take over", .live)
 struct TakeoverTests {
     @Test("a replica takes over with the last acknowledged state, even while it is applying an older one")
@@ -58,6 +71,39 @@ struct TakeoverTests {
             }
             await cluster.hubs[1].crash()
             for id in ids { #expect(try await hub.process(id, as: Ponderer.self).add() == 21, "\(id)") }
+        }
+    }
+
+    @Test("a cordoned node keeps its replicas if no other node can hold them")
+    func cordoned() async throws {
+        try await Cluster.run(2) {
+            ($0.processes, $0.redundancy) = ([SlowToEnd.self], .replicated(2))
+        } body: { cluster in
+            let counter = try await cluster.hubs[0].start(SlowToEnd.self, id: "c")
+            try await cluster.hubs[0].move("c", to: "b")
+            cluster.nodes[0].cordon()
+            try await eventually { cluster.hubs[1].members.contains { $0.service == .damped } }
+            for number in 1...50 { #expect(try await counter.add() == number) }
+            await cluster.hubs[1].crash()
+            cluster.nodes[0].uncordon()
+            try await eventually { cluster.hubs[0].lookup("c")?.host?.node == "a" }
+            #expect(try await counter.add() == 51)
+        }
+    }
+
+    @Test("the instance that takes over has the arguments from the alter hook")
+    func altered() async throws {
+        try await Cluster.run(2) {
+            ($0.processes, $0.redundancy) = ([Till.self], .replicated(2))
+            $0.hooks = [.alter(id: "euro") { child, _ in try child.changeArguments(of: Till.self) { $0 = "EUR" } }]
+        } body: { cluster in
+            let hub = cluster.hubs[0]
+            let till = try await hub.start(Till.self, id: "t", "USD")
+            try await hub.move("t", to: "b")
+            try await eventually { hub.runtime.copies.state.withLock { $0.standbys["t"]?.isMade == true } }
+            await cluster.hubs[1].crash()
+            try await eventually { hub.lookup("t")?.host?.node == "a" }
+            #expect(try await till.ownCurrency() == "EUR")
         }
     }
 

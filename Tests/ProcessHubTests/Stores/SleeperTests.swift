@@ -130,6 +130,24 @@ struct SleeperTests {
         }
     }
 
+    @Test("a process does not start empty when the node that ran alone is lost soon after another joined")
+    func onlyCopy() async throws {
+        let first = try await hub("a", Disk(isShared: false))
+        try await running(first.node) {
+            try await putToSleep(["m"], in: first)
+            #expect(try await !first.node.drain().isComplete)
+            first.node.uncordon()
+            let second = try await hub("b", Disk(isShared: false), beside: first)
+            try await running(second.node) {
+                try await eventually { second.members.count == 2 && second.runtime.storage?.hasSleepers == true }
+                await first.crash()
+                try await eventually { second.members.count == 1 }
+                let meter = try second.process("m", as: Meter.self, orStart: .init(), idle: .seconds(600))
+                #expect(await failure { try await meter.add(1) }?.code == .notStored)
+            }
+        }
+    }
+
     @Test("a process does not start empty while the only disk with its state fails, and a drain reports that disk")
     func failingDisk() async throws {
         let disk = Disk(isShared: false)

@@ -3,6 +3,7 @@
 import Distributed
 import HubCore
 import HubStores
+import HubWire
 import Synchronization
 import TestSupport
 import Testing
@@ -28,7 +29,7 @@ distributed actor Unversioned: Handover {
     func alterHandoverState(_ received: Int) {}
 }
 
-@Suite("Stores across releases", .live)
+@Suite("Stores and configuration changes", .live)
 struct StoreUpgradeTests {
     private func hub(
         _ name: NodeName, _ store: (any HubStore)?, _ kind: any HubProcess.Type = Meter.self, beside other: Hub? = nil
@@ -77,6 +78,33 @@ struct StoreUpgradeTests {
         try await running(hub.node) {
             let meter = try hub.process("m", as: FineMeter.self)
             #expect(try await meter.value == 700)
+        }
+    }
+
+    @Test("a hub that is stopped waits for its store")
+    func stopped() async throws {
+        let store = Disk(isShared: true)
+        let hub = try await hub("a", store)
+        try await running(hub.node) {
+            let meter = try await hub.start(Meter.self, id: "m")
+            store.set(isAway: true)
+            _ = try await meter.add(7)
+            let stopping = Task { await hub.stop() }
+            try await eventually { hub.runtime.instances.hasEnded("h") && hub.lookup("m")?.host == nil }
+            store.set(isAway: false)
+            await stopping.value
+            let saved = try #require(try store.read([.init(hub: "h", part: .state, child: "m")]).first)
+            #expect(try StoredForm.copy(from: saved.value).0.state.bytes == [7])
+        }
+    }
+
+    @Test("a store cannot be combined with several active instances of a kind with state")
+    func severalActive() {
+        #expect(throws: HubError.self) {
+            try Hub("h", on: testNode("a")) {
+                ($0.processes, $0.store) = ([Meter.self], MemoryStore())
+                $0.redundancy = .replicated(2, model: .activeActive)
+            }
         }
     }
 

@@ -29,6 +29,22 @@ distributed actor Napper: Handover {
     }
 }
 
+/// A counter that can refuse to give its state.
+distributed actor Hoarder: Handover {
+    struct Refusal: Error {}
+    private var count = 0
+    private var refuses = false
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    func prepareHandoverState() throws -> Int { if refuses { throw Refusal() } else { count } }
+    func alterHandoverState(_ received: Int) { count = received }
+
+    distributed func add(_ n: Int, refuses: Bool) -> Int {
+        (count, self.refuses) = (count + n, refuses)
+        return count
+    }
+}
+
 @Suite("Falling asleep and waking", .live)
 struct WakingTests {
     private func run(
@@ -98,6 +114,40 @@ struct WakingTests {
             #expect(result.errors.map(\.child) == ["never"])
             #expect(Napper.made.withLock { $0.count { $0 == id } } == 1)
             #expect(try await cluster.hubs[0].start(Meter.self, id: id).add(1) == 1)
+        }
+    }
+
+    @Test("a sleeping process can be stopped although the store has an earlier stop of its id")
+    func stopAgain() async throws {
+        let store = MemoryStore()
+        try await run(1, store) { cluster in
+            for isLast in [false, true] {
+                _ = try await cluster.hubs[0].start([napper("again")]).result.get()
+                try await putToSleep("again", in: cluster)
+                if !isLast { try await cluster.hubs[0].stop("again") }
+            }
+        }
+        try await run(1, store) { cluster in
+            #expect(try await cluster.hubs[0].isAsleep("again"))
+            try await cluster.hubs[0].stop("again")
+            #expect(try await !cluster.hubs[0].isAsleep("again"))
+        }
+    }
+
+    @Test("a process stays awake while its state cannot be captured")
+    func unsaved() async throws {
+        try await run(1, MemoryStore(), { $0.processes = [Hoarder.self] }) { cluster in
+            let hub = cluster.hubs[0]
+            let hoarder = try hub.process("h", as: Hoarder.self, orStart: .init(), idle: .seconds(1))
+            _ = try await hoarder.add(0, refuses: false)
+            try await eventually { try await hub.runtime.storage?.load(["h"]).isEmpty == false }
+            _ = try await hoarder.add(7, refuses: true)
+            let calledAt = Clock.elapsed()
+            try await eventually {
+                let next = hub.runtime.copies.state.withLock { $0.sleepers["h"]?.next }
+                return next.map { calledAt.duration(to: $0) > .seconds(2) } ?? true
+            }
+            #expect(try await hoarder.add(1, refuses: false) == 8)
         }
     }
 
