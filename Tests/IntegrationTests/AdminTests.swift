@@ -203,6 +203,19 @@ struct AdminTests {
         }
     }
 
+    @Test("phub nodes shows a node that serves the API but keeps no status file")
+    func nodesWithoutStatus() async throws {
+        let directory = StatusDirectory(FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path)
+        defer { try? FileManager.default.removeItem(atPath: directory.path) }
+        let node = Node(name: "without-file", cluster: "admin")
+        try node.serveAdmin(AdminConfiguration(directory: directory))
+        try await node.run {
+            try await until("the API listens") { !AdminAddress.all(in: directory).isEmpty }
+            let shown = try await Program.run(["nodes", "--status", directory.path])
+            #expect(shown.status == 0 && shown.output.contains("without-file"))
+        }
+    }
+
     @Test("a command about one node does not change another one that --url leads to")
     func otherNode() async throws {
         try await asking { client in

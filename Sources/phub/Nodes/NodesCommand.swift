@@ -15,7 +15,8 @@ struct NodesCommand: AsyncParsableCommand {
             Reads the status file that each node writes, without querying any node. Exits with 0 if the nodes of each \
             cluster shown see the same members, and with 1 if they differ.
 
-            With --url or --via it queries that one node instead, and shows the members that it sees.
+            With --url or --via it queries that one node instead, and shows the members that it sees. So it does if \
+            no node keeps a status file but one serves the HTTP API.
             """)
 
     @Flag(help: "Keeps running and shows changes.") var watch = false
@@ -47,6 +48,8 @@ struct NodesCommand: AsyncParsableCommand {
         guard admin.url == nil, admin.via == nil else { return (try await ask(style), true) }
         let surveys = Survey.all(Survey.Voice.all(in: place.directory))
             .filter { admin.cluster == nil || $0.cluster == admin.cluster }
+        // A node that a program creates itself keeps no status file by default, but may serve the API.
+        if surveys.isEmpty, !json, (try? admin.client()) != nil { return (try await ask(style), true) }
         return (try lines(surveys, style), surveys.allSatisfy(\.isAgreed))
     }
 
