@@ -54,6 +54,8 @@ extension Instances {
         let isAsked = order.cause == .stopped || order.cause == .superseded(nil)
         let insiders = isAsked ? instance.takeInsiders() : []
         var end = End(order)
+        // No redirect yet: a node that knew the next epoch would reject this instance's last state.
+        if end.savesState, instance.copies?.hasState == true { end.closing = .ended }
         let isAwaited =
             !order.chain.isEmpty && instance.gate.withLock { gate in order.chain.contains { gate.runs($0) } }
         if !insiders.isEmpty || isAwaited { end.manner = .gentle }
@@ -151,8 +153,8 @@ extension Instances {
         forget(instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
         let isStopped = end.closing == .stopped
-        instance.owner.copies?.ended(
-            instance, exit, isStopped: isStopped, isSuperseded: !isStopped && end.closing != .ended && !end.leavesState)
+        let isSuperseded = !isStopped && (end.closing != .ended || end.savesState) && !end.leavesState
+        instance.owner.copies?.ended(instance, exit, isStopped: isStopped, isSuperseded: isSuperseded)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
         if instance.hasEnded(exit), isReported { reportEnd(of: instance, exit) }
     }

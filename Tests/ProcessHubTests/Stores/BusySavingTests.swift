@@ -82,6 +82,28 @@ struct BusySavingTests {
         }
     }
 
+    @Test("the last state of a cold move is accepted by a node whose call is waiting for the new instance")
+    func coldMove() async throws {
+        try await Cluster.run(2) {
+            ($0.processes, $0.store, $0.migration) = ([Clerk.self], Disk(isShared: false), .coldSwap)
+        } body: { cluster in
+            let (hub, id) = (cluster.hubs[0], ProcessID(hub: "h", child: "c"))
+            let clerk = try await hub.start(Clerk.self, id: "c")
+            try await hub.move("c", to: "b")
+            let instance = try #require(cluster.nodes[1].calls.table.instance(id))
+            Barrier.named("queued").open()
+            let running = Task { try await clerk.work(until: "cold") }
+            await Barrier.named("cold began").wait()
+            let queued = Task { try await clerk.work(until: "queued") }
+            try await eventually { instance.gate.withLock { $0.waitingCount } == 1 }
+            let move = Task { try await hub.move("c", to: "a") }
+            try await eventually { hub.node.calls.waiting.processes.contains(id) }
+            Barrier.named("cold").open()
+            #expect(try await [running.value, queued.value] == [1, 2])
+            try await move.value
+        }
+    }
+
     @Test("a concurrent kind is saved while one of its calls is suspended")
     func concurrent() async throws {
         let store = MemoryStore()
