@@ -37,7 +37,7 @@ extension HubContext {
     /// The nodes that may run a child: the recorded ones, or else the strategy's cached answer.
     mutating func nodes(of slot: Slot) -> [NodeName] {
         if !candidates.isAsked || registry.isPlaced(slot) { return registry.placedOn(slot) }
-        return namedOwners.name(of: registry.reference(to: slot), in: candidates.changes).map { [$0] } ?? []
+        return namedOwners.name(of: registry.reference(to: slot), in: candidates.changes).map(candidates.nodes) ?? []
     }
 
     /// Whether the child's recorded nodes are lost, so the strategy must place it again.

@@ -16,6 +16,8 @@ package struct Candidates: Sendable {
     private var lives: [NodeName: Incarnation] = [:]
     /// Members that keep their children, whether or not they accept new ones.
     private var staying: Set<NodeName> = []
+    /// Members that this node keeps out of placement because it saw them flap. Other nodes may not.
+    private var flapping: [PlacementView.Candidate] = []
     /// The load that each member reported. It changes too often to be part of a view.
     private var loads: [NodeName: Double] = [:]
     /// Caches the last queried kind that all members can run, because queries come in runs of one kind.
@@ -90,6 +92,7 @@ package struct Candidates: Sendable {
         let living = Set(lives.values)
         narrowed = narrowed.mapValues { Narrowed(lacking: $0.lacking.intersection(living)) }
             .filter { !$0.value.lacking.isEmpty }
+        flapping = view.members.filter { $0.service == .damped && !$0.isClosed }.map(PlacementView.Candidate.init)
         let candidates = members.map(PlacementView.Candidate.init)
         base = Choice(PlacementView(version: view.version, node: view.node, members: candidates))
     }
@@ -197,6 +200,19 @@ extension Candidates {
         var view = base.view
         for place in view.members.indices { view.members[place].load = loads[view.members[place].name] }
         return view
+    }
+
+    /// The view for `owners`, which must be the same on every node. Otherwise each could name another node as the
+    /// owner, and none would start the child.
+    package var commonView: PlacementView {
+        var view = view
+        if !flapping.isEmpty { view.members = (view.members + flapping).sorted { $0.name < $1.name } }
+        return view
+    }
+
+    /// The nodes for a child whose owner was named in ``commonView``. Hashing stands in for an owner that flaps.
+    package func nodes(owner: NodeName) -> [NodeName] {
+        flapping.contains { $0.name == owner } ? [.anywhere] : [owner]
     }
 
     package func load(of node: NodeName) -> Double? { loads[node] }

@@ -59,7 +59,8 @@ extension Placer {
         areOwnersAsked = true
         hub.step.place(
             PlacementQuestion(
-                reason: .owners(known, change: hub.candidates.changes), children: children, view: hub.candidates.view))
+                reason: .owners(known, change: hub.candidates.changes), children: children,
+                view: hub.candidates.commonView))
         return true
     }
 

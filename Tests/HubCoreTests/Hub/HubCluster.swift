@@ -135,9 +135,10 @@ final class HubCluster {
     /// - Parameters:
     ///   - cordoned: those that are to be emptied and stay.
     ///   - idle: those that take no children.
+    ///   - flapping: those that these nodes keep out of placement.
     func view(
         of names: [NodeName], for seers: [NodeName]? = nil, draining: [NodeName] = [], cordoned: [NodeName] = [],
-        idle: [NodeName] = []
+        idle: [NodeName] = [], flapping: [NodeName] = []
     ) {
         versions += 1
         let members = names.sorted().map {
@@ -146,6 +147,7 @@ final class HubCluster {
                 traits: NodeTraits(weight: idle.contains($0) ? 0 : 1), hubs: ["hub"],
                 service: (draining + cordoned).contains($0) ? .draining : .inService)
             member.isClosed = cordoned.contains($0)
+            if flapping.contains($0) { member.service = .damped }
             return member
         }
         for seer in seers ?? names where self[seer].isUp {

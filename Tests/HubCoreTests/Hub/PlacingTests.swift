@@ -21,6 +21,13 @@ private final class AtRandom: DistributionStrategy {
     }
 }
 
+/// Nearly every owner changes with the number of members.
+private struct ByRemainder: DistributionStrategy {
+    func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]] {
+        children.map { [view.members[$0.rawValue.utf8.reduce(0) { $0 + Int($1) } % view.members.count].name] }
+    }
+}
+
 extension HubCluster {
     /// Runs until the condition holds, which is looked at now and then: with many children that takes longer than all else.
     fileprivate func settles(in limit: Duration, _ isDone: () -> Bool) -> Bool {
@@ -37,6 +44,22 @@ extension HubCluster {
 @Suite("HubMachine, placing by a strategy", .serialized, .computing)
 struct PlacingTests {
     static let names: [NodeName] = ["a", "b", "c", "d", "e"]
+
+    @Test("the children of a lost node run again although the others disagree about a flapping member")
+    func flapping() {
+        let cluster = HubCluster()
+        cluster.settings.distribution = ByRemainder()
+        for name in Self.names { cluster.boot(name) }
+        cluster.view(of: Self.names)
+        let ids = (0..<100).map { ChildID("c-\($0)") }
+        cluster.start(ids.map { Child(id: $0, kind: "ok") }, on: "a")
+        #expect(cluster.settles(in: .seconds(5)) { cluster.runsOnceEverywhere(ids) })
+        cluster.kill("e")
+        cluster.view(of: ["a", "b", "c", "d"], for: ["a", "c"], flapping: ["b"])
+        cluster.view(of: ["a", "b", "c", "d"], for: ["b", "d"])
+        cluster.run(.seconds(10))
+        #expect(cluster.live.flatMap(\.running).sorted() == ids.sorted())
+    }
 
     private func cluster(
         _ count: Int, _ strategy: any DistributionStrategy, seed: UInt64 = 1, handovers: Set<ProcessKind> = []
