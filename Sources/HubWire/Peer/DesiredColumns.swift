@@ -136,10 +136,8 @@ struct RevisionColumn {
 
     /// `nil` if the field does not come next.
     init?(from reader: inout ByteReader) throws(WireFault) {
-        var ahead = reader
-        guard !ahead.isAtEnd, try ahead.varint() == Self.tag else { return nil }
-        self.reader = try ahead.prefixedReader()
-        reader = ahead
+        guard let field = try reader.extensionField(Self.tag) else { return nil }
+        self.reader = field
     }
 
     mutating func next() throws(WireFault) -> Int { Int(clamping: try reader.varint()) }
@@ -152,10 +150,8 @@ struct IdleColumn {
 
     /// `nil` if the field does not come next.
     init?(from reader: inout ByteReader) throws(WireFault) {
-        var ahead = reader
-        guard !ahead.isAtEnd, try ahead.varint() == Self.tag else { return nil }
-        self.reader = try ahead.prefixedReader()
-        reader = ahead
+        guard let field = try reader.extensionField(Self.tag) else { return nil }
+        self.reader = field
     }
 
     /// `nil` for a child that runs until it is stopped.

@@ -77,11 +77,8 @@ extension OperationRequest {
     }
 
     fileprivate mutating func decodeChain(from fields: inout ByteReader) throws(WireFault) {
-        var ahead = fields
-        guard !ahead.isAtEnd, try ahead.varint() == Self.chainField else { return }
-        var field = try ahead.prefixedReader()
+        guard var field = try fields.extensionField(Self.chainField) else { return }
         for _ in 0..<(try field.count(limit: Limits.chainTurns, bytesEach: 9)) { chain.append(try field.turn()) }
-        fields = ahead
     }
 }
 
@@ -97,10 +94,7 @@ extension OperationRequest {
     }
 
     fileprivate mutating func decodePlacements(from fields: inout ByteReader) throws(WireFault) {
-        var ahead = fields
-        guard !ahead.isAtEnd, try ahead.varint() == Self.placementField else { return }
-        var field = try ahead.prefixedReader()
-        fields = ahead
+        guard var field = try fields.extensionField(Self.placementField) else { return }
         guard case .start(var items, let existing) = work else { return }
         for place in items.indices { items[place].placedOn = try field.placement() }
         work = .start(items, existing)
@@ -142,10 +136,7 @@ extension OperationRequest {
     }
 
     fileprivate mutating func decodeSleepers(from fields: inout ByteReader) throws(WireFault) {
-        var ahead = fields
-        guard !ahead.isAtEnd, try ahead.varint() == Self.sleepersField else { return }
-        var field = try ahead.prefixedReader()
-        fields = ahead
+        guard var field = try fields.extensionField(Self.sleepersField) else { return }
         switch work {
         case .stop(var items):
             for place in items.indices { items[place].isAsleep = try field.u8() != 0 }
