@@ -228,22 +228,11 @@ extension HubCopies {
         for (host, children) in moved { sendAll(children, to: host) { .holds($0) } }
     }
 
-    /// An instance of the hub is in service.
+    /// Instances of the hub are in service.
     func began(_ activations: [InstanceID]) {
         if isSingle, !hasFlows.load(ordering: .relaxed) { return }
         for activation in activations {
-            guard let instance = calls.table.instance(ProcessID(hub: hub, child: activation.child)),
-                let flow = instance.copies
-            else { continue }
-            let placements = state.withLock { state in
-                state.flows[activation.child] = flow
-                return state.placements
-            }
-            endStandby(of: activation.child, .superseded(nil))
-            let version = instance.gate.withLock { $0.version }
-            flow.begin(version: version, on: holders(of: flow))
-            if placements != state.withLock({ $0.placements }) { _ = chooseHolders(of: flow) }
-            if let idle = flow.child.idle { watch(activation.child, idle, turns: version) }
+            if let instance = calls.table.instance(ProcessID(hub: hub, child: activation.child)) { began(instance) }
         }
     }
 
@@ -286,6 +275,19 @@ extension HubCopies: CopyKeeper {
         if isSingle, order.child.idle == nil, storage == nil || plan == nil { return nil }
         hasFlows.store(true, ordering: .relaxed)
         return CopyFlow(order.child, of: kind, by: plan) { [weak self] flow, step in self?.perform(step, of: flow) }
+    }
+
+    func began(_ instance: Instance) {
+        guard let flow = instance.copies, !flow.hasBegun else { return }
+        let placements = state.withLock { state in
+            if !flow.isOver { state.flows[instance.child] = flow }
+            return state.placements
+        }
+        endStandby(of: instance.child, .superseded(nil))
+        let version = instance.gate.withLock { $0.version }
+        guard flow.begin(version: version, on: holders(of: flow)) else { return }
+        if placements != state.withLock({ $0.placements }) { _ = chooseHolders(of: flow) }
+        if let idle = flow.child.idle { watch(instance.child, idle, turns: version) }
     }
 
     func ended(_ instance: Instance, _ exit: ExitReason, isStopped: Bool, isSuperseded: Bool) {

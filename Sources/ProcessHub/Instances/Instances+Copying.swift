@@ -52,6 +52,8 @@ extension Instances {
         guard end.closing == .ended || end.savesState, let copies = instance.copies, copies.hasState else {
             return false
         }
+        // It was never in service, and may not even have received its state.
+        if !copies.hasBegun { return false }
         // The stop is not recorded yet, so waiting replies still need their save.
         if instance.info.isStopAsked, !copies.isSynchronous { return false }
         if end.sleeps { return true }

@@ -134,6 +134,10 @@ extension Instances {
         guard instance.beginEnding() else { return }
         instance.info.end()
         state.withLock { $0.ending[instance.id, default: []].append(instance) }
+        // An instance takes calls before its start is reported, so it may already have a state to copy.
+        if instance.copies?.hasBegun == false, calls.table.instance(instance.id) === instance {
+            instance.owner.copies?.began(instance)
+        }
         calls.close(instance, end.closing, cancellingTurns: end.manner == .firm)
         instance.cancelBody()
         if instance.kind.hasNoEnd, !end.leavesState, !isCopied(instance, end), instance.isQuiet {

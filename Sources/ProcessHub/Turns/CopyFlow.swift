@@ -22,6 +22,8 @@ protocol CopyKeeper: AnyObject, Sendable {
     ) async -> Beginning
     /// Whether every acknowledged update of the kind is in a store that all nodes share.
     func storesEveryReply(of kind: KindPlan) -> Bool
+    /// An instance of this node is in service. Idempotent.
+    func began(_ instance: Instance)
     /// An instance of this node has ended.
     ///
     /// - Parameter isSuperseded: the process continues on another node.
@@ -112,6 +114,10 @@ final class CopyFlow: Sendable {
 
     var latest: FoundCopy? { state.withLock { $0.latest } }
 
+    var hasBegun: Bool { state.withLock { $0.source != nil } }
+
+    var isOver: Bool { state.withLock { $0.isOver } }
+
     var isInDoubt: Bool { check.withLock { $0 != nil } }
 
     func untilChecked() async { _ = await check.withLock { $0?.isOver }?.wait(atMost: Limits.retention) }
@@ -136,12 +142,17 @@ final class CopyFlow: Sendable {
     // MARK: Events
 
     /// The instance is in service.
-    func begin(version: UInt64, on nodes: [NodeName]) {
-        state.withLock { state in
+    ///
+    /// - Returns: `false` if the flow had already begun.
+    func begin(version: UInt64, on nodes: [NodeName]) -> Bool {
+        let isFirst = state.withLock { state in
+            guard state.source == nil else { return false }
             state.source = CopySource(every: interval, version: version)
             state.source?.choose(nodes, present: Set(nodes))
+            return true
         }
-        update { _ in }
+        if isFirst { update { _ in } }
+        return isFirst
     }
 
     /// Call this under the gate's lock, so that no reply can show the turn without waiting for it.

@@ -19,7 +19,10 @@ distributed actor FineMeter: Handover {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     func prepareHandoverState() -> Int { count }
     func alterHandoverState(_ received: Int) { count = received }
-    distributed var value: Int { count }
+    distributed func add(_ n: Int) -> Int {
+        count += n
+        return count
+    }
 }
 
 distributed actor Unversioned: Handover {
@@ -67,17 +70,17 @@ struct StoreUpgradeTests {
         let store = MemoryStore()
         let first = try await hub("a", store)
         try await running(first.node) { _ = try await first.start(Meter.self, id: "m").add(7) }
-        try await expectHundredths(in: store)
+        try await addHundredth(in: store, expecting: 701)
         let back = try await hub("a", store)
         try await running(back.node) { try await eventually(within: 30) { back.lookup("m")?.failures ?? 0 > 0 } }
-        try await expectHundredths(in: store)
+        try await addHundredth(in: store, expecting: 702)
     }
 
-    private func expectHundredths(in store: MemoryStore) async throws {
+    private func addHundredth(in store: MemoryStore, expecting sum: Int) async throws {
         let hub = try await hub("a", store, FineMeter.self)
         try await running(hub.node) {
             let meter = try hub.process("m", as: FineMeter.self)
-            #expect(try await meter.value == 700)
+            #expect(try await meter.add(1) == sum)
         }
     }
 
