@@ -105,6 +105,8 @@ struct TrustTests {
         await a.stop()
     }
 
+    private static let lacksTLS = LinkLoss.garbage("the peer uses TLS, but this node does not")
+
     @Test("a node without TLS cannot connect to a node that uses TLS")
     func plainDialer() async throws {
         let a = try await TestNode.start("a") { $0.tls = Certificates.files("a") }
@@ -112,6 +114,7 @@ struct TrustTests {
         try await eventually("the listener names TLS, it said \(a.recorder.losses)") {
             a.recorder.losses.contains { if case .untrusted(.protocolFailure) = $0 { true } else { false } }
         }
+        try await eventually("the dialer names TLS") { b.recorder.losses.contains(Self.lacksTLS) }
         #expect(a.recorder.now.ups.isEmpty && b.recorder.now.ups.isEmpty)
         await b.stop()
         await a.stop()
@@ -124,7 +127,7 @@ struct TrustTests {
             $0.tls = Certificates.files("b")
             $0.seeds = [a.address]
         }
-        try await eventually("refused") { !b.recorder.losses.isEmpty && !a.recorder.losses.isEmpty }
+        try await eventually("refused") { !b.recorder.losses.isEmpty && a.recorder.losses.contains(Self.lacksTLS) }
         #expect(a.recorder.now.ups.isEmpty && b.recorder.now.ups.isEmpty)
         await b.stop()
         await a.stop()
