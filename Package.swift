@@ -181,7 +181,8 @@ let package = Package(
         .testTarget(
             name: "HubStoresTests", dependencies: ["store-program", "HubStores", "HubCore", "TestSupport"],
             exclude: ["Format1"], swiftSettings: settings),
-        .testTarget(name: "HubSQLiteTests", dependencies: ["HubSQLite", "HubStores"], swiftSettings: settings),
+        .testTarget(
+            name: "HubSQLiteTests", dependencies: ["HubCore", "HubSQLite", "HubStores"], swiftSettings: settings),
         .testTarget(name: "HubWireTests", dependencies: ["HubWire", "TestSupport"], swiftSettings: settings),
         .testTarget(
             name: "HubSimulatorTests",

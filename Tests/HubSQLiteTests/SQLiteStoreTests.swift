@@ -3,6 +3,7 @@
 // Run with `swift test --traits SQLite --filter SQLiteStore`.
 #if SQLite
     import Foundation
+    import HubCore
     import HubSQLite
     import HubStores
     import Testing
