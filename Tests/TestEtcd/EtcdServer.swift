@@ -170,20 +170,22 @@ public final class EtcdServer: Sendable {
         }
     }
 
-    /// Ports that nobody listened on a moment ago.
+    /// Below the ports that the system hands out, one of which another test could get while a member starts or restarts.
+    private static let portRange: Range<UInt16> = 10_000..<16_000
+    private static let lastPort = Mutex(UInt16.random(in: portRange))
+
+    /// Ports that nobody listened on a moment ago. Each call returns other ones.
     public static func freePorts(_ count: Int) throws -> [UInt16] {
-        let sockets = (0..<count).map { _ in newSocket() }
-        defer { for socket in sockets { close(socket) } }
-        return try sockets.map { socket in
-            let port = withAddress(0) { address, size -> UInt16 in
-                var size = size
-                guard bind(socket, address, size) == 0, getsockname(socket, address, &size) == 0 else { return 0 }
-                return address.withMemoryRebound(to: sockaddr_in.self, capacity: 1) {
-                    UInt16(bigEndian: $0.pointee.sin_port)
-                }
+        try lastPort.withLock { port in
+            var ports: [UInt16] = []
+            for _ in portRange {
+                if ports.count == count { return ports }
+                port = portRange.contains(port + 1) ? port + 1 : portRange.lowerBound
+                let socket = newSocket()
+                defer { close(socket) }
+                if withAddress(port, { bind(socket, $0, $1) == 0 }) { ports.append(port) }
             }
-            guard port > 0 else { throw Fault(description: "there is no free port") }
-            return port
+            throw Fault(description: "there is no free port")
         }
     }
 }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import Foundation
 import Logging
 import ProcessHub
-import Synchronization
+import TestEtcd
 import Testing
 
 /// A small cluster in this process, for the code of the guides.
@@ -14,7 +13,7 @@ enum GuideCluster {
     static func run(
         _ names: [NodeName], hub: (Node) throws -> Hub, body: ([Hub]) async throws -> Void
     ) async throws {
-        let ports = freePorts(names.count)
+        let ports = try EtcdServer.freePorts(names.count).map(Int.init)
         let seeds = Discovery.seeds(ports.map { "127.0.0.1:\($0)" })
         let hubs = try zip(names, ports).map { name, port in
             try hub(
@@ -41,35 +40,6 @@ enum GuideCluster {
         while try await !condition() {
             try #require(ContinuousClock.now < end, "the condition never held", sourceLocation: sourceLocation)
             try await Task.sleep(for: .milliseconds(10))
-        }
-    }
-
-    /// Below the ports that the system hands out, so that no other test takes one before its node listens.
-    private static let nextPort = Atomic(Int.random(in: 20_000..<30_000))
-
-    /// Ports of this machine that are free, each returned once.
-    static func freePorts(_ count: Int) -> [Int] {
-        #if canImport(Darwin)
-            let stream = SOCK_STREAM
-        #else
-            let stream = Int32(SOCK_STREAM.rawValue)
-        #endif
-        let sockets = (0..<count).map { _ in socket(AF_INET, stream, 0) }
-        defer { for socket in sockets { close(socket) } }
-        return sockets.map { socket in
-            var address = sockaddr_in()
-            address.sin_family = sa_family_t(AF_INET)
-            address.sin_addr.s_addr = inet_addr("127.0.0.1")
-            while true {
-                let port = nextPort.add(1, ordering: .relaxed).newValue
-                address.sin_port = UInt16(port).bigEndian
-                let isFree = withUnsafePointer(to: address) {
-                    $0.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                        bind(socket, $0, socklen_t(MemoryLayout<sockaddr_in>.size)) == 0
-                    }
-                }
-                if isFree { return port }
-            }
         }
     }
 }

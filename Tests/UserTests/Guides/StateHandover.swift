@@ -3,6 +3,7 @@
 import Distributed
 import ProcessHub
 import TestSupport
+import TestEtcd
 import Testing
 
 enum StateHandoverGuide {
@@ -117,7 +118,7 @@ struct StateHandoverTests {
     @Test("a poll on both sides of a split has the votes of both once they meet")
     func poll() async throws {
         typealias Poll = StateHandoverGuide.Poll
-        let ports = GuideCluster.freePorts(2)
+        let ports = try EtcdServer.freePorts(2).map(Int.init)
         func hub(_ name: NodeName, _ listen: Listen, seeds: [Int] = []) throws -> Hub {
             let node = Node(
                 name: name, listen: listen, discovery: .seeds(seeds.map { "127.0.0.1:\($0)" }),
