@@ -6,19 +6,21 @@ internal import HubStores
 
 /// The first byte selects a journal or a table; the rest is the file's content after its header.
 ///
-/// Checksums are corrected so that the parser is reached. For any input the store must open, list children in order,
-/// and keep the same children after a rewrite.
+/// Checksums are corrected so that the parser is reached, those of a table's index only if the first byte says so. For
+/// any input the store must open and list children in order. A rewrite must keep the same children, unless a forged
+/// index hid some.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzzStores(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = [UInt8](UnsafeRawBufferPointer(start: start, count: count))
     guard let first = input.first else { return 0 }
     let isTable = first & 1 == 1
+    let forgesIndex = first & 3 == 3
     let folder = StoreFolderOfOne(isTable ? "0000000001-0000000002.table" : "0000000001.journal")
-    folder.write(Summed(Array(input.dropFirst()), isTable: isTable).bytes)
+    folder.write(Summed(Array(input.dropFirst()), forgesIndex: forgesIndex).bytes)
     do {
         let before = try folder.children(merging: true)
         let after = try folder.children(merging: false)
-        precondition(before == after, "\(before.count) children, then \(after.count)")
+        precondition(forgesIndex || before == after, "\(before.count) children, then \(after.count)")
     } catch {
         fatalError("\(error)")
     }
@@ -43,7 +45,8 @@ struct StoreFolderOfOne {
     }
 
     func children(merging: Bool) throws -> [StoredRecord] {
-        let files = try RecordFiles(path: Self.path)
+        // With this clock no tombstone is old enough for a merge to drop it.
+        let files = try RecordFiles(path: Self.path, seconds: { 0 })
         var all: [StoredRecord] = []
         while true {
             let page = try files.list(.child, of: "shop", after: all.last?.key.child, limit: 7)
@@ -63,7 +66,7 @@ struct StoreFolderOfOne {
 struct Summed {
     private(set) var bytes: [UInt8]
 
-    init(_ input: [UInt8], isTable: Bool) {
+    init(_ input: [UInt8], forgesIndex: Bool) {
         bytes = Array("hubstore".utf8) + [1, 0, 0, 0, 0, 0, 0, 0]
         bytes += [UInt8](repeating: 0, count: 8)
         sum(0..<16, at: 16)
@@ -77,7 +80,7 @@ struct Summed {
             sum(value..<end, at: place + 32)
             sum((place + 8)..<value, at: place)
         }
-        guard isTable, bytes.count >= 56 else { return }
+        guard forgesIndex, bytes.count >= 56 else { return }
         let footer = bytes.count - 32
         let index = number(at: footer + 8, bytes: 4)
         if index <= footer { sum(index..<footer, at: footer + 24) }
