@@ -213,6 +213,12 @@ struct AdminTests {
             try await until("the API listens") { !AdminAddress.all(in: directory).isEmpty }
             let shown = try await Program.run(["nodes", "--status", directory.path])
             #expect(shown.status == 0 && shown.output.contains("without-file"))
+            // A failed query is not an error, or it would end --watch.
+            let wrong = "\(directory.path)/wrong-token"
+            _ = FileManager.default.createFile(
+                atPath: wrong, contents: Data(repeating: 0x61, count: 64), attributes: [.posixPermissions: 0o600])
+            let refused = try await Program.run(["nodes", "--status", directory.path, "--token-file", wrong])
+            #expect(refused.status == 0 && refused.output.contains("no node has a status file"))
         }
     }
 

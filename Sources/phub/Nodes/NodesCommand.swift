@@ -15,8 +15,9 @@ struct NodesCommand: AsyncParsableCommand {
             Reads the status file that each node writes, without querying any node. Exits with 0 if the nodes of each \
             cluster shown see the same members, and with 1 if they differ.
 
-            With --url or --via it queries that one node instead, and shows the members that it sees. So it does if \
-            no node keeps a status file but one serves the HTTP API.
+            With --url or --via it queries that one node instead, and shows the members that it sees.
+
+            If there is no status file, it tries the HTTP API of a node on this machine, except with --json.
             """)
 
     @Flag(help: "Keeps running and shows changes.") var watch = false
@@ -49,7 +50,7 @@ struct NodesCommand: AsyncParsableCommand {
         let surveys = Survey.all(Survey.Voice.all(in: place.directory))
             .filter { admin.cluster == nil || $0.cluster == admin.cluster }
         // A node that a program creates itself keeps no status file by default, but may serve the API.
-        if surveys.isEmpty, !json, (try? admin.client()) != nil { return (try await ask(style), true) }
+        if surveys.isEmpty, !json, let lines = try? await ask(style) { return (lines, true) }
         return (try lines(surveys, style), surveys.allSatisfy(\.isAgreed))
     }
 
