@@ -170,7 +170,7 @@ public final class EtcdServer: Sendable {
         }
     }
 
-    /// Below the ports that the system hands out, one of which another test could get while a member starts or restarts.
+    /// Below the ephemeral range, so that the system never gives one of these ports to another test.
     private static let portRange: Range<UInt16> = 10_000..<16_000
     private static let lastPort = Mutex(UInt16.random(in: portRange))
 

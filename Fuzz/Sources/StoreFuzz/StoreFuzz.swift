@@ -6,9 +6,9 @@ internal import HubStores
 
 /// The first byte selects a journal or a table; the rest is the file's content after its header.
 ///
-/// Checksums are corrected so that the parser is reached, those of a table's index only if the first byte says so. For
-/// any input the store must open and list children in order. A rewrite must keep the same children, unless a forged
-/// index hid some.
+/// Checksums are corrected so that the parser is reached. The first byte also selects whether that includes a table's
+/// index. For any input the store must open and list children in order. A rewrite must keep the same children, unless a
+/// forged index hid some.
 @_cdecl("LLVMFuzzerTestOneInput")
 public func fuzzStores(_ start: UnsafePointer<UInt8>?, _ count: Int) -> CInt {
     let input = [UInt8](UnsafeRawBufferPointer(start: start, count: count))
