@@ -264,6 +264,6 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            packageAccess: false),
+            exclude: ["Records/Format2"], packageAccess: false),
     ]
 )

@@ -21,6 +21,7 @@ let package = Package(
         .executable(name: "FrameFuzz", targets: ["FrameFuzz"]),
         .executable(name: "EnvelopeFuzz", targets: ["EnvelopeFuzz"]),
         .executable(name: "PeerFuzz", targets: ["PeerFuzz"]),
+        .executable(name: "RecordFuzz", targets: ["RecordFuzz"]),
         .executable(name: "StoreFuzz", targets: ["StoreFuzz"]),
     ],
     dependencies: [
@@ -40,6 +41,7 @@ let package = Package(
         .executableTarget(
             name: "EnvelopeFuzz", dependencies: ["FuzzSupport", "HubCore", "HubWire"], swiftSettings: settings),
         .executableTarget(name: "PeerFuzz", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
+        .executableTarget(name: "RecordFuzz", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
         .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .executableTarget(name: "StoreFuzz", dependencies: ["HubCore", "HubStores"], swiftSettings: settings),
     ]

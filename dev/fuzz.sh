@@ -7,8 +7,9 @@ set -euo pipefail
 cd "$(dirname "$0")/../Fuzz"
 
 seconds=${1:-30}
-declare -A corpora=([ValueFuzz]=Values [FrameFuzz]=Frames [EnvelopeFuzz]=Envelopes [PeerFuzz]=Peers [StoreFuzz]=Stores)
-targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz)
+declare -A corpora=([ValueFuzz]=Values [FrameFuzz]=Frames [EnvelopeFuzz]=Envelopes [PeerFuzz]=Peers [StoreFuzz]=Stores
+    [RecordFuzz]=Records)
+targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz)
 if [[ -n ${2:-} ]]; then targets=("$2"); fi
 
 # The backtracer can hang for minutes after a crash.

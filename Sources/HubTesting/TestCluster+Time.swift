@@ -5,7 +5,7 @@ internal import ProcessHub
 extension TestCluster {
     /// Moves ``clock`` forward, and returns when what was due has run and the cluster has settled.
     ///
-    /// The clock stops at each instant at which a task sleeps on it or a process becomes idle, so a loop that sleeps
+    /// The clock stops at each instant at which a task sleeps on it, a timer is due or a process becomes idle, so a loop that sleeps
     /// for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps on the clock
     /// again. If it does neither within half a second, the clock moves on without it.
     ///
@@ -23,12 +23,31 @@ extension TestCluster {
         try await settle()
         try await untilAtRest()
         while true {
-            let next = [try await putIdleProcessesToSleep(), self.time.nextDeadline].compactMap(\.self).min()
+            _ = try await runTimers()
+            let idle = try await putIdleProcessesToSleep()
+            let next = [idle, try await runTimers(), self.time.nextDeadline].compactMap(\.self).min()
             if clock.now >= end, next.map({ $0 > end }) ?? true { break }
             if self.time.move(to: min(next ?? end, end)) { try await waitForStrayTasks() }
             try await untilAtRest()
         }
         try await settle()
+    }
+
+    /// - Returns: when the next timer is due.
+    private func runTimers() async throws -> HubClock.Instant? {
+        // A sleeper that cannot start is woken again and again.
+        for round in 1... {
+            var (next, hasRun) = ([HubClock.Instant](), false)
+            for hub in live.filter({ $0.phase == .running }).flatMap(\.node.hubs) {
+                let found = await hub.runTimers()
+                if let time = found.next, time > clock.now { next.append(time) }
+                hasRun = hasRun || found.hasRun
+            }
+            guard hasRun, round < 8 else { return next.min() }
+            try await settle()
+            try await untilAtRest()
+        }
+        return nil
     }
 
     /// - Returns: when the next process may be idle.

@@ -110,8 +110,11 @@ struct SimulateCommand: ParsableCommand {
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
-        guard !withoutHubs, seeds >= 500, profile == nil || profile == .forks else { return }
-        let missing = campaign.marks.missing.filter { Mark.stateCases.contains($0) == (profile == .forks) }
+        guard !withoutHubs, seeds >= 500, profile == nil || profile == .forks || profile == .records else { return }
+        let missing = campaign.marks.missing.filter {
+            Mark.stateCases.contains($0) == (profile == .forks)
+                && Mark.recordCases.contains($0) == (profile == .records)
+        }
         if !missing.isEmpty { throw ExitCode.failure }
     }
 }

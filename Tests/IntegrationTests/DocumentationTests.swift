@@ -170,6 +170,74 @@ enum Documented {
     }
 }
 
+extension Documented {
+    enum Publishers {
+        // Doc: Publishing.swift
+        distributed actor Room: Publishing {
+            typealias Event = String
+            init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+            distributed func post(_ text: String) { publish(text) }
+        }
+        // Doc: end
+
+        static func read(_ room: Room) async throws {
+            // Doc: Publishing.swift
+            for try await event in room.events() { print(event.value) }
+            // Doc: end
+        }
+    }
+
+    // Doc: Journaled.swift
+    distributed actor Ledger: Journaled {
+        enum Change: Codable, Sendable { case booked(Int) }
+        private var entries: [Int] = []
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed func book(_ amount: Int) throws { try record(.booked(amount)) }
+        func apply(_ change: Change) { if case .booked(let amount) = change { entries.append(amount) } }
+
+        func prepareHandoverState() -> [Int] { entries }
+        func alterHandoverState(_ received: [Int]) { entries = received }
+    }
+    // Doc: end
+
+    distributed actor Auction: Publishing {
+        typealias Event = Int
+        private var balance = 0
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        distributed var members: [String] { [] }
+        distributed func close() {}
+        distributed func bid(_ amount: Int) {}
+        distributed func credit(_ amount: Int) {}
+
+        func open(_ terms: (opens: HubClock.Instant, closes: HubClock.Instant)) async throws {
+            // Doc: Timers.swift
+            try await schedule("close", at: terms.closes) { try await $0.close() }
+            // Doc: end
+        }
+
+        func pay(_ amount: Int, to other: Auction) async throws {
+            // Doc: Sends.swift
+            try await send(to: other) { try await $0.credit(amount) }
+            balance -= amount
+            // Doc: end
+        }
+    }
+
+    static func bid(at auction: Auction, for request: (id: String, path: String)) async throws {
+        // Doc: Sends.swift
+        try await withIdempotencyKey(request.id) { try await auction.bid(100) }
+        // Doc: end
+    }
+
+    static func enter(_ room: Auction) async throws -> ([String], EventStream<Int>) {
+        // Doc: EventStream.swift
+        let (members, changes) = try await room.subscribe { try await $0.members }
+        // Doc: end
+        return (members, changes)
+    }
+}
+
 struct Invoice: Sendable {}
 
 // Doc: Hub+Hooks.swift

@@ -70,7 +70,7 @@ struct Intake: Hashable, Sendable {
         case .registry(let message): message.rows
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
-        case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .unknown: 1
+        case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .unknown: 1
         }
     }
 }

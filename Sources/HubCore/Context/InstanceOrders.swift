@@ -98,6 +98,8 @@ package enum SealFault: Error, Hashable, Sendable {
     case noState(String)
     /// The state exceeds the size limit. Carries its size in bytes.
     case tooLarge(Int)
+    /// The state is a record, and the target runs a release without records.
+    case earlierRelease
 }
 
 /// An order to stop an instance on this node.

@@ -43,6 +43,7 @@ package struct CopySource: Hashable, Sendable {
     /// The highest version that all copies have held. No synchronous reply reflects a later one.
     package private(set) var confirmed: UInt64
     private var unanswered: UInt64 = 0
+    private var hurried: UInt64 = 0
     private var taken: Taken?
     private var lastNumber: UInt64 = 0
     private var isTaking = false
@@ -122,7 +123,7 @@ extension CopySource {
     /// - Returns: the snapshot's number.
     package mutating func took(_ version: UInt64, isNews: Bool = true, at now: Instant) -> UInt64 {
         isTaking = false
-        takeFrom = now.advanced(by: interval)
+        takeFrom = version < hurried ? now : now.advanced(by: interval)
         if isNews || version != taken?.version { lastNumber += 1 }
         taken = Taken(number: lastNumber, version: version, at: now)
         return lastNumber
@@ -131,8 +132,12 @@ extension CopySource {
     /// The snapshot failed, for example because the process is moving or busy.
     package mutating func notTaken(at now: Instant) {
         isTaking = false
-        takeFrom = now.advanced(by: max(interval, Limits.copyRetry))
+        let isHurried = hurried > taken?.version ?? 0
+        takeFrom = now.advanced(by: isHurried ? Limits.copyRetry : max(interval, Limits.copyRetry))
     }
+
+    /// The turns so far are copied without waiting for the interval.
+    mutating func hurry() { if interval > .zero { (hurried, takeFrom) = (version, Instant(nanoseconds: .min)) } }
 
     /// Puts off the next snapshot, but not beyond the interval.
     mutating func postpone(by time: Duration, at now: Instant) { takeFrom = now.advanced(by: min(time, interval)) }

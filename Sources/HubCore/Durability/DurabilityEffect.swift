@@ -18,7 +18,7 @@ package enum DurabilityEffect: Sendable {
     /// Send these replies, or fail them.
     case release(FlowID, [Ticket], CopyLoss?)
     /// Run the kind's `resolveConflict` for each of `theirs`, and report with ``DurabilityEvent/merged(_:_:)``.
-    indirect case merge(UInt64, ProcessKind, mine: HandedState, theirs: [HandedState])
+    indirect case merge(UInt64, Child, mine: HandedState, theirs: [HandedState])
     /// Look up these children in the registry, and report with ``DurabilityEvent/described(_:)``.
     case describe([ChildID])
     case startStandbys([StartOrder])
@@ -123,8 +123,8 @@ package enum StoreRequest: Sendable {
     /// in the queue is not answered.
     case saveState(ChildID, FoundCopy)
     case erase(ChildID, at: Stamp)
-    /// → `states`, including those that wait to be written.
-    case loadStates([ChildID])
+    /// → `states`, including those that wait to be written. The journal of a state that `known` covers is not read.
+    case loadStates([ChildID], known: [ChildID: StateLine.Mark] = [:])
     /// Records in a shared store that lower epochs may acknowledge nothing. A stop's record may be deleted later.
     case saveFence(ChildID, Epoch, isStop: Bool)
     /// → `fence`
@@ -150,7 +150,8 @@ package enum StoreAnswer: Sendable {
     /// The store has a later version.
     case refused
     case failed(String)
-    case states([ChildID: FoundCopy])
+    /// `faults` says why the states of some children cannot be read.
+    case states([ChildID: FoundCopy], faults: [ChildID: String] = [:])
     case fence(Epoch)
     case page([StoredState])
     case versions([ChildID: [UInt8]])

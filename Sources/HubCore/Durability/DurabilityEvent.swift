@@ -44,6 +44,8 @@ package enum DurabilityEvent: Sendable {
     case took(FlowID, HandedState?, changed: UInt64, isLast: Bool)
     /// The instance's kind has no `run()`, so its state changes only in turns.
     case hasNoBody(FlowID)
+    /// A send waits for the next snapshot, which is therefore taken ahead of the kind's interval.
+    case hurried(FlowID)
     /// A rival's state was merged into the running instance, so all copies are out of date.
     case altered(FlowID)
     /// A reply waits until the copies have these turns. Answered by ``DurabilityEffect/release(_:_:_:)``.

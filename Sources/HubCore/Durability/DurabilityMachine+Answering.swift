@@ -7,6 +7,12 @@ struct Reading: Sendable {
     let isEarlierRelease: Bool
     /// The promise that the directory must cover first; `nil` once the states are being read.
     var floor: Epoch?
+
+    func only(_ isIncluded: (ChildID) -> Bool) -> Reading {
+        Reading(
+            peer: peer, questions: questions.filter { isIncluded($0.question.child) },
+            isEarlierRelease: isEarlierRelease)
+    }
 }
 
 // The keeper's half of a fence: promise, then read.
@@ -64,15 +70,23 @@ extension DurabilityMachine {
 
     private mutating func load(_ number: UInt64) {
         readings[number]?.floor = nil
-        let children = readings[number]?.questions.filter(\.question.reads).map(\.question.child) ?? []
-        guard !children.isEmpty else { return finishReading(number, .states([:])) }
-        effects.append(.store(.reading(number), .loadStates(children)))
+        let questions = readings[number]?.questions.map(\.question).filter(\.reads) ?? []
+        guard !questions.isEmpty else { return finishReading(number, .states([:])) }
+        var known: [ChildID: StateLine.Mark] = [:]
+        // Two questions about one child may know different states.
+        if questions.contains(where: { $0.known != nil }) {
+            let marks = Dictionary(questions.map { ($0.child, $0.known) }) { _, _ in nil }
+            known = marks.compactMapValues(\.self)
+        }
+        effects.append(.store(.reading(number), .loadStates(questions.map(\.child), known: known)))
     }
 
     mutating func finishReading(_ number: UInt64, _ result: StoreAnswer) {
         guard let reading = readings.removeValue(forKey: number) else { return }
         switch result {
-        case .states(let stored): answer(reading, stored: stored)
+        case .states(let stored, let faults):
+            for (child, why) in faults.sorted(by: { $0.key < $1.key }) { fail(reading.only { $0 == child }, why) }
+            answer(faults.isEmpty ? reading : reading.only { faults[$0] == nil }, stored: stored)
         case .failed(let why): fail(reading, why)
         default: break
         }

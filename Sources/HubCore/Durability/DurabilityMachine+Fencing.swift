@@ -141,20 +141,28 @@ extension DurabilityMachine {
     mutating func askSharedStore(_ question: FenceQuestion) {
         let (number, child) = (question.number, question.child)
         if question.epoch == .none || !recordsFences {
-            effects.append(.store(.fence(number), .loadStates([child])))
+            loadFromSharedStore(number)
         } else {
             effects.append(.store(.fence(number), .saveFence(child, question.epoch, isStop: false)))
         }
     }
 
+    private mutating func loadFromSharedStore(_ number: UInt64) {
+        guard let fence = fences.open[number] else { return }
+        let known = fence.own.map { [fence.child: $0.mark] } ?? [:]
+        effects.append(.store(.fence(number), .loadStates([fence.child], known: known)))
+    }
+
     mutating func sharedStoreAnswered(_ number: UInt64, _ answer: StoreAnswer) {
         guard let fence = fences.open[number], !fence.answered.contains(node) else { return }
         switch answer {
-        case .done: effects.append(.store(.fence(number), .loadStates([fence.child])))
+        case .done: loadFromSharedStore(number)
         case .refused: effects.append(.store(.fence(number), .loadFence(fence.child)))
         case .fence(let epoch): heard(FenceAnswer(number: number, .refused(epoch)), 0, from: node)
-        case .states(let states):
-            if let copy = states[fence.child] { fences.open[number]?.add(copy) }
+        case .states(let states, let faults):
+            if let why = faults[fence.child] { return ownStoreFailed(number, why) }
+            // One that is not whole is covered by the host's own.
+            if let copy = states[fence.child], copy.state.continues == nil { fences.open[number]?.add(copy) }
             heard(FenceAnswer(number: number, .promised), 0, from: node)
         case .failed(let why): ownStoreFailed(number, why)
         default: break

@@ -11,7 +11,7 @@ package struct AsideEntry: Hashable, Sendable {
     /// - Returns: `nil` if the copy does not name its child.
     package init?(_ copy: FoundCopy) {
         guard let spec = copy.child else { return nil }
-        (child, kind, epoch, turns, bytes) = (spec.id, spec.kind, copy.epoch, copy.turns, copy.state.bytes.count)
+        (child, kind, epoch, turns, bytes) = (spec.id, spec.kind, copy.epoch, copy.turns, copy.state.byteCount)
     }
 
     /// Unique in a hub, and the same on every member.
@@ -46,7 +46,7 @@ extension DurabilityMachine {
         fences.open[number]?.resolving = Fence.Resolving(choice: choice, fenced: fenced)
         guard fence.chosen == nil else { return merged(number, nil) }
         effects.append(
-            .merge(number, fence.activating.child.kind, mine: winner.state, theirs: choice.losers.map(\.state)))
+            .merge(number, fence.activating.child, mine: winner.state, theirs: choice.losers.map(\.state)))
     }
 
     mutating func merged(_ number: UInt64, _ state: HandedState?) {
@@ -162,7 +162,7 @@ extension DurabilityMachine {
     mutating func askToRestore(_ request: UInt64) {
         guard let (_, copy, end) = asides.restores[request], let child = copy.child?.id else { return }
         guard now < end else { return endRestore(request, Unfinished(child: child, why: "the deadline passed")) }
-        let travel = Duration.seconds(copy.state.bytes.count / Limits.stateBytesPerSecond)
+        let travel = Duration.seconds(copy.state.byteCount / Limits.stateBytesPerSecond)
         due.add(.restore(request), at: min(end, now.advanced(by: Limits.pauseLimit + travel)))
         guard let host = listing(child)?.route?.node else { return effects.append(.wake(child)) }
         if host == node { choose(copy, Restoring(peer: node, number: request)) }

@@ -3,6 +3,15 @@
 // Copies of children that run on other nodes.
 extension DurabilityMachine {
     mutating func keep(_ copy: FoundCopy, of child: ChildID, from host: NodeName) {
+        if copy.state.continues != nil {
+            let own = current[child].flatMap { flows[$0]?.latest?.state }
+            var whole = copy
+            guard let state = copy.state.joined(to: vault[child]?.copy.state) ?? copy.state.joined(to: own) else {
+                return send(.lacks([child]), to: host)
+            }
+            whole.state = state
+            return keep(whole, of: child, from: host)
+        }
         let listed = listing(child)
         // A state with a line replaces what is here only because this node's answer to its fence showed that.
         if copy.state.line != nil, promises[child] != copy.epoch {

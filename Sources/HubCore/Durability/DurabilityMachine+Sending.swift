@@ -17,6 +17,7 @@ extension DurabilityMachine {
         var flow = Flow(instance, settings.kinds[activating.child.kind] ?? CopyPolicy(), at: now)
         flow.latest = instance.fenced?.origin ?? activating.own.map { FoundCopy(state: $0, number: 0) }
         flow.line = flow.latest?.state.line
+        if let start = flow.latest?.state, start.isJournal { flow.journals[node] = start.position }
         flow.isLatestSafe = activating.own == nil || flow.policy.isSynchronous
         flow.restoring = instance.fenced?.restoring
         if flow.restoring != nil { asides.chosen[flow.child.id] = nil }
@@ -146,8 +147,11 @@ extension DurabilityMachine {
         flow.failed.formIntersection(placement.present)
         // This node's own name stands for its store.
         let store = settings.store != .none && flow.policy.hasState ? [node] : []
+        let unfit =
+            flow.latest?.state.isRecord == true
+            ? flow.failed.union(placement.present.filter(roster.isEarlierRelease)) : flow.failed
         flow.source.choose(
-            (flow.isEnded ? [] : holders(of: flow.child, without: flow.failed)) + store,
+            (flow.isEnded ? [] : holders(of: flow.child, without: unfit)) + store,
             present: placement.present.union([node]), awaited: placement.awaited(at: now))
         guard flow.policy.hasState, let line = flow.line else { return }
         if !reachesAll(flow.reach) { repeatFence(&flow) }
@@ -241,7 +245,7 @@ extension DurabilityMachine {
         let last = flow.latest?.state
         // The last snapshot also saves the replies that callers may still ask for.
         let isNews =
-            state.bytes != last?.bytes || flow.epoch != last?.gate.epoch || state.line != last?.line
+            last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.line != last?.line
             || (isLast && state.gate.version != last?.gate.version)
         // Earlier snapshots stop counting as held, because `run()` changes the state without a turn.
         if isLast, flow.policy.isRestless { flow.source.renewed() }
@@ -250,6 +254,7 @@ extension DurabilityMachine {
         let spec = flow.child.idle == nil ? nil : flow.child
         flow.latest = FoundCopy(state: isNews ? state : last ?? state, number: number, child: spec)
         flow.latestAt = now
+        if state.isRecord != last?.isRecord ?? false, hasEarlierReleases { chooseHolders(&flow) }
     }
 
     mutating func label(_ state: inout HandedState, _ flow: inout Flow) {
@@ -302,6 +307,13 @@ extension DurabilityMachine {
         } else if hasSame, !flow.unstored.contains(peer), roster.told[peer]?.id != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {
+            var copy = copy
+            if copy.state.isRecord {
+                // A holder that lacks the beginning says so, and gets the whole.
+                let known = flow.journals[peer] ?? flow.journals[node] ?? .none
+                flow.journals[peer] = copy.state.position
+                copy.state = copy.state.changes(after: known) ?? copy.state
+            }
             send(.state(flow.child.id, copy), to: peer)
         }
     }

@@ -121,6 +121,7 @@ package struct DurabilityMachine: Machine {
         case .took(let id, let state, let turns, let isLast):
             change(id) { $0.took(state, changed: turns, isLast: isLast, &$1) }
         case .hasNoBody(let id): flows[id]?.policy.isRestless = false
+        case .hurried(let id): change(id) { $1.source.hurry() }
         case .altered(let id): change(id) { $1.source.renewed() }
         case .replyWaits(let id, let ticket, let turns): hold(ticket, of: id, changed: turns)
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
@@ -165,7 +166,10 @@ package struct DurabilityMachine: Machine {
         case .lacks(let children):
             for child in children {
                 heardFromEarlierRelease(nil, of: child, peer)
-                change(current[child]) { $1.source.linked(peer, isNew: true) }
+                change(current[child]) { _, flow in
+                    flow.source.linked(peer, isNew: true)
+                    if !flow.journals.isEmpty { flow.journals[peer] = JournalPosition.none }
+                }
             }
         case .stray(let child, let copy): change(current[child]) { $0.judge(stray: copy, from: peer, &$1) }
         case .covered(let child, let mark): vault.dropStray(of: child, at: mark)

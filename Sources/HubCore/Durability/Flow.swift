@@ -46,6 +46,8 @@ struct Flow: Sendable {
     var sealing: Sealing?
 
     var source: CopySource
+    /// How much of a journal each holder was sent. The entry of this node is for those that were sent nothing yet.
+    var journals: [NodeName: JournalPosition] = [:]
     var reach = Reach()
     /// Members that cannot read their directories, and holders that cannot write to them.
     var failed: Set<NodeName> = []
@@ -106,7 +108,7 @@ struct Flow: Sendable {
     /// instance is judged by its turns too.
     func differs(_ state: HandedState) -> Bool {
         guard let latest else { return state.gate.version > 0 }
-        return state.bytes != latest.state.bytes && !(latest.epoch != epoch && state.gate.version == latest.turns)
+        return !state.hasSameContent(as: latest.state) && !(latest.epoch != epoch && state.gate.version == latest.turns)
     }
 
     /// A new line that takes over from everything that the instance has written.

@@ -11,6 +11,9 @@ package enum StoreKey: Hashable, Sendable {
     case aside(String)
     /// What a node remembers of the hub itself.
     case hub(ChildID)
+    /// A part of a journal, and an entry of the index of sleepers that are due, each by its name in the store.
+    case piece(ChildID)
+    case hint(ChildID)
 }
 
 package struct StoreWrite: Sendable {
@@ -19,6 +22,18 @@ package struct StoreWrite: Sendable {
     /// Empty for a tombstone.
     package let value: [UInt8]
     package let ticket: StoreTicket
+    /// A state that is encoded only when its turn comes, because that depends on what the store has by then.
+    package var state: (copy: FoundCopy, givenAt: UInt64)? {
+        get { states.first }
+        set { states = newValue.map { [$0] } ?? [] }
+    }
+    private var states: [(copy: FoundCopy, givenAt: UInt64)] = []
+
+    /// About how much of a batch it takes.
+    var byteCount: Int {
+        states.first.map { min($0.copy.state.byteCount, $0.copy.state.isJournal ? Limits.journalTailBytes : .max) }
+            ?? value.count
+    }
 
     package init(_ key: StoreKey, version: [UInt8], value: [UInt8], ticket: StoreTicket = .none) {
         self.key = key
@@ -91,7 +106,7 @@ package struct StoreQueue: Sendable {
         if !batch.isEmpty { return batch }
         var bytes = 0
         while batch.count < Limits.storeBatch, let key = order.first, let place = waiting.index(forKey: key) {
-            bytes += waiting.values[place].write.value.count
+            bytes += waiting.values[place].write.byteCount
             guard batch.isEmpty || bytes <= Limits.storeBatchBytes else { break }
             _ = order.popFirst()
             batch.append(waiting.remove(at: place).value.write)

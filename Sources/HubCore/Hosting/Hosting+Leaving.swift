@@ -135,12 +135,17 @@ extension Hosting {
         hub.step.send(.move(.offered(id, move.epoch, makesFirst: move.manner != .cold)), to: move.target)
     }
 
-    mutating func accepted(_ child: ChildID, _ epoch: Epoch, by peer: NodeName, isMade: Bool, _ hub: inout HubContext) {
+    mutating func accepted(
+        _ child: ChildID, _ epoch: Epoch, by peer: NodeName, _ target: (isMade: Bool, takesRecords: Bool),
+        _ hub: inout HubContext
+    ) {
+        let isMade = target.isMade
         guard let place = leaving(child, under: epoch, to: peer, &hub) else {
             rivalAccepted(of: child, epoch, by: peer)
             if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // the instance is not needed
             return
         }
+        if !target.takesRecords { _ = change(place) { $0.takesRecords = false } }
         let (isRunning, mustLeave) = (phase(place) == .active, hub.drain?.leaves ?? false)
         perform(
             change(place) { $0.accepted(isMade: isMade, isRunning: isRunning, mustLeave: mustLeave) }, place, &hub)
@@ -154,9 +159,12 @@ extension Hosting {
             show(place, &hub)
             hub.step.seal(SealOrder(instance: instance, retention: children[place]?.retention ?? Limits.retention))
         case .end: order(place, .superseded(Route(node: move.target, epoch: move.epoch)), &hub)
+        case .hand(let state) where state.isRecord && !move.takesRecords:
+            hub.step.tell(.moveFailed(instance.child, to: move.target, .earlierRelease))
+            declined(place, &hub)
         case .hand(let state):
             // Large states are sent one at a time, so their timeouts add up.
-            let time = Duration.milliseconds(state.bytes.count * 1_000 / Limits.stateBytesPerSecond)
+            let time = Duration.milliseconds(state.byteCount * 1_000 / Limits.stateBytesPerSecond)
             statesArrived = max(statesArrived, hub.now).advanced(by: time)
             let due = statesArrived.advanced(by: Limits.pauseLimit)
             _ = change(place) { $0.due = due }

@@ -138,7 +138,7 @@ extension Hosting {
         }
         guard rival.resendAt <= hub.now, let host = rival.receiver ?? hub.activation(of: slot)?.node, host != hub.node
         else { return false }
-        let travel = Duration.milliseconds(rival.state.bytes.count * 1_000 / Limits.stateBytesPerSecond)
+        let travel = Duration.milliseconds(rival.state.byteCount * 1_000 / Limits.stateBytesPerSecond)
         (rival.receiver, rival.resendAt) = (host, hub.now.advanced(by: Limits.pauseLimit + travel))
         hub.due.add(.child(hub.registry.reference(to: slot)), at: rival.resendAt)
         hub.step.send(.move(.state(rival.child, rival.epoch, rival.state)), to: host)

@@ -76,7 +76,8 @@ extension HubMachine {
             guard hub.registry.observe(epoch.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
             consider(
                 WaitingOffer(child: child, epoch: epoch, makesFirst: makesFirst, source: peer, life: life))
-        case .accepted(let child, let epoch, let isMade): hosting.accepted(child, epoch, by: peer, isMade: isMade, &hub)
+        case .accepted(let child, let epoch, let isMade, let takesRecords):
+            hosting.accepted(child, epoch, by: peer, (isMade, takesRecords), &hub)
         case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, life, &hub)
         case .state(let child, let epoch, let state) where state.isRival:
             hosting.received(rival: state, of: child, epoch, from: peer, &hub)

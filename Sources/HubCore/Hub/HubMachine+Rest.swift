@@ -28,3 +28,11 @@ extension HubMachine {
         }
     }
 }
+
+extension HubMachine {
+    /// Whether the child is about to move to this node with its state.
+    package func handsOver(_ child: ChildID, to target: NodeName) -> Bool {
+        let move = registry.peek(child).flatMap(hosting.children.place(of:)).flatMap { hosting.children[$0]?.leaving }
+        return move?.target == target && move?.manner == .handover
+    }
+}

@@ -122,7 +122,7 @@ extension HubMachine {
         case .declares(let children):
             if let incarnation = next.incarnation { declarations.note(Set(children), of: incarnation) }
         case .traps(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
-        case .copy, .unknown: break  // copies are handled outside the machine
+        case .copy, .record, .unknown: break  // copies and records are handled outside the machine
         }
         return true
     }

@@ -16,6 +16,7 @@ package enum HubMessage: Hashable, Sendable {
     /// A message about the state copies that protect children against the loss of their host.
     case copy(CopyMessage)
     case traps(TrapNews)
+    indirect case record(RecordMessage)
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
 }

@@ -2,7 +2,7 @@
 
 /// The state handed from one instance to another. It is captured between two turns, after the body has ended.
 package struct HandedState: Hashable, Sendable {
-    /// The state as encoded by the process's kind.
+    /// The state as encoded by the process's kind, or the beginning of a record. See ``content``.
     package var bytes: [UInt8]
     /// The version of the state's format, so that a newer release can read older state.
     package var stateVersion: UInt64
@@ -19,6 +19,57 @@ package struct HandedState: Hashable, Sendable {
     package var line: StateLine? {
         get { lines.first }
         set { lines = newValue.map { [$0] } ?? [] }
+    }
+
+    /// What few states have.
+    struct Extras: Hashable, Sendable {
+        var appended = AppendedBytes()
+        var due: Int64?
+        var initialTimers: [String] = []
+        var isJournal = false
+        var continues: JournalPosition?
+    }
+
+    /// At most one element.
+    private(set) var extras: [Extras] = []
+
+    var extra: Extras {
+        get { extras.first ?? Extras() }
+        _modify {
+            if extras.isEmpty { extras.append(Extras()) }
+            yield &extras[0]
+        }
+    }
+
+    /// When the process must be awake again, in nanoseconds since 1970.
+    package var due: Int64? {
+        get { extras.first?.due }
+        set { if newValue != due { extra.due = newValue } }
+    }
+
+    /// The timers that an initializer has set at some time. A release without timers may drop them.
+    package var initialTimers: [String] {
+        get { extras.first?.initialTimers ?? [] }
+        set { if newValue != initialTimers { extra.initialTimers = newValue } }
+    }
+
+    /// Whether later snapshots are likely to append to this record, so that holders and stores should keep it in parts.
+    package var isJournal: Bool {
+        get { extras.first?.isJournal ?? false }
+        set { if newValue != isJournal { extra.isJournal = newValue } }
+    }
+
+    /// Set if the content is only what follows this position. See ``joined(to:)``.
+    package var continues: JournalPosition? {
+        get { extras.first?.continues }
+        set { if newValue != continues { extra.continues = newValue } }
+    }
+
+    /// The same content, as another instance's snapshot.
+    package func taken(with gate: GateCopy) -> HandedState {
+        var state = HandedState(bytes: bytes, stateVersion: stateVersion, gate: gate)
+        state.extras = extras
+        return state
     }
 
     package init(bytes: [UInt8], stateVersion: UInt64 = 1, gate: GateCopy) {

@@ -7,7 +7,7 @@ package enum MoveMessage: Hashable, Sendable {
     /// Offers a child. With `makesFirst`, the target creates a hidden instance while the source still serves.
     case offered(ChildID, Epoch, makesFirst: Bool)
     /// The target is in service, knows the kind and has reserved capacity. `isMade`: the hidden instance is ready.
-    case accepted(ChildID, Epoch, isMade: Bool)
+    case accepted(ChildID, Epoch, isMade: Bool, takesRecords: Bool = true)
     /// Either side rejects or aborts the move. This epoch never runs.
     case declined(ChildID, Epoch)
     /// The state for the hidden instance, from the sealed one.

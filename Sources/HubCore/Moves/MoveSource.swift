@@ -15,6 +15,8 @@ package struct MoveSource: Hashable, Sendable {
     package private(set) var kept: HandedState?
     /// Whether this is not the first commit of the kept state.
     package private(set) var isRepeated = false
+    /// `false` if the target runs a release without records.
+    package var takesRecords = true
     /// When to resend the offer, time out the transfer, or remove this record.
     package var due: Instant
     /// How often the offer was sent.

@@ -84,6 +84,9 @@ extension HubError {
             case trapped
             case quarantined
             case deadlock
+            case keyReused
+            case fellBehind
+            case rewound
         }
 
         private let wrapped: Wrapped
@@ -188,5 +191,11 @@ extension HubError {
         public static let quarantined = Code(.quarantined)
         /// The call would have waited for a turn that waits for it. The message lists the cycle.
         public static let deadlock = Code(.deadlock)
+        /// The idempotency key was used for a call with another method or other arguments.
+        public static let keyReused = Code(.keyReused)
+        /// The process no longer keeps the events that follow a reader's cursor.
+        public static let fellBehind = Code(.fellBehind)
+        /// The process has lost the event that a reader's cursor names, in a crash or by being started anew.
+        public static let rewound = Code(.rewound)
     }
 }

@@ -144,7 +144,14 @@ struct CallBook {
         return last
     }
 
-    private func contains(_ state: State, _ increment: State) -> Bool {
+    /// Whether the history of a state has executed a call.
+    func has(_ state: State, executed call: Int) -> Bool {
+        var state = state
+        while state > 0, increments[state].call != call { state = increments[state].before }
+        return state > 0
+    }
+
+    func contains(_ state: State, _ increment: State) -> Bool {
         var state = state
         while state > increment { state = increments[state].before }
         return state == increment

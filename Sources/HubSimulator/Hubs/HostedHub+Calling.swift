@@ -16,6 +16,7 @@ struct OngoingCall {
     /// `nil` while the call has only waited at a local gate.
     var machine: OutgoingCall?
     var oldestOpen: UInt64 = 0
+    var purpose: OncePurpose?
 }
 
 /// An attempt that awaits its answer.
@@ -37,8 +38,23 @@ extension HostedHub {
         guard isInformed, calls.count < 64 else { return }
         for _ in 0..<world.plan.climate.callers {
             guard let child = world.someChild(of: id, &callChance) else { continue }
-            if world.plan.climate.hubs.idle != nil, rows[child] == nil { lookUp(child) } else { call(child) }
+            if world.plan.climate.hubs.hasRecords { subscribe(to: child) }
+            if world.plan.climate.hubs.idle != nil, rows[child] == nil {
+                lookUp(child)
+            } else if world.plan.climate.hubs.hasRecords, callChance.below(3) == 0 {
+                call(child, world.calls.begin(child, of: self), for: .key(attempts: 3))
+            } else {
+                call(child)
+            }
         }
+    }
+
+    /// Makes one attempt of a call that is known by its number, whichever node makes it and however often.
+    func call(_ child: ChildID, _ number: Int, for purpose: OncePurpose) {
+        let (key, deadline) = (resident.mint(), now.advanced(by: Limits.callDeadline))
+        calls[key] = OngoingCall(child: child, number: number, deadline: deadline, isPatient: false, purpose: purpose)
+        later(.wakes(key), after: Time(Limits.callDeadline))
+        goOut(key)
     }
 
     private func call(_ child: ChildID) {
@@ -132,6 +148,7 @@ extension HostedHub {
         default: break
         }
         if isLate(call) { complain(.endless, "call \(call.number) to \(call.child) ended a second late (L4)") }
+        if let purpose = call.purpose { return ended(call, purpose, end) }
         if end != .answered, isOwedAnAnswer(call) {
             complain(.unserved, "call \(call.number) to \(call.child) fails, and processes only moved")
         }
@@ -175,7 +192,8 @@ extension HostedHub {
             if open[call.child] == nil { return ask(key) { $0.refused(.notHere, sending: number, at: now) } }
             sendings[stream] = sending
             let waiter = CallWaiter(
-                number: call.number, request: request, stream: stream, peer: name, link: 0, oldestOpen: call.oldestOpen)
+                number: call.number, request: request, stream: stream, peer: name, link: 0, oldestOpen: call.oldestOpen,
+                once: call.purpose?.once(call.number))
             arrive(HeldCall(hub: id, child: call.child, waiter: waiter, mode: mode, deadline: call.deadline))
             return .none
         }
@@ -185,6 +203,7 @@ extension HostedHub {
         var envelope = CallEnvelope(to: call.child, of: id, method: 0, request: request, mode: mode)
         envelope.remainingNanoseconds = now.duration(to: call.deadline).wholeNanoseconds
         envelope.oldestOpen = call.oldestOpen
+        envelope.once = call.purpose?.once(call.number)
         var payload = ByteWriter(capacity: 8)
         payload.u64(UInt64(call.number))
         resident.send(.call, stream, envelope, payload.bytes, to: node, over: link)
@@ -261,6 +280,7 @@ extension HostedHub {
     /// Records whether the hub has received the registry.
     func informed(_ isInformed: Bool) {
         self.isInformed = isInformed
+        for child in feeds.keys.sorted() { lookAtFeed(of: child) }
         guard isInformed else { return }
         for key in calls.keys.sorted() {
             guard let child = calls[key]?.child else { continue }

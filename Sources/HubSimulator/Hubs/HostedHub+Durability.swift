@@ -24,6 +24,9 @@ enum DurabilityQuestion {
     case lastState(UInt64)
     case lookup(ChildID)
     case evacuation
+    case commit(UInt64, Agenda.Commit)
+    case dueLookup(WakeHint, stored: FoundCopy)
+    case events(ChildID, request: UInt64)
 }
 
 extension HostedHub {
@@ -36,6 +39,7 @@ extension HostedHub {
             guard case .desired(let kind, _, _, _)? = hub.rows[child] else { return nil }
             return ListedChild(kind: kind, route: hub.routes[child]?.route)
         }
+        if world.plan.climate.hubs.hasRecords, world.plan.climate.hubs.idle != nil { later(.readsIndex, after: 0) }
     }
 
     func tell(_ event: DurabilityEvent) { if durability != nil { durabilityInbox.append(event) } }
@@ -84,7 +88,7 @@ extension HostedHub {
             var merged: HandedState?
             if world.plan.climate.hubs.merges {
                 let state = world.calls.merge(theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine))
-                merged = HandedState(bytes: CallBook.bytes(of: state), gate: mine.gate)
+                merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
             }
             later(.durability(.merged(number, merged)), after: storeChance.within(0...(.milliseconds(2))))
         case .outranked(let instance, let epoch): post(.instanceOutranked(instance, by: epoch))
@@ -101,9 +105,11 @@ extension HostedHub {
         }
     }
 
-    private func send(_ message: CopyMessage, to peer: NodeName) {
+    private func send(_ message: CopyMessage, to peer: NodeName) { send(inOrder: .copy(message), to: peer) }
+
+    func send(inOrder message: HubMessage, to peer: NodeName) {
         guard peer != name else { return complain(.contract, "a copy message to itself") }
-        guard let bytes = encode(.copy(message)) else { return }
+        guard let bytes = encode(message) else { return }
         world.trace.bytes.raw(bytes)
         resident.frames.append(.send(bytes, to: peer))
     }
@@ -112,7 +118,10 @@ extension HostedHub {
     func showDurability(_ event: HubEvent) {
         switch event {
         case .viewChanged(let view): tell(.viewChanged(view))
-        case .linkUp(let peer, _): tell(.linkUp(peer))
+        case .linkUp(let peer, _):
+            tell(.linkUp(peer))
+            for child in feeds.keys.sorted() { change(feedOf: child) { [now] in $0.linked(peer, at: now) } }
+        case .received(.record(let message), let peer, _): received(message, from: peer)
         case .received(.copy(let message), let peer, _): tell(.received(message, from: peer))
         case .clusterSizeReset: tell(.missingGivenUp)
         default: break
@@ -145,6 +154,8 @@ extension HostedHub {
 
     private func recovered(_ question: DurabilityQuestion?, _ recovery: Recovery) {
         if case .lookup(let child)? = question { return lookedUp(child, recovery) }
+        if case .dueLookup(let hint, let stored)? = question { return lookedUp(hint, stored, recovery) }
+        if case .events(let child, let request)? = question { return foundEvents(of: child, request, recovery) }
         guard case .recovery(let number)? = question, let instance = instances[number] else { return }
         if let order = instance.opening { return recovered(hidden: number, order, recovery) }
         switch recovery {
@@ -201,7 +212,7 @@ extension HostedHub {
             return tell(.took(number, nil, changed: changed, isLast: false))
         }
         _ = instances[number]?.gate.seal()
-        guard let state = instances[number]?.snapshot else {
+        guard let state = instances[number]?.snapshot(at: now) else {
             instances[number]?.flow?.isTaking = true
             return
         }
@@ -220,8 +231,10 @@ extension HostedHub {
     }
 
     private func release(_ ticket: Ticket, of number: UInt64, _ loss: CopyLoss?) {
-        if case .lastState? = questions.removeValue(forKey: ticket) {
-            return lastStateSaved(number, isSaved: loss == nil)
+        switch questions.removeValue(forKey: ticket) {
+        case .lastState?: return lastStateSaved(number, isSaved: loss == nil)
+        case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil)
+        default: break
         }
         if instances[number]?.moveTicket == ticket { instances[number]?.moveTicket = nil }
         let place = instances[number]?.flow?.answers.firstIndex { $0.ticket == ticket }
@@ -251,7 +264,7 @@ extension HostedHub {
         default: break
         }
         instances[number]?.exit = reason
-        tell(.took(number, instance.snapshot, changed: flow.changed, isLast: true))
+        tell(.took(number, instances[number]?.snapshot(at: now), changed: flow.changed, isLast: true))
         ask(.lastState(number)) { .replyWaits(number, $0, changed: flow.changed) }
         later(.lastStateIsLate(number), after: Time(flow.answers.isEmpty ? Limits.pauseLimit : Limits.childShutdown))
         return true
@@ -279,7 +292,8 @@ extension HostedHub {
             var idleness = instance.flow?.idleness
         else { return }
         let isSaved = durability?.isSaved(number, changed: instance.flow?.changed ?? 0) ?? true
-        let isBusy = instance.gate.runningCount > 0
+        let isBusy =
+            instance.gate.runningCount > 0 || instance.record?.writer.agenda.maySleep(isStored: true, at: wall) == false
         guard !idleness.maySleep(turns: instance.gate.version, isBusy: isBusy, isSaved: isSaved, at: now) else {
             instances[number]?.sleeps = true
             world.desiredEntries.slept(instance.id.child, on: self)
@@ -295,7 +309,7 @@ extension HostedHub {
         ask(.lookup(child)) { .lookupAsked($0, child) }
     }
 
-    private func lookedUp(_ child: ChildID, _ recovery: Recovery) {
+    func lookedUp(_ child: ChildID, _ recovery: Recovery) {
         waking.remove(child)
         guard case .found(let copy) = recovery, !isLeaving else { return }
         var options = StartOptions(deadline: .nanoseconds(HubClimate.longestDeadline), existing: .keep)

@@ -33,6 +33,9 @@ extension HostedHub {
         case .recovers(let number): if instances[number]?.phase == .hidden { _ = recover(number) }
         case .lastStateIsLate(let number): lastStateSaved(number, isSaved: false)
         case .idles(let number): idles(number)
+        case .agenda(let number): agendaIsDue(number)
+        case .feed(let child): change(feedOf: child) { [now] in $0.timePassed(at: now) }
+        case .readsIndex: readIndex()
         case .wakes(let key): wake(key)
         case .drains:
             isDraining = true
@@ -64,7 +67,7 @@ extension HostedHub {
         let behaviour = Behaviour(order.child.kind)
         lastInstance += 1
         let number = lastInstance
-        instances[number] = SimulatedInstance(order)
+        instances[number] = SimulatedInstance(order, record: makeRecord(for: behaviour))
         places[id] = number
         later(.gaveUp(number), after: Time(order.deadline))
         guard behaviour.canRun(on: seat) else { return later(.failed(number, .unknownKind), after: 20_000) }
@@ -128,6 +131,7 @@ extension HostedHub {
         if let displaced { begin(ending: displaced, .stopped) }
         adopt(instance.handed, number)
         beginFlow(number)
+        beginRecord(number)
         begin(instances[number]?.gate.open() ?? [], number)
         routeChanged(of: child)
         live(number, instance.behaviour)

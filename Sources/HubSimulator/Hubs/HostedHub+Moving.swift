@@ -14,7 +14,13 @@ extension CallBook {
     }
 
     static func state(of handed: HandedState) -> State {
-        handed.bytes.withUnsafeBytes { memory in
+        guard handed.isRecord else { return state(in: handed.bytes) }
+        let contents = try? RecordContents(handed)
+        return state(in: (contents?.changes.last ?? contents?.state)?.bytes ?? [])
+    }
+
+    static func state(in bytes: [UInt8]) -> State {
+        bytes.withUnsafeBytes { memory in
             var reader = ByteReader(memory)
             return (try? reader.u64()).map { State($0) } ?? 0
         }
@@ -48,10 +54,9 @@ extension HostedHub {
 
     func sealed(_ number: UInt64, _ order: SealOrder) {
         if chance.below(20) == 0 { return post(.instanceNotSealed(order.instance, .bodyRuns)) }
-        guard let instance = instances[number], let gate = instance.gate.copy() else {
+        guard let instance = instances[number], var state = instances[number]?.snapshot(at: now) else {
             return post(.instanceNotSealed(order.instance, .busy))
         }
-        var state = HandedState(bytes: CallBook.bytes(of: instance.state), gate: gate)
         world.meddler?.change(&state)
         guard instance.flow != nil else { return copied(number, order, state, since: now) }
         ask(.label(number, order)) { .sealed(number, $0, state) }

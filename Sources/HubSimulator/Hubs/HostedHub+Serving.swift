@@ -79,7 +79,12 @@ extension HostedHub {
         // After a pause, turns resume only once the node has confirmed its membership.
         if resident.isHolding { return heldTurns.append(.turnEnds(number, turn, caller)) }
         let child = instance.id.child
-        instances[number]?.state = world.calls.execute(caller.number, on: instance.state, of: child, on: self)
+        if instance.record == nil {
+            instances[number]?.state = world.calls.execute(caller.number, on: instance.state, of: child, on: self)
+        } else {
+            execute(caller, in: number)
+        }
+        let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
         world.executedOn.append(seat)
         // The instance is ending, so its successor will not see this call.
         if instance.phase == .ending { world.calls.beginsAnew(child, on: self) }
@@ -95,21 +100,28 @@ extension HostedHub {
         let answered = instances[number]?.take([turn] + (ended?.answered ?? [])) ?? []
         instances[number]?.flow?.changed = instance.gate.version + 1
         if instance.flow != nil { tell(.changed(number, instance.gate.version + 1)) }
+        turnEnded(number, commit)
         for waiter in answered { reply(waiter, instance.gate.epoch, of: number) }
         begin(ended?.starts ?? [], number)
         if ended?.isSealed ?? false { turnsEnded(number) }
         if instance.flow?.isTaking ?? false { takeCopy(number) }
     }
 
-    func looks(_ number: UInt64) {
+    /// Runs a turn at once, if the gate allows it.
+    @discardableResult
+    func looks(_ number: UInt64, _ body: () -> Void = {}) -> Bool {
         guard let gate = instances[number]?.gate, gate.isOpen, gate.runningCount == 0, !resident.isHolding else {
-            return
+            return false
         }
         let turn = resident.mintTurn()
         _ = instances[number]?.gate.admitLocal(turn: turn, chain: [])
+        body()
+        let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
         _ = instances[number]?.gate.finish(turn)
         instances[number]?.flow?.changed = gate.version + 1
         tell(.changed(number, gate.version + 1))
+        turnEnded(number, commit)
+        return true
     }
 
     /// Expires an attempt. A waiting call was not executed; a running call has an unknown outcome.

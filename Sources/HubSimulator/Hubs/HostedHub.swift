@@ -75,7 +75,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]
-    @exclusivity(unchecked) var storeQueue = StoreQueue()
+    @exclusivity(unchecked) var storePlan: StorePlan
+    @exclusivity(unchecked) var feeds: [ChildID: SimulatedFeed] = [:]
     @exclusivity(unchecked) var storeOutage: (until: Int64, fails: Bool) = (.min, false)
     @exclusivity(unchecked) var storeChance: SeededGenerator
 
@@ -103,6 +104,7 @@ final class HostedHub: MachineHolder {
         if world.plan.seed % 2 == 0 { settings.kinds = kinds }
         world.meddler?.change(&settings)
         self.settings = settings
+        storePlan = StorePlan(isShared: world.plan.climate.hubs.store == .shared)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(settings.partition)
         load = BatchLoad(nodes: world.plan.nodes)
@@ -300,6 +302,7 @@ extension HostedHub {
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
             if durability == nil, world.plan.climate.callers == 0 { return }
             routes.publish(row)
+            if !feeds.isEmpty { lookAtFeed(of: row.child) }
             if !calls.isEmpty { routeChanged(of: row.child) }
         }
     }

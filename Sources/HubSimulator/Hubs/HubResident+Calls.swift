@@ -71,7 +71,7 @@ extension HubResident {
         }
         let waiter = CallWaiter(
             number: Int(number), request: envelope.request, stream: stream, peer: peer, link: link,
-            oldestOpen: envelope.oldestOpen)
+            oldestOpen: envelope.oldestOpen, once: envelope.once)
         let deadline = now.advanced(by: .nanoseconds(envelope.remainingNanoseconds))
         hub.arrive(
             HeldCall(hub: hub.id, child: envelope.child, waiter: waiter, mode: envelope.mode, deadline: deadline))

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 /// The hubs of one simulated process. As in the runtime, each has its own machine, fed by the node's, and they share
 /// connections.
@@ -181,7 +182,7 @@ extension HostedHub {
     }
 
     /// Whether its instances have ended and their last states are stored.
-    var hasEnded: Bool { instances.isEmpty && !storeQueue.isWriting }
+    var hasEnded: Bool { instances.isEmpty && !storePlan.queue.isWriting }
 
     /// Whether the view contains the other hub's current incarnation.
     func sees(_ other: HostedHub) -> Bool { other === self || view?[other.name]?.incarnation == other.node.incarnation }

@@ -41,6 +41,7 @@ final class HubWorld {
     @exclusivity(unchecked) var desiredEntries = DesiredBook()
     @exclusivity(unchecked) var stores = SimulatedStores()
     @exclusivity(unchecked) var calls = CallBook()
+    @exclusivity(unchecked) var once = OnceBook()
     /// Until when faults may make calls fail.
     @exclusivity(unchecked) private var troubledUntil: Time = 0
     /// The seats that executed turns since the last check.

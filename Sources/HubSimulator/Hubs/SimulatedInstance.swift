@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 /// One instance of a simulated process: from its order until it has ended.
 struct SimulatedInstance {
@@ -42,8 +43,11 @@ struct SimulatedInstance {
     /// Why it ends, and whether its last state was saved, once that is known.
     var exit: ExitReason?
     var isLastStateSaved: Bool?
+    /// `nil` in a world without records.
+    var record: SimulatedRecord?
 
-    init(_ order: StartOrder) {
+    init(_ order: StartOrder, record: SimulatedRecord? = nil) {
+        self.record = record
         id = order.instance
         self.order = order
         behaviour = Behaviour(order.child.kind)
@@ -60,11 +64,16 @@ struct SimulatedInstance {
     }
 
     /// `nil` while a turn runs.
-    var snapshot: HandedState? { gate.copy().map { HandedState(bytes: CallBook.bytes(of: state), gate: $0) } }
+    mutating func snapshot(at now: Instant) -> HandedState? {
+        guard let gate = gate.copy() else { return nil }
+        let bytes = CallBook.bytes(of: state)
+        return record?.snapshot(of: bytes, with: gate, at: now) ?? HandedState(bytes: bytes, gate: gate)
+    }
 
     mutating func take(_ handed: HandedState?) {
         state = handed.map(CallBook.state(of:)) ?? 0
         self.handed = handed?.gate
+        record?.take(handed)
     }
 
     mutating func take(_ sendings: [TurnID]) -> [CallWaiter] {
@@ -96,6 +105,7 @@ struct CallWaiter: Equatable {
     /// The incoming connection, which the answer must use.
     let link: UInt64
     var oldestOpen: UInt64 = 0
+    var once: Once?
 }
 
 /// A scheduled local event.
@@ -137,6 +147,10 @@ enum Errand {
     case recovers(UInt64)
     case lastStateIsLate(UInt64)
     case idles(UInt64)
+    /// An instance's record has asked for this time.
+    case agenda(UInt64)
+    case feed(ChildID)
+    case readsIndex
     case authorityAnswers
     case authorityRegained
     /// The strategy answers.

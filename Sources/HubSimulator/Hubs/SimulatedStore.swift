@@ -21,6 +21,8 @@ final class SimulatedStore {
     var states: [ChildID: Record] = [:]
     var fences: [ChildID: Epoch] = [:]
     var asides: [String: [UInt8]] = [:]
+    /// The pieces of journals, and the hints of sleepers.
+    var parts: [StoreKey: Record] = [:]
     var roster: [UInt8]?
     var hasSleepers = false
 
@@ -66,7 +68,29 @@ final class SimulatedStore {
     }
 
     func state(of child: ChildID, at wall: UInt64) -> FoundCopy? {
-        states[child].flatMap { try? StoredForm.copy(from: $0.value, version: $0.version, at: wall) }
+        guard let head = head(of: child, at: wall) else { return nil }
+        if head.runs.isEmpty { return head.copy }
+        return head.joined(to: head.pieces(of: child).flatMap { parts[.piece($0)]?.value ?? [] })
+    }
+
+    func head(of child: ChildID, at wall: UInt64) -> StoredHead? {
+        states[child].flatMap { try? StoredHead($0.value, version: $0.version, at: wall) }
+    }
+
+    func hints(until time: UInt64) -> [WakeHint] {
+        list { if case .hint(let name) = $0 { name } else { nil } }
+            .compactMap { StoredForm.hint(in: $0).hint }.filter { $0.time <= time }
+    }
+
+    func pieces(after last: ChildID) -> [StoredState] {
+        Array(list { if case .piece(let name) = $0, name > last { name } else { nil } }.prefix(5))
+    }
+
+    private func list(_ name: (StoreKey) -> ChildID?) -> [StoredState] {
+        parts.compactMap { key, record in
+            name(key).map { StoredState(child: $0, version: record.version, value: record.value) }
+        }
+        .sorted { $0.child < $1.child }
     }
 
     private func write(_ record: Record, of child: ChildID) -> StoreAnswer {
@@ -87,6 +111,9 @@ final class SimulatedStore {
             asides[id] = write.value
         case .hub(StoredForm.roster): roster = write.value
         case .hub: hasSleepers = true
+        case .piece, .hint:
+            if let known = parts[write.key], write.version.lexicographicallyPrecedes(known.version) { return .refused }
+            parts[write.key] = Record(version: write.version, value: write.value)
         case .child: break
         }
         return .done
@@ -98,16 +125,21 @@ final class SimulatedStore {
             guard let own = unwritten.first(where: { $0.key == .state(child) }),
                 !own.version.lexicographicallyPrecedes(states[child]?.version ?? [])
             else { return self.state(of: child, at: wall) }
-            return try? StoredForm.copy(from: own.value, version: own.version, at: wall)
+            return try? StoredHead(own, at: wall)?.copy
         }
         switch request {
         case .saveState, .erase, .saveFence, .saveRoster, .noteSleepers, .saveAside: break
-        case .loadStates(let children):
+        case .loadStates(let children, _):
             return .states(children.reduce(into: [:]) { $0[$1] = state(of: $1, at: wall) })
         case .loadFence(let child): return .fence(fences[child] ?? .none)
         case .listStates(let last):
             let page = states.filter { $0.key > last ?? "" }.sorted { $0.key < $1.key }.prefix(7)
-            return .page(page.map { StoredState(child: $0.key, version: $0.value.version, value: $0.value.value) })
+            return .page(
+                try page.map { child, record in
+                    let whole = StoredForm.mayHavePieces(record.value) ? self.state(of: child, at: wall) : nil
+                    let value = try whole.map { try StoredForm.bytes(of: $0, at: wall) } ?? record.value
+                    return StoredState(child: child, version: record.version, value: value)
+                })
         case .loadVersions(let children): return .versions(children.reduce(into: [:]) { $0[$1] = states[$1]?.version })
         case .compare(let bytes):
             return .compared(
@@ -117,7 +149,13 @@ final class SimulatedStore {
                     }
                 })
         case .adopt(let records):
-            for record in records { _ = write(Record(version: record.version, value: record.value), of: record.child) }
+            for record in records {
+                let copy = try StoredForm.copy(from: record.value, version: record.version, at: wall)
+                if let hint = copy.flatMap({ StoredForm.hint(for: $0, of: record.child) }) {
+                    _ = write(StoredForm.write(hint))
+                }
+                _ = write(Record(version: record.version, value: record.value), of: record.child)
+            }
         case .loadAside(let id): return .aside(asides[id].flatMap { try? StoredForm.copy(from: $0).copy })
         }
         return .done
@@ -159,14 +197,18 @@ extension HostedHub {
                 Epoch(Stamp(time: resident.mint(), incarnation: node.incarnation))
             }
             guard let write else { return read(request, for: ticket) }
-            if storeQueue.add(write) { later(.takesBatch, after: storeChance.within(0...50_000)) }
+            add(write)
         } catch {
             complain(.wire, "a record cannot be encoded: \(error)")
         }
     }
 
+    private func add(_ write: StoreWrite) {
+        if storePlan.add(write) { later(.takesBatch, after: storeChance.within(0...50_000)) }
+    }
+
     private func read(_ request: StoreRequest, for ticket: StoreTicket) {
-        if case .listStates(nil) = request, storeQueue.unsaved > 0, storeQueue.failures == 0, !isStoreAway {
+        if case .listStates(nil) = request, storePlan.queue.unsaved > 0, storePlan.queue.failures == 0, !isStoreAway {
             // The first page waits for the queue, which is never long.
             return later(.store(request, ticket, unwritten: []), after: .milliseconds(9))
         }
@@ -175,9 +217,9 @@ extension HostedHub {
             return
         }
         var children: [ChildID] = []
-        if case .loadStates(let all) = request { children = all }
+        if case .loadStates(let all, _) = request { children = all }
         if case .compare(let bytes) = request { children = (try? StoredForm.states(in: bytes))?.map(\.child) ?? [] }
-        later(.store(request, ticket, unwritten: children.compactMap { storeQueue.unwritten(.state($0)) }), after: time)
+        later(.store(request, ticket, unwritten: children.compactMap { storePlan.unwritten(.state($0)) }), after: time)
     }
 
     private var isStoreAway: Bool { now.nanoseconds < storeOutage.until }
@@ -195,7 +237,7 @@ extension HostedHub {
     }
 
     func takeBatch() {
-        guard let batch = storeQueue.take() else { return }
+        guard let batch = storePlan.take(at: wall) else { return }
         let time = storeTime()
         let isKept = time != nil || storeChance.below(4) == 0
         later(.writes(batch, isKept: isKept, isAcknowledged: time != nil), after: time ?? 1_000)
@@ -203,18 +245,51 @@ extension HostedHub {
 
     func write(_ batch: [StoreWrite], _ isKept: Bool, _ isAcknowledged: Bool) {
         var answers: [StoreKey: StoreAnswer] = [:]
-        for write in batch where isKept { answers[write.key] = store.write(write) }
+        let mayTear = !isAcknowledged && world.plan.climate.hubs.hasRecords
+        for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
+            answers[write.key] = store.write(write)
+            if case .piece = write.key { world.marks.reach(.record(.piece)) }
+        }
+        if world.plan.climate.hubs.hasRecords { checkJournals() }
         guard isAcknowledged else {
-            let failure = storeQueue.failed("away", hurries: isLeaving)
+            let failure = storePlan.failed("away", hurries: isLeaving)
             for answer in failure.answers { tell(answer) }
             return later(.takesBatch, after: Time(failure.pause))
         }
-        for answer in storeQueue.written({ answers[$0] ?? .done }) { tell(answer) }
+        for answer in storePlan.written({ answers[$0] ?? .done }) { tell(answer) }
+        for var sweep in storePlan.takeSweeps() {
+            var goesOn = true
+            while goesOn {
+                let step = sweep.read(store.pieces(after: sweep.last))
+                for tombstone in step.tombstones { add(tombstone) }
+                goesOn = step.goesOn
+            }
+        }
         takeBatch()
+    }
+
+    /// Whenever a crash comes, every stored state must have its pieces, and a sleeper that is due its hint.
+    private func checkJournals() {
+        let hints = store.hints(until: .max)
+        for child in store.states.keys.sorted() {
+            guard let copy = store.state(of: child, at: 0) else {
+                return complain(.lost, "the stored journal of \(child) lacks a piece")
+            }
+            if world.plan.climate.hubs.store == .shared, let needed = StoredForm.hint(for: copy, of: child),
+                !hints.contains(where: { $0.child == child && $0.time <= max(needed.time, WakeHint.time(of: wall)) })
+            {
+                return complain(.lost, "\(child) is stored without the hint that wakes it")
+            }
+        }
     }
 
     func readStore(_ request: StoreRequest, for ticket: StoreTicket, _ unwritten: [StoreWrite]) {
         do {
+            if case .loadStates(let children, _) = request {
+                for child in children {
+                    if let head = store.head(of: child, at: 0), !head.runs.isEmpty { storePlan.saw(head, of: child) }
+                }
+            }
             let answer = try store.perform(request, unwritten, at: now.wallMilliseconds)
             if ticket != .none { tell(.storeAnswered(ticket, answer)) }
         } catch {

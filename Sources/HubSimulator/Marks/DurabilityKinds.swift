@@ -79,3 +79,8 @@ extension DurabilityEffect {
         }
     }
 }
+
+/// What happens in worlds with records.
+package enum RecordMark: UInt8, CaseIterable, Sendable {
+    case timer, wokenByTimer, send, forget, repetition, event, piece
+}

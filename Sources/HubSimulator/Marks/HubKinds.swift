@@ -116,7 +116,7 @@ extension HubMessage {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .load, .declares, .unknown: nil
         case .traps: nil  // No simulated process traps.
-        case .copy: nil  // They have marks of their own.
+        case .copy, .record: nil  // They have marks of their own.
         }
     }
 }

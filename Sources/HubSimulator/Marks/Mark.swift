@@ -34,6 +34,7 @@ package enum Mark: Hashable, Sendable {
     case copyMessage(CopyMessage.Kind)
     case durability(DurabilityEffect.Kind)
     case storeFault
+    case record(RecordMark)
 }
 
 /// Checks that run only when no fault interferes.
@@ -104,13 +105,16 @@ extension Mark: CaseIterable {
         + Travel.allCases.map(Mark.travel) + CallStep.allCases.map(Mark.call) + Check.allCases.map(Mark.check)
         + hubCases
 
+    /// The marks that only worlds with timers, sends and readers reach.
+    package static let recordCases: [Mark] = RecordMark.allCases.map(Mark.record)
+
     /// The marks that only worlds with stores and forks reach.
     package static let stateCases: [Mark] =
         CopyMessage.Kind.allCases.map(Mark.copyMessage) + DurabilityEffect.Kind.allCases.map(Mark.durability)
         + [.storeFault, .hubEvent(.instanceSlept), .hubEvent(.instanceOutranked), .hubEvent(.instanceOutdated)]
 
     private static let hubCases: [Mark] =
-        HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases
+        HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases
         + HubEffect.Kind.allCases.map(Mark.hubEffect)
         + HubMessage.Kind.allCases.map(Mark.hubMessage)
         + HubNote.Kind.allCases.map(Mark.hubNote)
@@ -148,6 +152,7 @@ extension Mark: CaseIterable {
         case .copyMessage: 27
         case .durability: 28
         case .storeFault: 29
+        case .record: 30
         case .startFault: 21
         case .stopCause: 22
         case .cause: 23
@@ -183,6 +188,7 @@ extension Mark: CaseIterable {
         case .copyMessage(let kind): kind.rawValue
         case .durability(let kind): kind.rawValue
         case .storeFault: 0
+        case .record(let kind): kind.rawValue
         case .startFault(let kind): kind.rawValue
         case .stopCause(let kind): kind.rawValue
         case .cause(let cause): cause.rawValue
@@ -194,7 +200,7 @@ extension Mark: CaseIterable {
 
     /// A small unique index.
     package var place: Int { group * 64 + Int(member) }
-    static let places = 30 * 64
+    static let places = 31 * 64
 }
 
 extension Mark: CustomStringConvertible {
@@ -222,6 +228,7 @@ extension Mark: CustomStringConvertible {
         case .hubNote(let kind): "hub note \(kind)"
         case .copyMessage(let kind): "copy message \(kind)"
         case .durability(let kind): "durability effect \(kind)"
+        case .record(let kind): "record \(kind)"
         case .storeFault: "a store fails or hangs"
         case .exit(let kind): "instance ended \(kind)"
         case .startFault(let kind): "start fault \(kind)"

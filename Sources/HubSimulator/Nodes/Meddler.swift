@@ -32,6 +32,8 @@ package protocol Meddler: AnyObject {
     var servesAfterSealing: Bool { get }
     /// Whether answers are sent before they are replicated.
     var answersBeforeCopies: Bool { get }
+    /// Whether a call with a key, or a send, runs although the record knows it.
+    var ignoresRecords: Bool { get }
 }
 
 extension Meddler {
@@ -58,4 +60,5 @@ extension Meddler {
     package func change(_ state: inout HandedState) {}
     package var servesAfterSealing: Bool { false }
     package var answersBeforeCopies: Bool { false }
+    package var ignoresRecords: Bool { false }
 }

@@ -38,13 +38,15 @@ enum ClimateMaker {
             climate.hubs.settings.reunion = .seconds(2)
         }
         var copies = Chance.copies.stream(of: seed)
-        if profile == .copies || (profile == nil && copies.below(4) == 0) {
+        let hasReplicasOnly = profile == .copies || (profile == .records && seed % 3 == 0)
+        climate.hubs.hasRecords = profile == .records
+        if hasReplicasOnly || (profile == nil && copies.below(4) == 0) {
             climate.hubs.copies = copies.pick([2, 2, 3])
         }
         guard profile?.keepsState == true else { return climate }
         drawMoves(&climate)
         if profile != .forks { climate.hubs.settings.partition = .majority(initialSize: nodes) }
-        if profile != .copies { drawStores(&climate.hubs, forks: profile == .forks, &copies) }
+        if !hasReplicasOnly { drawStores(&climate.hubs, forks: profile == .forks, &copies) }
         return climate
     }
 

@@ -39,6 +39,8 @@ package struct HubClimate: Hashable, Sendable {
     package var idle: Duration?
     /// Whether kinds merge the states of a fork.
     package var merges = false
+    /// Whether processes keep journals, set timers, send and publish, and callers use keys.
+    package var hasRecords = false
     package var settings = HubSettings()
     /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.
     package var isHalfPubSub = false

@@ -33,11 +33,11 @@ package struct PlanMaker {
         plan = Plan(seed: seed, nodes: nodes, duration: duration, profile: profile)
         chance = Chance.faults.stream(of: seed)
         plan.climate = ClimateMaker.climate(seed: seed, nodes: nodes, profile: profile)
-        weights = Self.weights(of: profile, using: &chance)
+        weights = Self.weights(of: profile, hasStore: plan.climate.hubs.store != .none, using: &chance)
     }
 
     private static func weights(
-        of profile: Profile?, using chance: inout SeededGenerator
+        of profile: Profile?, hasStore: Bool, using chance: inout SeededGenerator
     ) -> [(trouble: Trouble, weight: UInt64)] {
         guard let profile else {
             return Trouble.usual.map { trouble in
@@ -54,8 +54,10 @@ package struct PlanMaker {
             case .partitions: [.cut, .oneWay, .isolation, .halves, .swizzle, .ring, .reject]
             case .quorums: [.cut, .isolation, .halves, .halves, .ring, .pause, .crash, .vanish, .leave]
             case .churn: [.crash, .vanish, .restartStorm, .crashTogether, .coldStart, .leave, .drain, .twin]
-            case .copies: [.crash, .crash, .vanish, .pause, .isolation, .sever, .leave, .drain, .relapse]
-            case .stores: [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
+            case .copies: Self.troublesOfReplicas
+            case .records where !hasStore: Self.troublesOfReplicas
+            case .stores, .records:
+                [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
@@ -63,6 +65,10 @@ package struct PlanMaker {
             }
         return usual.map { (trouble: $0, weight: 1) }
     }
+
+    private static let troublesOfReplicas: [Trouble] = [
+        .crash, .crash, .vanish, .pause, .isolation, .sever, .leave, .drain, .relapse,
+    ]
 
     // MARK: - Storms
 
@@ -89,7 +95,8 @@ package struct PlanMaker {
         var time = within(10...14)
         while time < plan.duration {
             draw(chance.pick(weights).trouble, at: time)
-            time = latest + within(8...12) + (plan.profile == .stores ? .seconds(8) : 0)
+            time =
+                latest + within(8...12) + (plan.profile != .forks && plan.climate.hubs.store != .none ? .seconds(8) : 0)
         }
         plan.faults.sort { $0.time < $1.time }
     }

@@ -29,9 +29,12 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// Directories and no quorum. Partitions and restarts in any order fork histories. Every answered call must be in
     /// the state that goes on, or in one that was set aside.
     case forks
+    /// As `stores`, or with replicas alone. Processes keep journals, set timers, send and publish, and callers use keys.
+    /// Each of these must take effect once.
+    case records
 
     /// Whether its children have synchronous copies, are never stopped, and meet one fault at a time.
-    var keepsState: Bool { self == .copies || self == .stores || self == .forks }
+    var keepsState: Bool { self == .copies || self == .stores || self == .forks || self == .records }
 }
 
 /// All inputs of a run.

@@ -91,7 +91,7 @@ extension HubMessage {
         case .operation(.abandoned(let key)): "abandoned \(key.sequence & 0xFFFF)"
         case .move(.offered(let child, let epoch, let makesFirst)):
             "offered \(child) \(epoch)\(makesFirst ? ", to be made first" : "")"
-        case .move(.accepted(let child, let epoch, let isMade)):
+        case .move(.accepted(let child, let epoch, let isMade, _)):
             "accepted \(child) \(epoch)\(isMade ? ", made" : "")"
         case .move(.state(let child, let epoch, let state)): "state of \(child) \(epoch), version \(state.version)"
         case .move(.declined(let child, let epoch)): "declined \(child) \(epoch)"
@@ -104,6 +104,7 @@ extension HubMessage {
         case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
         case .copy(let message): "\(message)"
+        case .record(let message): "\(message)"
         case .unknown: "a message of a newer version"
         }
     }

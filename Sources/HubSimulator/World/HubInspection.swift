@@ -42,6 +42,7 @@ struct HubInspection {
         }
         if checkQuorum() { return }
         if world.plan.climate.hubs.idle != nil { checkSleepers() }
+        if world.plan.climate.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
         for child in children() where isQuiet(child) {
             guard let desiredEntry = checkDesiredEntry(child) else { return }
             if !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
@@ -71,6 +72,22 @@ struct HubInspection {
             guard case let choice = StateChoice(among: states), choice.losers.isEmpty else { continue }
             hubs.calls.checkKept(choice.winner.map { CallBook.state(of: $0.state) } ?? 0, of: child, on: hub)
         }
+    }
+
+    /// Timers and sends have taken effect once, and readers have every event.
+    private func checkRecords() {
+        guard let first = serving.first else { return }
+        var states: [ChildID: CallBook.State] = [:]
+        for child in hubs.calls.answering(in: id) {
+            if let instance = all.compactMap({ hub in hub.open[child].flatMap { hub.instances[$0] } }).first {
+                if instance.record != nil { states[child] = instance.state }
+            } else if all.allSatisfy({ $0.rows[child] == nil }) {
+                let choice = StateChoice(among: hubs.stores.all(of: id).compactMap { $0.state(of: child, at: 0) })
+                if choice.losers.isEmpty { states[child] = choice.winner.map { CallBook.state(of: $0.state) } }
+            }
+        }
+        hubs.once.check(states, on: first)
+        for hub in serving { hub.checkReaders(states) }
     }
 
     /// All known or running children, sorted.

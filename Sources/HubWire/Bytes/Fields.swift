@@ -19,6 +19,13 @@ extension ByteWriter {
         varint(tag)
         prefixed(content)
     }
+
+    @inline(__always)
+    mutating func extensionField(_ tag: UInt64, _ body: (inout ByteWriter) throws(WireFault) -> Void) throws(WireFault)
+    {
+        varint(tag)
+        try lengthPrefixed(body)
+    }
 }
 
 extension ByteReader {

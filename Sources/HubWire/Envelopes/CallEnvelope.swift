@@ -26,6 +26,12 @@ package struct CallEnvelope: Hashable, Sendable {
     /// It holds the distance from the request's own sequence, and nothing for a distance of 0.
     private static var oldestOpenField: UInt64 { 8 }
 
+    /// The method of such a call is defined with ``oncePrefix`` before its name, so a node that would skip this field
+    /// refuses the call.
+    package var once: Once?
+    package static var oncePrefix: String { "once " }
+    private static var onceField: UInt64 { 9 }
+
     package init(
         to child: ChildID, of hub: HubID, method: UInt32, request: RequestID, mode: CallMode
     ) {
@@ -61,6 +67,7 @@ extension CallEnvelope: Envelope {
                 writer.u8(flags)
             }
             if !trace.isEmpty { writer.extensionField(Self.traceField, trace) }
+            if let once { try writer.extensionField(Self.onceField) { $0.once(once) } }
             guard oldestOpen > 0, oldestOpen <= request.sequence else { return }
             var distance = request.sequence - oldestOpen
             writer.varint(Self.oldestOpenField)
@@ -85,6 +92,10 @@ extension CallEnvelope: Envelope {
         while !fields.isAtEnd {
             let (tag, content) = (try fields.varint(), try fields.prefixed())
             if tag == Self.traceField, content.count <= Limits.traceBytes { trace = Array(content) }
+            if tag == Self.onceField {
+                var field = ByteReader(content)
+                once = try field.once()
+            }
             guard tag == Self.oldestOpenField, content.count <= 8 else { continue }
             let distance = content.reversed().reduce(0 as UInt64) { $0 << 8 | UInt64($1) }
             oldestOpen = request.sequence - min(distance, request.sequence)

@@ -19,7 +19,8 @@ extension CopyMessage {
                 try field.roster(roster)
                 writer.extensionField(Self.extraField, field.bytes)
             case .state(let child, let copy):
-                try writer.child(child, 1)
+                // A release without journals must not take changes for a whole state.
+                try writer.child(child, copy.state.continues == nil ? 1 : 21)
                 writer.varint(copy.number)
                 try copy.state.encode(into: &writer)
                 try writer.origin(of: copy)
@@ -104,7 +105,7 @@ extension CopyMessage {
             let kinds: [ProcessKind] = try fields.names(try fields.rowCount())
             var roster = try fields.extensionField(Self.extraField)
             self = .keeps(kinds, asks: asks, roster: try roster?.roster())
-        case 1:
+        case 1, 21:
             let child: ChildID = try fields.name()
             let number = try fields.varint()
             var copy = FoundCopy(state: try HandedState(from: &fields), number: number)
@@ -154,11 +155,13 @@ extension CopyMessage {
 extension ByteWriter {
     mutating func origin(of copy: FoundCopy) throws(WireFault) {
         guard let child = copy.child else { return }
-        var field = ByteWriter()
+        try extensionField(ByteReader.originField) { field throws(WireFault) in try field.specification(child) }
+    }
+
+    mutating func specification(_ child: Child) throws(WireFault) {
         let desiredEntry = DesiredChild(
             id: child.id, stamp: .zero, origin: DesiredChild.sleep, content: .running(child, placedOn: child.nodes))
-        try field.desiredEntries([desiredEntry])
-        extensionField(ByteReader.originField, field.bytes)
+        try desiredEntries([desiredEntry])
     }
 }
 
@@ -167,7 +170,11 @@ extension ByteReader {
 
     mutating func origin() throws(WireFault) -> Child? {
         guard var field = try extensionField(Self.originField) else { return nil }
-        guard case .running(var child, let nodes)? = try field.desiredEntries().first?.content else { return nil }
+        return try field.specification()
+    }
+
+    mutating func specification() throws(WireFault) -> Child? {
+        guard case .running(var child, let nodes)? = try desiredEntries().first?.content else { return nil }
         child.nodes = nodes
         return child
     }

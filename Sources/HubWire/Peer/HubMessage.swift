@@ -38,6 +38,9 @@ extension HubMessage {
             case .traps(let news):
                 writer.u8(8)
                 try news.encode(into: &writer)
+            case .record(let message):
+                writer.u8(9)
+                try message.encode(into: &writer)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -58,7 +61,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 8
+    private static let lastTag: UInt8 = 9
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -77,6 +80,7 @@ extension HubMessage {
             guard let message = try CopyMessage(from: &fields) else { return nil }
             return .copy(message)
         case 8: return .traps(try TrapNews(from: &fields))
+        case 9: return try RecordMessage(from: &fields).map(HubMessage.record)
         default: return nil
         }
     }

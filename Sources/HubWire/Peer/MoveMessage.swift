@@ -9,9 +9,10 @@ extension MoveMessage {
             case .offered(let child, let epoch, let makesFirst):
                 try writer.move(0, child, epoch)
                 if makesFirst { writer.extensionField(Self.hiddenField, []) }
-            case .accepted(let child, let epoch, let isMade):
+            case .accepted(let child, let epoch, let isMade, let takesRecords):
                 try writer.move(1, child, epoch)
                 if isMade { writer.extensionField(Self.hiddenField, []) }
+                if takesRecords { writer.extensionField(Self.recordsField, []) }
             case .declined(let child, let epoch): try writer.move(2, child, epoch)
             case .state(let child, let epoch, let state):
                 try writer.move(3, child, epoch)
@@ -28,7 +29,10 @@ extension MoveMessage {
         let (child, epoch): (ChildID, Epoch) = (try fields.name(), try fields.epoch())
         switch tag {
         case 0: self = .offered(child, epoch, makesFirst: try fields.takesExtensionField(Self.hiddenField))
-        case 1: self = .accepted(child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField))
+        case 1:
+            self = .accepted(
+                child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField),
+                takesRecords: try fields.takesExtensionField(Self.recordsField))
         case 2: self = .declined(child, epoch)
         default: self = .state(child, epoch, try HandedState(from: &fields))
         }
@@ -37,6 +41,7 @@ extension MoveMessage {
 
     /// Marks a move whose new instance is created in advance; nodes without that feature skip the field.
     private static let hiddenField: UInt64 = 16
+    private static let recordsField: UInt64 = 17
 }
 
 extension HandedState {
@@ -54,13 +59,17 @@ extension HandedState {
             }
             try writer.rowCount(gate.replies.count)
             for reply in gate.replies { writer.rememberedReply(reply) }
-            writer.prefixed(bytes)
+            writer.prefixed(content)
             if isRival { writer.extensionField(Self.rivalField, []) }
             if isReoffered { writer.extensionField(Self.reofferedField, []) }
-            guard let line else { return }
-            var field = ByteWriter(capacity: 96)
-            field.line(line)
-            writer.extensionField(Self.lineField, field.bytes)
+            if let line { try writer.extensionField(Self.lineField) { $0.line(line) } }
+            if let due { try writer.extensionField(Self.dueField) { $0.time(due) } }
+            if !initialTimers.isEmpty {
+                try writer.extensionField(Self.timersField) { field throws(WireFault) in try field.texts(initialTimers)
+                }
+            }
+            if isJournal { writer.extensionField(Self.journalField, []) }
+            if let continues { try writer.extensionField(Self.continuesField) { $0.position(continues) } }
         }
     }
 
@@ -68,6 +77,10 @@ extension HandedState {
     fileprivate static let rivalField: UInt64 = 16
     private static let reofferedField: UInt64 = 17
     private static let lineField: UInt64 = 18
+    private static let dueField: UInt64 = 19
+    private static let timersField: UInt64 = 20
+    private static let journalField: UInt64 = 21
+    private static let continuesField: UInt64 = 22
 
     init(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
@@ -84,6 +97,10 @@ extension HandedState {
         isRival = try fields.takesExtensionField(Self.rivalField)
         isReoffered = try fields.takesExtensionField(Self.reofferedField)
         if var field = try fields.extensionField(Self.lineField) { line = try field.line() }
+        if var field = try fields.extensionField(Self.dueField) { due = try field.time() }
+        if var field = try fields.extensionField(Self.timersField) { initialTimers = try field.texts() }
+        isJournal = try fields.takesExtensionField(Self.journalField)
+        if var field = try fields.extensionField(Self.continuesField) { continues = try field.position() }
         try fields.skipExtensionFields()
     }
 }
@@ -97,7 +114,11 @@ extension ByteWriter {
 
     fileprivate mutating func rememberedReply(_ reply: RememberedReply) {
         request(reply.request)
-        switch reply.reply {
+        keptReply(reply.reply)
+    }
+
+    mutating func keptReply(_ reply: KeptReply) {
+        switch reply {
         case .gone: u8(0)
         case .whole(let stored):
             u8(stored.isFailure ? 2 : 1)
@@ -108,10 +129,12 @@ extension ByteWriter {
 
 extension ByteReader {
     fileprivate mutating func rememberedReply() throws(WireFault) -> RememberedReply {
-        let request = try request()
+        RememberedReply(request: try request(), reply: try keptReply())
+    }
+
+    mutating func keptReply() throws(WireFault) -> KeptReply {
         let form = try u8()
-        guard form == 1 || form == 2 else { return RememberedReply(request: request, reply: .gone) }
-        let bytes = Array(try prefixed())
-        return RememberedReply(request: request, reply: .whole(StoredReply(bytes: bytes, isFailure: form == 2)))
+        guard form == 1 || form == 2 else { return .gone }
+        return .whole(StoredReply(bytes: Array(try prefixed()), isFailure: form == 2))
     }
 }

@@ -7,6 +7,8 @@ package import HubCore
 package enum StoredForm {
     /// The first byte of each value.
     static let version: UInt8 = 1
+    /// That of a state that a release without records must leave alone.
+    private static let recordVersion: UInt8 = 2
 
     package static func bytes(of desiredEntry: DesiredChild) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in try writer.desiredEntries([desiredEntry]) }
@@ -18,9 +20,21 @@ package enum StoredForm {
         return desiredEntry
     }
 
-    /// - Parameter time: when the snapshot was taken, in wall-clock milliseconds since 1970.
-    package static func bytes(of copy: FoundCopy, givenAt time: UInt64) throws(WireFault) -> [UInt8] {
-        try bytes { writer throws(WireFault) in
+    /// - Parameters:
+    ///   - time: when the snapshot was taken, in wall-clock milliseconds since 1970.
+    ///   - runs: where the beginning of its journal is. Unless it is `nil`, the value has format 2.
+    package static func bytes(of copy: FoundCopy, givenAt time: UInt64, after runs: [JournalRun]? = nil)
+        throws(WireFault) -> [UInt8]
+    {
+        try bytes(version: runs == nil ? version : recordVersion) { writer throws(WireFault) in
+            if let runs {
+                try writer.rowCount(runs.count)
+                for run in runs {
+                    writer.epoch(run.epoch)
+                    writer.varint(run.tag)
+                    writer.varint(UInt64(run.count))
+                }
+            }
             writer.varint(time)
             writer.varint(copy.number)
             try copy.state.encode(into: &writer)
@@ -28,12 +42,24 @@ package enum StoredForm {
         }
     }
 
-    package static func copy(from bytes: [UInt8]) throws(WireFault) -> (copy: FoundCopy, givenAt: UInt64) {
-        try read(bytes) { reader throws(WireFault) in
+    package static func mayHavePieces(_ bytes: [UInt8]) -> Bool { bytes.first == recordVersion }
+
+    /// If there are `runs`, the state lacks its beginning.
+    package static func copy(from bytes: [UInt8]) throws(WireFault) -> (
+        copy: FoundCopy, givenAt: UInt64, runs: [JournalRun]
+    ) {
+        let hasRuns = mayHavePieces(bytes)
+        return try read(bytes, version: hasRuns ? recordVersion : version) { reader throws(WireFault) in
+            var runs: [JournalRun] = []
+            for _ in 0..<(hasRuns ? try reader.count(limit: Limits.journalRuns) : 0) {
+                runs.append(JournalRun(epoch: try reader.epoch(), tag: try reader.varint(), count: try reader.number()))
+            }
             let (time, number) = (try reader.varint(), try reader.varint())
             var copy = FoundCopy(state: try HandedState(from: &reader), number: number)
             copy.child = try reader.origin()
-            return (copy, time)
+            guard runs.isEmpty == (copy.state.continues == nil), runs.allSatisfy({ $0.count <= Limits.stateBytes >> 8 })
+            else { throw reader.fault(.invalidField) }
+            return (copy, time, runs)
         }
     }
 
@@ -75,7 +101,9 @@ package enum StoredForm {
         try read(bytes) { reader throws(WireFault) in try reader.traps() }
     }
 
-    private static func bytes(_ body: (inout ByteWriter) throws(WireFault) -> Void) throws(WireFault) -> [UInt8] {
+    private static func bytes(
+        version: UInt8 = version, _ body: (inout ByteWriter) throws(WireFault) -> Void
+    ) throws(WireFault) -> [UInt8] {
         var writer = ByteWriter(capacity: 256)
         writer.u8(version)
         try writer.fields(body)
@@ -83,7 +111,7 @@ package enum StoredForm {
     }
 
     private static func read<Value>(
-        _ bytes: [UInt8], _ body: (inout ByteReader) throws(WireFault) -> Value
+        _ bytes: [UInt8], version: UInt8 = version, _ body: (inout ByteReader) throws(WireFault) -> Value
     ) throws(WireFault) -> Value {
         let result = bytes.withUnsafeBytes { memory -> Result<Value, WireFault> in
             do throws(WireFault) {

@@ -15,6 +15,50 @@ extension StoredForm {
     /// The hub id under which states that were set aside are kept. They are in the part `child`, which can be listed.
     package static func asides(of hub: HubID) -> HubID { HubID(rawValue: hub.rawValue + "\taside") }
 
+    /// The hub ids of the pieces of journals, and of the index of sleepers that are due. Both are in the part `child`.
+    package static func pieces(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tjournal") }
+    package static func hints(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tdue") }
+
+    /// A name that leaves room for more in a key of ``Limits/nameBytes``.
+    static func short(_ name: String) -> String {
+        guard name.utf8.count > 160 else { return name }
+        let rest = Array(name.utf8.dropFirst(128))
+        return name.cut(toBytes: 128) + "\u{1}" + hex(XXHash64.hash(name))
+            + hex(XXHash64.hash(rest.reversed(), seed: 1))
+    }
+
+    /// Sorts like the number.
+    static func hex(_ number: UInt64, digits: Int = 16) -> String {
+        let text = String(number, radix: 16)
+        return String(repeating: "0", count: max(0, digits - text.utf8.count)) + text
+    }
+
+    /// A name that sorts before those of the hints from this time on.
+    package static func hints(from time: UInt64) -> ChildID { ChildID(hex(time)) }
+
+    package static func write(_ hint: WakeHint) -> StoreWrite {
+        StoreWrite(key(of: hint), version: hint.version, value: Array(hint.child.rawValue.utf8))
+    }
+
+    package static func key(of hint: WakeHint) -> StoreKey {
+        .hint(ChildID(hex(hint.time) + "\t" + short(hint.child.rawValue)))
+    }
+
+    /// The time of a record of the index, and its hint unless it is a tombstone.
+    package static func hint(in record: StoredState) -> (time: UInt64, hint: WakeHint?) {
+        let time = UInt64(record.child.rawValue.prefix(16), radix: 16) ?? 0
+        guard !record.value.isEmpty, let child = String(validating: record.value, as: UTF8.self) else {
+            return (time, nil)
+        }
+        return (time, WakeHint(ChildID(child), time: time, version: record.version))
+    }
+
+    /// The hint that must be written before a state.
+    package static func hint(for copy: FoundCopy, of child: ChildID) -> WakeHint? {
+        guard let due = copy.state.due, copy.child != nil else { return nil }
+        return WakeHint(child, time: WakeHint.time(of: due), version: copy.version)
+    }
+
     package static let sleepers = StoreWrite(.hub(sleepersMark), version: [1], value: [1])
 
     /// The record that a request writes; `nil` if it does not go through the store's queue.
@@ -27,7 +71,9 @@ extension StoredForm {
     ) throws(WireFault) -> StoreWrite? {
         switch request {
         case .saveState(let child, let copy):
-            return StoreWrite(.state(child), version: copy.version, value: try bytes(of: copy, at: now), ticket: ticket)
+            var write = StoreWrite(.state(child), version: copy.version, value: [], ticket: ticket)
+            write.state = (copy, time(of: copy, at: now))
+            return write
         case .erase(let child, let stop):
             return StoreWrite(.state(child), version: FoundCopy.erased(at: stop).version, value: [], ticket: ticket)
         case .saveFence(let child, let epoch, let isStop):
@@ -43,18 +89,19 @@ extension StoredForm {
         }
     }
 
-    /// The state or tombstone in a record.
+    /// The state or tombstone in a record. A state that has pieces lacks them; see ``StoredHead``.
     ///
     /// - Parameter now: wall-clock milliseconds since 1970, for the state's age.
     package static func copy(from value: [UInt8], version: [UInt8], at now: UInt64) throws(WireFault) -> FoundCopy? {
-        guard !value.isEmpty else { return Epoch(bytes: version.prefix(16)).map { FoundCopy.erased(at: $0.stamp) } }
-        var (copy, time) = try copy(from: value)
-        copy.age = .milliseconds(Int64(clamping: now - min(time, now)))
-        return copy
+        try StoredHead(value, version: version, at: now)?.copy
     }
 
     package static func bytes(of copy: FoundCopy, at now: UInt64) throws(WireFault) -> [UInt8] {
-        try bytes(of: copy, givenAt: now - min(UInt64(clamping: copy.age.wholeNanoseconds / 1_000_000), now))
+        try bytes(of: copy, givenAt: time(of: copy, at: now))
+    }
+
+    private static func time(of copy: FoundCopy, at now: UInt64) -> UInt64 {
+        now - min(UInt64(clamping: copy.age.wholeNanoseconds / 1_000_000), now)
     }
 
     package static func states(in bytes: [UInt8]) throws -> [StoredState] {

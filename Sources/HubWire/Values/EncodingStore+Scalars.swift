@@ -6,7 +6,15 @@ extension EncodingStore {
     @inline(__always)
     func writeValue<T: Encodable>(_ value: T, in frame: Int, place: Int32) throws {
         if try writeLeaf(value) { return }
+        if let sorted, let elements = (value as? any Unordered)?.elements {
+            return try writeSorted(elements, by: sorted)
+        }
         try writeScope(value, in: frame, place: place)
+    }
+
+    private func writeSorted(_ elements: [[any Encodable]], by encoder: ValueEncoder) throws {
+        let all = try elements.map { try $0.flatMap { try encoder.encode($0) } }
+        try Array(all.sorted { $0.lexicographicallyPrecedes($1) }.joined()).withUnsafeBytes(writeBytes)
     }
 
     func writeUnsigned(_ value: UInt64) throws { try writeHead(Head.unsigned, value) }

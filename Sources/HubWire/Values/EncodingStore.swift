@@ -45,6 +45,8 @@ final class EncodingStore {
 
     let leaves: [LeafTable.Leaf]
     let limits: ValueLimits
+    /// Set if equal values must give equal bytes. It encodes the elements of sets and dictionaries.
+    var sorted: ValueEncoder?
     private let sharedInfo: UserInfo
     private(set) lazy var userInfo: [CodingUserInfoKey: Any] = sharedInfo().mapValues { $0 }
 

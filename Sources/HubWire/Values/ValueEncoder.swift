@@ -8,6 +8,14 @@ package struct ValueEncoder: Sendable {
     private let leaves: LeafTable
     private let userInfo: UserInfo
     private let limits: ValueLimits
+    private var isSorting = false
+
+    /// An encoder for comparing values: sets and dictionaries come out in one order, and cannot be decoded.
+    package var sorting: ValueEncoder {
+        var encoder = self
+        encoder.isSorting = true
+        return encoder
+    }
 
     package init(
         leaves: LeafTable = .none, userInfo: @escaping UserInfo = { [:] }, limits: ValueLimits = .standard
@@ -37,6 +45,7 @@ package struct ValueEncoder: Sendable {
 
     private func encoded<T: Encodable>(_ value: T) throws -> EncodingStore {
         let store = EncodingStore(leaves: leaves, userInfo: userInfo, limits: limits)
+        if isSorting { store.sorted = self }
         do {
             try store.encodeRoot(value)
         } catch {
@@ -44,4 +53,17 @@ package struct ValueEncoder: Sendable {
         }
         return store
     }
+}
+
+/// A collection whose order differs between equal values.
+protocol Unordered {
+    var elements: [[any Encodable]] { get }
+}
+
+extension Set: Unordered where Element: Encodable {
+    var elements: [[any Encodable]] { map { [$0] } }
+}
+
+extension Dictionary: Unordered where Key: Encodable, Value: Encodable {
+    var elements: [[any Encodable]] { map { [$0.key, $0.value] } }
 }

@@ -17,6 +17,7 @@ final class CallDriver: Sendable {
     let kinds: Kinds
     let table = ReadTable()
     let codec: Codec
+    let stateCodec: Codec
     let deadlines = Deadlines()
     let memory: ReplyMemory
     let pending = Pending()
@@ -63,6 +64,7 @@ final class CallDriver: Sendable {
         memory = ReplyMemory(limit: limits.replyBytes)
         waitingBytes = Budget(limit: limits.waitingBytes)
         codec = Codec { system.value }
+        stateCodec = .ofStates { system.value }
         clock = Mutex(StampClock(incarnation: incarnation))
         watch = TurnWatch(table, callDeadline: callDeadline)
         deadlines.onDue { item in self.due(item) }

@@ -15,6 +15,7 @@ struct CallFrame: Sendable {
     var castTarget: CastTarget?
     /// Calls to this process go to one of its copies.
     var copyTarget: CopyTarget?
+    var purpose: CallPurpose?
 
     @TaskLocal static var current = CallFrame()
     /// For code that is inlined into its caller's module.
@@ -72,6 +73,25 @@ final class CopyTarget: Sendable {
     }
 }
 
+/// Makes calls more than ordinary ones; an object, so that frames stay small.
+final class CallPurpose: Sendable {
+    enum Sort {
+        /// Every call has this idempotency key.
+        case key(String)
+        /// The next call to this process is not made, but kept for a timer or a send.
+        case keep(ProcessID)
+        /// The first call to this process also fetches the cursor of its events.
+        case cursor(ProcessID)
+    }
+
+    let sort: Sort
+    let result = Mutex<(kept: KeptCall?, kind: ProcessKind?, cursor: EventCursor?)>((nil, nil, nil))
+
+    init(_ sort: Sort) { self.sort = sort }
+
+    func keepsCall(to id: ProcessID) -> Bool { if case .keep(id) = sort { true } else { false } }
+}
+
 /// The context of a running turn, or of `terminate`.
 final class TurnScope: Sendable {
     let id: TurnID
@@ -83,6 +103,8 @@ final class TurnScope: Sendable {
     let process: InstanceInfo?
     let method: MethodPlan?
     let outer: TurnScope?
+    /// The events that its own code has published.
+    let published = Atomic<UInt64>(0)
     /// Whether `outer` is certain to wait for this turn.
     private let isAwaited: Bool
     /// The task that runs the turn.

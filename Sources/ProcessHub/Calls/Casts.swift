@@ -100,9 +100,11 @@ struct StrayCast {
     let method: MethodPlan
     let arguments: [UInt8]
     let trace: CallTrace
+    let once: Once?
     let deadline: Instant
 
-    init(_ method: MethodPlan, _ arguments: [UInt8], _ trace: CallTrace, until deadline: Instant) {
+    init(_ method: MethodPlan, _ arguments: [UInt8], _ trace: CallTrace, _ once: Once? = nil, until deadline: Instant) {
+        self.once = once
         (self.method, self.arguments, self.trace, self.deadline) = (method, arguments, trace, deadline)
     }
 }
@@ -141,7 +143,7 @@ extension CallDriver {
         let bytes = cast.arguments.count + Limits.forwardedCastBytes
         guard !isOver, !id.hub.isOfCopies, waitingBytes.claim(bytes) else { return meters.count(.droppedCast) }
         let machine = OutgoingCall(request: mintRequest(), deadline: cast.deadline, seen: epoch)
-        let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine)
+        let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine, once: cast.once)
         // Begin here, so that casts keep their order.
         begin(call, routing(of: id), at: Clock.elapsed())
         // The task ends when the cast is sent, or at its deadline.

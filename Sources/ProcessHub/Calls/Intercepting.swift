@@ -21,6 +21,9 @@ extension CallDriver {
         _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace
     ) async throws -> [UInt8]? {
         let frame = CallFrame.current
+        if frame.purpose?.keepsCall(to: id) == true {
+            return try await call(id, method, arguments, result, isIntercepted: true)
+        }
         let intercepted = InterceptedCall(
             side: .caller, id: ProcessID(hub: id.hub, child: id.child), node: name, isCast: frame.castTarget?.id == id,
             plan: method, limit: frame.limit ?? Clock.elapsed().advanced(by: callDeadline))
@@ -62,6 +65,13 @@ extension CallDriver {
         guard intercepts else { return try await cast.method.callForNobody(on: instance.actor, cast.arguments.value) }
         try await chain(around: cast.method, of: instance, isCast: true).run {
             try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+        }
+    }
+
+    /// Runs the method of a timer.
+    func invoke(_ method: MethodPlan, on instance: Instance, bytes: [UInt8]) async throws {
+        try await chain(around: method, of: instance, isCast: false).run {
+            _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
         }
     }
 

@@ -44,6 +44,9 @@ extension CallDriver {
         if intercepts, !isIntercepted { return try await callIntercepted(id, method, passed, result) }
         let arguments = method.takesActors ? try passed.map { try References.replacingAny($0) } : passed
         let frame = CallFrame.current
+        if let purpose = frame.purpose, let bytes = try await call(id, method, arguments, for: purpose, frame) {
+            return bytes
+        }
         if let target = frame.castTarget, target.id == id {
             try await cast(id, method, arguments, frame)
             throw CastSent()
@@ -114,7 +117,7 @@ extension CallDriver {
         return turn
     }
 
-    private enum Entry {
+    enum Entry {
         case entered(LocalTurn)
         /// The process moved; a call follows it.
         case elsewhere
@@ -131,7 +134,7 @@ extension CallDriver {
         return scope
     }
 
-    private func enter(_ instance: Instance, _ frame: CallFrame, _ method: MethodPlan? = nil) async throws -> Entry {
+    func enter(_ instance: Instance, _ frame: CallFrame, _ method: MethodPlan? = nil) async throws -> Entry {
         let outer = frame.turn
         let limit = frame.limit
         if let limit, limit <= Clock.elapsed() {
@@ -261,12 +264,14 @@ extension CallDriver {
     @discardableResult
     func finish(_ turn: TurnID, of instance: Instance, method: MethodPlan? = nil) -> Bool {
         let pause = instance.pauseForSnapshot(after: method)
+        let record = instance.info.record?.turnEnds()
         let next = instance.gate.withLock { gate in
-            defer { instance.copies?.turnEnded(gate.version, of: method) }
+            defer { instance.copies?.turnEnded(gate.version, of: record?.isChanged == true ? nil : method) }
             return gate.finish(turn)
         }
         instance.turnOver(turn)
         instance.copyChanges(during: pause)
+        instance.info.record?.turnEnded(record?.commit, in: instance)
         if let call = follow(next, in: instance) { run(call) }
         return next?.wasInterrupted != true
     }

@@ -38,6 +38,7 @@ final class RemoteCall: Sendable {
     let order: UInt64
     /// See ``CallEnvelope/oldestOpen``.
     let oldestOpen: UInt64
+    let once: Once?
     private let state: Mutex<State>
 
     enum Sort {
@@ -47,8 +48,9 @@ final class RemoteCall: Sendable {
 
     init(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ sort: Sort, machine: OutgoingCall,
-        oldestOpen: UInt64 = 0
+        oldestOpen: UInt64 = 0, once: Once? = nil
     ) {
+        self.once = once
         self.oldestOpen = oldestOpen
         self.id = id
         self.method = method

@@ -29,7 +29,7 @@ extension CallDriver {
     @inline(__always)
     func callRemotely(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ frame: CallFrame, isCast: Bool = false,
-        to node: NodeName? = nil
+        to node: NodeName? = nil, once: Once? = nil
     ) async throws -> [UInt8] {
         if isOver { throw HubError(.nodeStopped, "\(id).\(method.name): \(name) has left", outcome: .notExecuted) }
         if !isCast, Task.isCancelled {
@@ -59,10 +59,10 @@ extension CallDriver {
         defer { openCalls.close(open) }
         let machine = OutgoingCall(
             request: open.request, deadline: frame.limit ?? now.advanced(by: callDeadline),
-            isIdempotent: method.isIdempotent, seen: entry?.route?.epoch ?? .none)
+            isIdempotent: method.isIdempotent || (once != nil && once != .cursor), seen: entry?.route?.epoch ?? .none)
         let call = RemoteCall(
             id, method, arguments, isCast ? .cast(.current) : .call(chain: chain), machine: machine,
-            oldestOpen: open.oldest)
+            oldestOpen: open.oldest, once: once)
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
         begin(call, known ?? routing(entry, of: id), at: now)
         let ticket = caller.map { waits.add(.remote(call), in: $0) }
@@ -213,15 +213,19 @@ extension CallDriver {
         let (request, remaining) = (call.request, Clock.elapsed().duration(to: call.deadline))
         return connection.send(.calls) { writer, methods in
             let method = call.method
-            guard
-                let number = methods.number(
-                    of: method.name, kind: method.kind, ordinal: method.ordinal, definingIn: &writer)
-            else { return false }
+            let number =
+                call.once == nil
+                ? methods.number(of: method.name, kind: method.kind, ordinal: method.ordinal, definingIn: &writer)
+                : methods.number(
+                    of: MethodName(CallEnvelope.oncePrefix + method.name.rawValue), kind: method.kind,
+                    definingIn: &writer)
+            guard let number else { return false }
             var envelope = CallEnvelope(
                 to: call.id.child, of: call.id.hub.shown, method: number, request: request, mode: mode)
             if call.id.hub.isOfCopies { envelope.flags = CallEnvelope.forCopy }
             envelope.remainingNanoseconds = remaining.wholeNanoseconds
             envelope.chain = call.chain
+            envelope.once = call.once
             envelope.oldestOpen = call.oldestOpen
             envelope.trace = call.trace.bytes
             do {
@@ -249,7 +253,7 @@ extension CallDriver {
         }
         let order = CallOrder(
             request: call.request, mode: mode, chain: call.chain, deadline: call.deadline, arguments: call.arguments,
-            trace: call.trace, oldestOpen: call.oldestOpen)
+            trace: call.trace, oldestOpen: call.oldestOpen, once: call.once)
         let arrival = WireCall(
             origin: .loopback, stream: stream, wantsAnswer: !call.isCast, instance: instance, method: call.method,
             order: order, turn: mintTurn())

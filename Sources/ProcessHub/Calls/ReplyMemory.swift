@@ -18,14 +18,16 @@ final class ReplyMemory: Sendable {
     init(limit: Int) { self.limit = limit }
 
     /// Ends a turn and caches its reply.
+    ///
+    /// - Parameter isChanged: the turn counts as a change even if its method is read-only.
     func finish(
-        _ call: WireCall, _ reply: StoredReply?, at now: Instant, sweeping deadlines: Deadlines
+        _ call: WireCall, _ reply: StoredReply?, isChanged: Bool = false, at now: Instant, sweeping deadlines: Deadlines
     ) -> (next: InstanceGate.FollowUp?, epoch: Epoch) {
         let (next, epoch, growth) = call.instance.gate.withLock { gate in
             let before = gate.replyBytes
             let next = gate.finish(call.turn, reply: reply)
             if let copies = call.instance.copies {
-                copies.turnEnded(gate.version, of: call.method)
+                copies.turnEnded(gate.version, of: isChanged ? nil : call.method)
                 if call.oldestOpen > 0 { gate.settle(below: call.oldestOpen, of: call.request.caller) }
             }
             return (next, gate.epoch, gate.replyBytes - before)

@@ -25,7 +25,7 @@ extension CallDriver {
         let order = CallOrder(
             request: envelope.request, mode: envelope.mode, chain: wantsAnswer ? envelope.chain : [],
             deadline: now.advanced(by: .nanoseconds(envelope.remainingNanoseconds)), arguments: arguments,
-            trace: CallTrace(bytes: envelope.trace), oldestOpen: envelope.oldestOpen)
+            trace: CallTrace(bytes: envelope.trace), oldestOpen: envelope.oldestOpen, once: envelope.once)
         switch find(id, named) {
         case .success(let (instance, method)):
             let call = WireCall(
@@ -38,7 +38,8 @@ extension CallDriver {
             guard case .failure(.refusal, _) = missing.answer,
                 let method = kinds.plan(of: named.kind)?.methods[named.name]
             else { return meters.count(.droppedCast) }
-            forward(StrayCast(method, arguments, order.trace, until: order.deadline), to: id, from: order.mode.hint)
+            let cast = StrayCast(method, arguments, order.trace, order.once, until: order.deadline)
+            forward(cast, to: id, from: order.mode.hint)
         }
     }
 
@@ -183,15 +184,10 @@ extension CallDriver {
             guard call.instance.isOwned else { throw OwnershipLost() }
             if let refusal = holds.refusal(by: call.instance) { throw CallRefused(error: refusal) }
             hasRun = true
-            let result = try await CallFrame.$current.withValue(CallFrame(in: scope)) {
-                guard let context = call.trace.context else {
-                    return try await invoke(call)
-                }
-                return try await ServiceContext.$current.withValue(context) {
-                    try await invoke(call)
-                }
+            answer = try await CallFrame.$current.withValue(CallFrame(in: scope)) {
+                guard let context = call.trace.context else { return try await self.result(of: call) }
+                return try await ServiceContext.$current.withValue(context) { try await self.result(of: call) }
             }
-            answer = result.count <= Limits.resultBytes ? .result(result) : .error(tooLarge(result.count, call))
         } catch {
             answer = failure(error, of: call)
         }
@@ -200,15 +196,29 @@ extension CallDriver {
         scope.end()
         call.instance.disown(call.turn)
         let snapshot = call.instance.pauseForSnapshot(after: call.wantsAnswer ? call.method : nil)
-        let (next, epoch) = memory.finish(call, answer.stored, at: Clock.elapsed(), sweeping: deadlines)
+        let record = call.instance.info.record?.turnEnds()
+        let (next, epoch) = memory.finish(
+            call, answer.stored, isChanged: record?.isChanged == true, at: Clock.elapsed(), sweeping: deadlines)
         call.instance.turnOver(call.turn)
         // The turn's own task takes the snapshot that its reply waits for, unless it was cancelled.
         let isOwn = snapshot != nil && !Task.isCancelled
         if !isOwn { call.instance.copyChanges(during: snapshot) }
+        // Before the reply, so that readers are shown the events that the reply shows.
+        call.instance.info.record?.turnEnded(record?.commit, in: call.instance)
         if isInterrupted { self.answer(call, answer, epoch) } else { reply(call, answer, epoch) }
         let following = follow(next, in: call.instance, answering: answer)
         if isOwn { await call.instance.owner.copies?.snapshot(call.instance, during: snapshot, in: call) }
         return following
+    }
+
+    @inline(__always)
+    private func result(of call: WireCall) async throws -> Answer {
+        if let once = call.once { return try await result(of: call, once) }
+        return answer(with: try await invoke(call), to: call)
+    }
+
+    func answer(with result: [UInt8], to call: WireCall) -> Answer {
+        result.count <= Limits.resultBytes ? .result(result) : .error(tooLarge(result.count, call))
     }
 
     private func tooLarge(_ bytes: Int, _ call: WireCall) -> HubError {
@@ -217,7 +227,7 @@ extension CallDriver {
             outcome: .executed)
     }
 
-    private func failure(_ error: any Error, of call: WireCall) -> Answer {
+    func failure(_ error: any Error, of call: WireCall) -> Answer {
         switch error {
         case is OwnershipLost:
             return .error(HubError(refused: .partitioned, call.place, outcome: .notExecuted))
@@ -243,7 +253,8 @@ extension CallDriver {
     /// Replies to a call. For synchronous kinds, the reply waits until the copies have the new state. A re-entrant call
     /// is part of the outer turn and does not wait.
     func reply(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
-        guard let copies = call.instance.copies, copies.isSynchronous, call.wantsAnswer,
+        guard let copies = call.instance.copies,
+            copies.isSynchronous || (copies.hasState && call.once?.awaitsCommit == true), call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)
         else { return self.answer(call, answer, epoch) }
         copies.afterHeld(by: call.deadline) { loss in
@@ -265,7 +276,7 @@ extension CallDriver {
         guard isFirst else { return }
         guard call.wantsAnswer else {
             guard case .failure(.refusal(let refusal), _) = answer else { return }
-            let cast = StrayCast(call.method, call.arguments, call.trace, until: call.deadline)
+            let cast = StrayCast(call.method, call.arguments, call.trace, call.once, until: call.deadline)
             return forward(cast, after: refusal, at: call.instance)
         }
         switch call.origin {

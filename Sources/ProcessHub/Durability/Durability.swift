@@ -56,7 +56,7 @@ final class Durability: Sendable {
 
     init(
         _ hub: HubID, _ settings: DurabilitySettings, _ storage: HubStorage?, _ instances: Instances,
-        _ logger: Logger, _ outlets: Outlets
+        _ records: any RecordKeeper, _ logger: Logger, _ outlets: Outlets
     ) {
         self.hub = hub
         self.settings = settings
@@ -72,8 +72,8 @@ final class Durability: Sendable {
         driver = Driver(machine, spacing: Limits.tickSpacing) { effect in
             performer.target.withLock(\.self)?.perform(effect)
         }
-        standbys = StandbyInstances(hub, settings, driver, instances, log)
-        idle = IdleWatch(driver, instances)
+        standbys = StandbyInstances(hub, settings, driver, instances, records, log)
+        idle = IdleWatch(driver, instances, hasStore: storage != nil)
         performer.target.withLock { $0 = self }
         storage?.writer.bind { [driver] in driver.post(contentsOf: $0) }
     }
@@ -167,7 +167,7 @@ extension Durability {
             ticket { answer in
                 switch answer.recovery {
                 case .found(let copy?):
-                    done(child, .success(copy.child.map { SleepingChild(child: $0, epoch: copy.epoch) }))
+                    done(child, .success(copy.child.map { SleepingChild(child: $0, copy: copy) }))
                 case .unreachable(let why):
                     done(child, .failure(HubError(.notStored, "\(child): \(why)", outcome: .notExecuted)))
                 default: done(child, .success(nil))
@@ -193,8 +193,10 @@ extension Durability {
 /// A child that exists only in a store.
 struct SleepingChild {
     var child: Child
+    var copy: FoundCopy
+
     /// The epoch of its stored state.
-    var epoch: Epoch
+    var epoch: Epoch { copy.epoch }
 }
 
 // MARK: - Instances
@@ -279,7 +281,7 @@ extension Durability {
         case .expectSnapshots(let flow, let expects):
             instance(flow)?.copies?.expectsSnapshots.store(expects, ordering: .relaxed)
         case .release(let flow, let tickets, let loss): instance(flow)?.copies?.release(tickets, loss)
-        case .merge(let number, let kind, let mine, let theirs): merge(theirs, into: mine, of: kind, as: number)
+        case .merge(let number, let child, let mine, let theirs): merge(theirs, into: mine, of: child, as: number)
         case .describe(let children): standbys.describe(children)
         case .startStandbys(let orders): standbys.start(orders)
         case .giveStandby(let standby, let state): standbys.give(state, to: standby)
@@ -303,11 +305,17 @@ extension Durability {
         state.withLock { $0.waiting.removeValue(forKey: ticket) }?(answer)
     }
 
-    private func merge(_ theirs: [HandedState], into mine: HandedState, of kind: ProcessKind, as number: UInt64) {
-        let (handover, codec) = (calls.kinds.plan(of: kind)?.handover, calls.codec)
+    private func merge(_ theirs: [HandedState], into mine: HandedState, of child: Child, as number: UInt64) {
+        let (handover, codec) = (calls.kinds.plan(of: child.kind)?.handover, calls.stateCodec)
         // The task has a time limit. A state that cannot be merged is set aside.
         Task.detached {
-            let merged = await self.instances.inTime { try handover?.resolve(mine, theirs, codec) }
+            let merged = await self.instances.inTime {
+                var states: [HandedState] = []
+                for state in [mine] + theirs {
+                    states.append(try await self.instances.flattened(state, of: child, in: self.hub))
+                }
+                return try handover?.resolve(states[0], Array(states.dropFirst()), codec)
+            }
             self.post(.merged(number, try? merged.get()))
         }
     }

@@ -27,7 +27,9 @@ extension HubStorage {
 
     private func fetch(_ request: StoreRequest) async throws -> StoreAnswer {
         switch request {
-        case .loadStates(let children): return .states(try await load(children))
+        case .loadStates(let children, let known):
+            let (states, faults) = try await load(children, known: known)
+            return .states(states, faults: faults)
         case .loadFence(let child):
             let record = try await reader.read([key(.fence(child))]).first
             return .fence(record.flatMap { Epoch(bytes: $0.version) } ?? .none)
@@ -37,70 +39,31 @@ extension HubStorage {
             return .versions(Dictionary(stored.map { ($0.key.child, $0.version) }) { first, _ in first })
         case .compare(let bytes):
             let records = try StoredForm.states(in: bytes)
-            let stored = try await load(records.map(\.child))
+            let stored = try await load(records.map(\.child), known: [:]).states
             return .compared(
                 try records.compactMap { record in
-                    try copy(from: self.record(record)).map { (record, $0, stored[record.child]) }
+                    try head(in: self.record(record)).map { (record, $0.copy, stored[record.child]) }
                 })
         // They bypass the writer, because their sender retries.
         case .adopt(let states):
-            if !states.isEmpty {
-                _ = try await reader.inTime { _ = try await self.store.write(states.map(self.record)) }
+            let hints = try states.compactMap { state in
+                try head(in: record(state)).flatMap { StoredForm.hint(for: $0.copy, of: state.child) }
+            }
+            for records in [hints.map { writer.record(StoredForm.write($0)) }, states.map(record)]
+            where !records.isEmpty {
+                _ = try await reader.inTime { _ = try await self.store.write(records) }
             }
             return .done
         case .loadAside(let id):
-            var record = writer.unwritten(.aside(id))
+            var record = writer.unwritten(.aside(id)).map(writer.record)
             if record == nil { record = try await reader.read([key(.aside(id))]).first }
-            return .aside(try record.flatMap { $0.value.isEmpty ? nil : try copy(from: $0) })
+            return .aside(try record.flatMap { $0.value.isEmpty ? nil : try head(in: $0)?.copy })
         case .saveState, .erase, .saveFence, .saveRoster, .noteSleepers, .saveAside: return .done
         }
     }
 
     private func record(_ state: StoredState) -> StoredRecord {
         StoredRecord(key: key(.state(state.child)), version: state.version, value: state.value)
-    }
-
-    /// Loads the newest state or tombstone of each child.
-    ///
-    /// - Throws: the store's error, or a ``Fault`` if only a later release can read a state. Starting without that
-    ///   state would overwrite it.
-    func load(_ children: [ChildID]) async throws -> [ChildID: FoundCopy] {
-        defer { logProblems() }
-        var newest: [ChildID: StoredRecord] = [:]
-        for child in children { newest[child] = writer.unwritten(.state(child)) }
-        // Another node may have stored a later state than the one queued here.
-        let keys = children.filter { isShared || hasSleepers || newest[$0] == nil }.map { key(.state($0)) }
-        for record in try await reader.read(keys) {
-            let isLater = newest[record.key.child]?.version.lexicographicallyPrecedes(record.version) ?? true
-            if isLater { newest[record.key.child] = record }
-        }
-        return try newest.compactMapValues(copy(from:))
-    }
-
-    private func copy(from record: StoredRecord) throws -> FoundCopy? {
-        do throws(WireFault) {
-            return try StoredForm.copy(from: record.value, version: record.version, at: Clock.wallMilliseconds())
-        } catch {
-            if error.rule == .laterVersion { throw Fault(description: "\(record.key.child): \(error)") }
-            unreadable(record.key, error)
-            return nil
-        }
-    }
-
-    /// The next page of all states. The first page waits for pending writes.
-    private func states(after last: ChildID?) async throws -> [StoredState] {
-        let page = try await reader.inTime { [self] in
-            if last == nil {
-                let isWritten = Latch()
-                writer.afterWrites { _ in isWritten.open() }
-                _ = await isWritten.waitUnlessCancelled()
-            }
-            return try await store.states(of: hub, after: last, limit: Limits.storePage)
-        }
-        guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
-            throw Fault(description: "the store's pages of states are not in order")
-        }
-        return page.map { StoredState(child: $0.key.child, version: $0.version, value: $0.value) }
     }
 
     /// Loads the roster and the list of states that were set aside.

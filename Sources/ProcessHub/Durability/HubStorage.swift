@@ -126,8 +126,8 @@ extension HubStorage {
         }
     }
 
-    func page(of hub: HubID, after last: ChildID?) async throws -> [StoredRecord]? {
-        let page = try await reader.children(of: hub, after: last)
+    func page(of hub: HubID, after last: ChildID?, limit: Int = Limits.storePage) async throws -> [StoredRecord]? {
+        let page = try await reader.children(of: hub, after: last, limit: limit)
         guard let first = page.first, let end = page.last else { return nil }
         guard first.key.child > last ?? "", end.key.child >= first.key.child else {
             throw Fault(description: "the store's pages of children are not in order")

@@ -17,9 +17,11 @@ final class IdleWatch: Sendable {
 
     private let driver: Driver<DurabilityMachine>
     private let instances: Instances
+    private let hasStore: Bool
     private let watched = Mutex<[FlowID: (instance: Instance, idleness: Idleness)]>([:])
 
-    init(_ driver: Driver<DurabilityMachine>, _ instances: Instances) {
+    init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, hasStore: Bool) {
+        self.hasStore = hasStore
         self.driver = driver
         self.instances = instances
     }
@@ -69,7 +71,10 @@ final class IdleWatch: Sendable {
 
     private func look(at flow: FlowID) -> Finding? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
-        let (turns, isBusy) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
+        let (turns, isInTurn) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
+        let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
+        let maySleep = instance.info.record?.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
+        let isBusy = isInTurn || maySleep == false
         let changed = instance.copies?.changed ?? 0
         let isSaved = driver.look { $0.isSaved(flow, changed: changed) }
         let now = now

@@ -16,6 +16,7 @@ final class StandbyInstances: Sendable {
     private let settings: DurabilitySettings
     private let driver: Driver<DurabilityMachine>
     private let instances: Instances
+    private let records: any RecordKeeper
     private let log: DurabilityLog
     private let state = Mutex(State())
 
@@ -23,12 +24,13 @@ final class StandbyInstances: Sendable {
 
     init(
         _ hub: HubID, _ settings: DurabilitySettings, _ driver: Driver<DurabilityMachine>, _ instances: Instances,
-        _ log: DurabilityLog
+        _ records: any RecordKeeper, _ log: DurabilityLog
     ) {
         self.hub = hub
         self.settings = settings
         self.driver = driver
         self.instances = instances
+        self.records = records
         self.log = log
     }
 
@@ -42,7 +44,8 @@ final class StandbyInstances: Sendable {
         state.withLock { state in
             if let owner = state.owner { return owner }
             let owner = InstanceOwner(
-                hub: hub.ofCopies, shownAs: hub, kinds: Set(settings.kinds.keys), of: calls.kinds, signal: signal,
+                hub: hub.ofCopies, shownAs: hub, kinds: Set(settings.kinds.keys), of: calls.kinds, records: records,
+                signal: signal,
                 held: { [driver] child in driver.look { $0.replica(of: child) }.map { ($0.copy.turns, $0.since) } },
                 onStopRequest: { [instances] in instances.endAsAsked($0) }, report: { self.heard($0) })
             if !state.isOver { state.owner = owner }

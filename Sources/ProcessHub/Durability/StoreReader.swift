@@ -29,8 +29,8 @@ final class StoreReader: Sendable {
         self.deadlines = deadlines
     }
 
-    func children(of hub: HubID, after last: ChildID?) async throws -> [StoredRecord] {
-        try await inTime { [store] in try await store.children(of: hub, after: last, limit: Limits.storePage) }
+    func children(of hub: HubID, after last: ChildID?, limit: Int = Limits.storePage) async throws -> [StoredRecord] {
+        try await inTime { [store] in try await store.children(of: hub, after: last, limit: limit) }
     }
 
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {

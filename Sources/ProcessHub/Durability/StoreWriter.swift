@@ -14,7 +14,8 @@ final class StoreWriter: Sendable {
     }
 
     private struct State {
-        var queue = StoreQueue()
+        var plan: StorePlan
+        var queue: StoreQueue { plan.queue }
         var answer: (@Sendable ([DurabilityEvent]) -> Void)?
         var flushes: [Flush] = []
         /// Desired children whose records are too large for the store, with the reason.
@@ -33,7 +34,8 @@ final class StoreWriter: Sendable {
     private let patience: Duration
     private let logger: Logger
     private let faults = LogRate()
-    private let state = Mutex(State())
+    private let wall: @Sendable () -> WallTime
+    private let state: Mutex<State>
 
     /// - Parameter patience: the write timeout, which doubles each time it expires.
     init(
@@ -44,6 +46,8 @@ final class StoreWriter: Sendable {
         self.hub = hub
         self.logger = logger
         self.patience = patience
+        state = Mutex(State(plan: StorePlan(isShared: store.isShared)))
+        wall = { calls.wall }
         meters = calls.meters
         deadlines = calls.deadlines
         showUnsaved = meters.unsavedRecords(of: hub.rawValue)
@@ -55,7 +59,7 @@ final class StoreWriter: Sendable {
     func tell(_ answers: [DurabilityEvent]) { if !answers.isEmpty { state.withLock { $0.answer }?(answers) } }
 
     func write(_ write: StoreWrite) {
-        let isFirst = state.withLock { $0.queue.add(write) }
+        let isFirst = state.withLock { $0.plan.add(write) }
         show()
         if isFirst { begin(patience: patience) }
     }
@@ -70,9 +74,14 @@ final class StoreWriter: Sendable {
     }
 
     /// See ``StoreQueue/unwritten(_:)``.
-    func unwritten(_ key: StoreKey) -> StoredRecord? { state.withLock { $0.queue.unwritten(key) }.map(record) }
+    func unwritten(_ key: StoreKey) -> StoreWrite? { state.withLock { $0.plan.unwritten(key) } }
 
-    private func record(_ write: StoreWrite) -> StoredRecord {
+    /// See ``StorePlan/saw(_:of:isDamaged:)``.
+    func saw(_ head: StoredHead, of child: ChildID, isDamaged: Bool = false) {
+        state.withLock { $0.plan.saw(head, of: child, isDamaged: isDamaged) }
+    }
+
+    func record(_ write: StoreWrite) -> StoredRecord {
         StoredRecord(key: StoredRecord.Key(write.key, of: hub), version: write.version, value: write.value)
     }
 
@@ -116,7 +125,7 @@ final class StoreWriter: Sendable {
 
     private func work(patience: Duration, in task: TurnHandle) async {
         var time = patience
-        while let batch = state.withLock({ $0.queue.take() })?.map(record) {
+        while let batch = state.withLock({ $0.plan.take(at: wall()) })?.map(record) {
             let isDecided = Promise<Void>()
             let timer = deadlines.add(
                 .action { [time] in
@@ -126,7 +135,9 @@ final class StoreWriter: Sendable {
                     self.begin(patience: time * 2, after: "no answer in \(time)")
                 }, at: Clock.elapsed().advanced(by: time))
             let result: Result<Set<StoredRecord.Key>, any Error>
-            do { result = .success(try await store.write(batch)) } catch { result = .failure(error) }
+            do { result = .success(batch.isEmpty ? [] : try await store.write(batch)) } catch {
+                result = .failure(error)
+            }
             guard isDecided.fulfill(()) else { return }
             deadlines.cancel(timer)
             switch result {
@@ -156,25 +167,40 @@ final class StoreWriter: Sendable {
 
     private func written(_ batch: [StoredRecord], refused: Set<StoredRecord.Key>, _ fault: OversizedRecords? = nil) {
         if let fault { log(fault) }
-        let (answers, flushed, wasFailing) = state.withLock { state in
+        let (answers, flushed, wasFailing, sweeps) = state.withLock { state in
             if fault != nil || !state.oversized.isEmpty {
-                for record in batch where record.key.part == .child {
+                for record in batch where record.key.part == .child && record.key.hub == hub {
                     state.oversized[record.key.child] = fault?.reason(for: record.key)
                 }
             }
             let wasFailing = state.queue.failures > 0
-            let answers = state.queue.written { key in
+            let answers = state.plan.written { key in
                 if fault == nil, refused.isEmpty { return .done }
                 let key = StoredRecord.Key(key, of: hub)
                 return fault?.reason(for: key).map(StoreAnswer.failed) ?? (refused.contains(key) ? .refused : .done)
             }
             let flushed = Array(state.flushes.prefix { state.queue.hasWritten(through: $0.number) })
             state.flushes.removeFirst(flushed.count)
-            return (answers, flushed, wasFailing)
+            return (answers, flushed, wasFailing && state.queue.failures == 0, state.plan.takeSweeps())
         }
         if wasFailing { logger.notice("store writes succeed again") }
         tell(answers)
         for flush in flushed { flush.done(nil) }
+        // The task ends after one pass, or when the store fails. What it misses only takes space.
+        if !sweeps.isEmpty { Task.detached { for sweep in sweeps { await self.perform(sweep) } } }
+    }
+
+    private func perform(_ sweep: PieceSweep) async {
+        var (sweep, goesOn) = (sweep, true)
+        while goesOn {
+            let result = await deadlines.within(patience) { [store, hub, last = sweep.last] in
+                try await store.children(of: StoredForm.pieces(of: hub), after: last, limit: Limits.sweptPieces)
+            }
+            guard let page = try? result?.get(), page.allSatisfy({ $0.key.child > sweep.last }) else { return }
+            let step = sweep.read(page.map(StoredState.init))
+            for tombstone in step.tombstones { write(tombstone) }
+            goesOn = step.goesOn
+        }
     }
 
     private func log(_ fault: OversizedRecords) {
@@ -187,7 +213,7 @@ final class StoreWriter: Sendable {
         let pause = Latch()
         let (failure, flushes, unsaved, failures) = state.withLock { state in
             defer { (state.flushes, state.pause) = ([], pause) }
-            let failure = state.queue.failed(why, hurries: !state.ends.isEmpty)
+            let failure = state.plan.failed(why, hurries: !state.ends.isEmpty)
             return (failure, state.flushes, state.queue.unsaved, state.queue.failures)
         }
         meters.count(.failedStore)
@@ -210,6 +236,12 @@ extension StoredRecord.Key {
         case .fence(let child): self.init(hub: StoredForm.fences(of: hub), part: .hub, child: child)
         case .aside(let id): self.init(hub: StoredForm.asides(of: hub), part: .child, child: ChildID(id))
         case .hub(let name): self.init(hub: hub, part: .hub, child: name)
+        case .piece(let name): self.init(hub: StoredForm.pieces(of: hub), part: .child, child: name)
+        case .hint(let name): self.init(hub: StoredForm.hints(of: hub), part: .child, child: name)
         }
     }
+}
+
+extension StoredState {
+    init(_ record: StoredRecord) { self.init(child: record.key.child, version: record.version, value: record.value) }
 }

@@ -41,7 +41,10 @@ extension Hub {
             throw HubError(
                 .wrongKind, "\(state.child) is a \(state.kind), not a \(Process.kind)", outcome: .notExecuted)
         }
-        return try Process.decode(try await copy(of: state).state, with: runtime.calls.codec)
+        let copy = try await copy(of: state)
+        let child = copy.child ?? Child(id: state.child, kind: state.kind)
+        let flat = try await runtime.instances.flattened(copy.state, of: child, in: id)
+        return try Process.decode(flat, with: runtime.calls.stateCodec)
     }
 
     /// Restarts a process from a state that was set aside. Its current state is set aside in turn.

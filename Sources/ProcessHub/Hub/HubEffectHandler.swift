@@ -34,6 +34,7 @@ final class HubEffectHandler: Sendable {
     private let hooks: HubHooks
     let spans: HubSpans?
     let durability: Durability
+    let records: Records
     let storage: HubStorage?
     let traps: HubTraps
     /// The client of the ownership authority, if one is configured.
@@ -60,7 +61,9 @@ final class HubEffectHandler: Sendable {
         let outlets = Durability.Outlets(
             send: { sender.send($0, to: $1) }, post: { state.post($0) },
             tell: { if case .setAside(let entry) = $0 { dispatcher.tell(.stateSetAside, SetAsideState(entry)) } })
-        let durability = Durability(hub, settings, storage, instances, logger, outlets)
+        let records = Records(hub, instances, dispatcher, logger)
+        self.records = records
+        let durability = Durability(hub, settings, storage, instances, records, logger, outlets)
         let claimant = configuration.authority.map { authority in
             Claimant(authority, for: hub, instances.calls, logger) { state.post($0) }
         }
@@ -70,7 +73,7 @@ final class HubEffectHandler: Sendable {
         traps = HubTraps(of: hub, instances, storage, dispatcher, logger)
         self.claimant = claimant
         owner = InstanceOwner(
-            hub: hub, kinds: kinds, of: instances.calls.kinds, hooks: dispatcher, copies: durability,
+            hub: hub, kinds: kinds, of: instances.calls.kinds, hooks: dispatcher, copies: durability, records: records,
             signal: durability.standbys.signal, tenure: claimant?.tenure,
             maySuspend: claimant != nil || !(configuration.partition is Divergence),
             onStopRequest: { instances.endAsAsked($0) }
@@ -102,8 +105,11 @@ final class HubEffectHandler: Sendable {
         if case .send = effect {} else { sender.flush() }
         if case .tell = effect {} else { hooks.flush() }
         switch effect {
-        case .send(let message, let peer):
+        case .send(var message, let peer):
             hooks.note(message, to: peer)
+            if case .move(.state(let child, let epoch, let state)) = message, state.isRecord {
+                message = .move(.state(child, epoch, records.shortened(state, of: child, for: peer)))
+            }
             sender.send(message, to: peer)
         case .startInstances(let orders):
             if storage == nil { warnOfSleepers(in: orders) }
@@ -156,6 +162,7 @@ final class HubEffectHandler: Sendable {
         durability.willPublish(rows, isAwaited: state.hasOperations)
         calls.publish(rows, of: hub)
         durability.published(rows)
+        records.published(rows)
         hooks.tell(news)
     }
 
@@ -209,6 +216,7 @@ extension HubEffectHandler {
             guard isInformed else { return }
             ready.open()
             calls.informed(of: hub)
+            records.informed()
         case .quorumChanged(let hasQuorum, let members, let size):
             isPartitioned.store(!hasQuorum, ordering: .relaxed)
             durability.post(.quorumChanged(hasQuorum))

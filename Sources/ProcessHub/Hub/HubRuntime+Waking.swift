@@ -159,6 +159,24 @@ extension HubRuntime {
         }
     }
 
+    /// Starts sleeping children, and waits a while for them to run.
+    func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
+        if sleepers.isEmpty { return }
+        let record = start(sleepers.map { ($0.child, $0.epoch) }, as: OperationRecord(sleepers.map(\.child.id)))
+        _ = await calls.deadlines.within(time) { _ = try await record.outcome() }
+    }
+
+    /// Looks for children in the stores, and leaves out those for which that fails.
+    func lookUp(_ children: [ChildID]) async -> [(ChildID, SleepingChild?)] {
+        let (results, continuation) = AsyncStream<(ChildID, Result<SleepingChild?, HubError>)>.makeStream()
+        lookUp(children) { continuation.yield(($0, $1)) }
+        var found: [(ChildID, SleepingChild?)] = []
+        for await (child, result) in results.prefix(children.count) {
+            if case .success(let sleeper) = result { found.append((child, sleeper)) }
+        }
+        return found
+    }
+
     /// The children with an idle time among these, awake or asleep.
     func sleepers(among ids: [ChildID]) async throws -> [ChildID: Child] {
         guard storage?.hasSleepers == true else { return [:] }
@@ -206,7 +224,7 @@ extension HubRuntime {
         return true
     }
 
-    private func lookUp(
+    func lookUp(
         _ children: [ChildID], done: @escaping @Sendable (ChildID, Result<SleepingChild?, HubError>) -> Void
     ) {
         guard storage != nil, !children.isEmpty else {

@@ -17,6 +17,8 @@ final class HubRuntime: NodeComponent {
         var isLeaving = false
         var hasAnnouncedShutdown = false
         var isOver = false
+        var index = TimerIndex()
+        var timerTasks: [Task<Void, Never>] = []
     }
 
     /// An operation that waits for the node to run.
@@ -115,6 +117,16 @@ final class HubRuntime: NodeComponent {
                 guard let self, !isKnown(child) else { return }
                 _ = isWaking(ProcessID(hub: id, child: child))
             })
+        handler.records.bind(
+            Records.Outlets(
+                send: { handler.sender.send(now: .record($0), to: $1) },
+                lookUp: { [weak self] child, done in
+                    guard let self, storage?.isShared != false || isReunited else { return }
+                    lookUp([child]) { done($1) }
+                }, replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
+                handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },
+                members: { [weak self] in self?.members.map(\.name) ?? [] },
+                isInformed: { handler.isInformed.load(ordering: .relaxed) }))
     }
 }
 
@@ -165,6 +177,7 @@ extension HubRuntime {
         }
         distribution.begin()
         ensureDeclared()
+        watchTimers()
     }
 
     func viewChanged(_ view: MemberView) {
@@ -185,6 +198,7 @@ extension HubRuntime {
         driver.post(.viewChanged(own))
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
         state.withLock { $0.view = own }
+        handler.records.membersChanged()
         if isLeaving { calls.informed(of: id) }
     }
 
@@ -264,6 +278,7 @@ extension HubRuntime {
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
+        handler.records.linked(peer)
     }
 
     func received(
@@ -298,7 +313,18 @@ extension HubRuntime {
         _ message: HubMessage, bytes: Int, from connection: PeerConnection
     ) -> (hasRoom: Bool, isFirst: Bool) {
         let peer = connection.peer
-        if case .copy(let message) = message { return (true, durability.add(message, from: peer)) }
+        var message = message
+        switch message {
+        case .copy(let message): return (true, durability.add(message, from: peer))
+        case .record(let message):
+            handler.records.received(message, from: peer)
+            return (true, false)
+        case .move(.state(let child, let epoch, let state)) where state.continues != nil:
+            let whole = handler.records.whole(state, of: child, under: epoch)
+            message = .move(whole.map { .state(child, epoch, $0) } ?? .declined(child, epoch))
+            if whole == nil { handler.sender.send(now: message, to: peer) }
+        default: break
+        }
         let result = driver.add(.received(message, from: peer, connection.incarnation), from: peer, bytes: bytes)
         if !result.hasRoom { calls.meters.count(.droppedMessage) }
         return result
@@ -343,7 +369,7 @@ extension HubRuntime {
             metadata: ["moved": "\(moved)", "left": "\(left.count)", "children": "\(shown)"])
     }
 
-    private var isLeaving: Bool { state.withLock { $0.isLeaving } }
+    var isLeaving: Bool { state.withLock { $0.isLeaving } }
 
     func hasNoSuccessor(_ child: ChildID) -> Bool {
         isLeaving && (isLast || handler.shutDown.withLock { $0.contains(child) })
@@ -353,6 +379,7 @@ extension HubRuntime {
     private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
+        await handler.records.untilSent(by: end)
         await handler.traps.untilWritten()
         // The members that took the children have their states and will write them.
         guard let storage, isLast || !handler.drainResult.withLock({ $0.left.isEmpty }) else { return }
@@ -388,6 +415,8 @@ extension HubRuntime {
             state.isOver = true
             return state.early
         }
+        for task in state.withLock({ $0.timerTasks }) { task.cancel() }
+        handler.records.end()
         recall?.end()
         handler.traps.end()
         distribution.end()

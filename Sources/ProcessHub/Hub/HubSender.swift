@@ -96,14 +96,14 @@ final class HubSender: Sendable {
             calls.meters.count(.droppedMessage)
             post(.received(.move(.declined(child, epoch)), from: peer, connection.incarnation))
         }
-        if state.bytes.count <= Limits.smallStateBytes, let bytes = Self.bytes(of: .move(.state(child, epoch, state))),
+        if state.byteCount <= Limits.smallStateBytes, let bytes = Self.bytes(of: .move(.state(child, epoch, state))),
             bytes.count <= Limits.smallStateBytes
         {
             if connection.send(.calls, { writer, _ in write(bytes, to: &writer) }) != .queued { isLost() }
             return
         }
         var rest = state
-        rest.bytes = []
+        rest.content = []
         var writer = ByteWriter()
         do throws(WireFault) {
             try MachineEnvelope(.hub(hub)).encode(into: &writer)
@@ -112,7 +112,7 @@ final class HubSender: Sendable {
             return isLost()
         }
         carrier.send(
-            StateParcel(message: writer.bytes, state: state.bytes), of: StateCarrier.Move(hub, child, epoch),
+            StateParcel(message: writer.bytes, state: state.content), of: StateCarrier.Move(hub, child, epoch),
             over: connection, isLost: isLost)
     }
 
@@ -131,16 +131,35 @@ final class HubSender: Sendable {
             if isWritten != .queued { calls.meters.count(.droppedMessage) }
             return
         }
-        guard let state, let rest = message.changingState({ $0 = [] }), let bytes = Self.bytes(of: .copy(rest)) else {
-            return calls.meters.count(.droppedMessage)
+        guard let state, let rest = message.changingState({ $0 = [] }), sendInBulk(.copy(rest), state, over: connection)
+        else { return calls.meters.count(.droppedMessage) }
+    }
+
+    /// Sends a message from any thread, in order with calls. A large journal goes in the bulk lane.
+    @discardableResult
+    func send(now message: HubMessage, to peer: NodeName) -> SendResult {
+        guard let connection = calls.switchboard?.connection(to: peer) else { return .closed }
+        if case .record(.journal(let request, var state?)) = message, state.byteCount > Limits.smallStateBytes {
+            let content = state.content
+            state.content = []
+            return sendInBulk(.record(.journal(request: request, state)), content, over: connection)
+                ? .queued : .abandoned
         }
-        let move = StateCarrier.Move(hub, "", .none)
+        guard let bytes = Self.bytes(of: message) else { return .abandoned }
+        return connection.send(.calls) { writer, _ in write(bytes, to: &writer) }
+    }
+
+    /// - Parameter message: lacks the bytes of its state.
+    private func sendInBulk(_ message: HubMessage, _ state: [UInt8], over connection: PeerConnection) -> Bool {
         var writer = ByteWriter()
-        guard (try? MachineEnvelope(.hub(hub)).encode(into: &writer)) != nil else { return }
-        bytes.withUnsafeBytes { writer.raw($0) }
+        guard (try? MachineEnvelope(.hub(hub)).encode(into: &writer)) != nil,
+            (try? message.encode(into: &writer)) != nil
+        else { return false }
+        let move = StateCarrier.Move(hub, "", .none)
         carrier.send(StateParcel(message: writer.bytes, state: state), of: move, over: connection) { [calls] in
             calls.meters.count(.droppedMessage)
         }
+        return true
     }
 
     private func encoded(_ message: HubMessage) -> [UInt8]? {
@@ -168,7 +187,7 @@ extension CopyMessage {
     fileprivate func changingState(_ change: (inout [UInt8]) -> Void) -> CopyMessage? {
         func changed(_ copy: FoundCopy) -> FoundCopy {
             var copy = copy
-            change(&copy.state.bytes)
+            change(&copy.state.content)
             return copy
         }
         switch self {
@@ -190,7 +209,7 @@ extension CopyMessage {
         switch self {
         case .state(_, let copy), .found(_, let copy), .stray(_, let copy), .candidate(_, let copy),
             .restore(let copy, _), .aside(let copy):
-            copy.state.bytes
+            copy.state.content
         case .store(.states(_, let bytes)): bytes
         default: nil
         }
@@ -204,6 +223,9 @@ extension HubMessage {
         case .move(.state(let child, let epoch, var handed)):
             handed.bytes = state
             return .move(.state(child, epoch, handed))
+        case .record(.journal(let request, var handed?)):
+            handed.bytes = state
+            return .record(.journal(request: request, handed))
         case .copy(let message): return message.changingState { $0 = state }.map(HubMessage.copy)
         default: return nil
         }

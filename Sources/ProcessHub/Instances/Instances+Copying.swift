@@ -125,6 +125,7 @@ extension SealFault {
         case .busy: "a call to it ran, or waited for replicas or the store, for too long"
         case .bodyRuns: "its run() did not end in time after it was cancelled"
         case .noState(let reason): "its state could not be captured: \(reason)"
+        case .earlierRelease: "it has timers, keys, sends, events or a journal, which the target's release lacks"
         case .tooLarge(let bytes): "its state has \(bytes) bytes, more than \(Limits.stateBytes)"
         }
     }

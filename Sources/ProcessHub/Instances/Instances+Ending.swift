@@ -175,8 +175,20 @@ extension Instances {
         leaveState(ofHusk: instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
         instance.owner.copies?.ended(instance, end.closing == .stopped ? .stopped : .other)
+        endRecord(of: instance, end, isReported)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
         if instance.hasEnded(exit), isReported { reportEnd(of: instance, exit) }
+    }
+
+    /// The sends of an instance go on from here unless its state does elsewhere.
+    private func endRecord(of instance: Instance, _ end: End, _ hasStarted: Bool) {
+        guard let record = instance.info.record else { return }
+        let isStopped = hasStarted && (end.closing == .stopped || instance.info.isStopAsked)
+        var isKept = instance.copies?.hasState == true
+        if case .superseded = end.closing, instance.kind.handover != nil, !end.savesState, !end.leavesState {
+            isKept = true
+        }
+        record.end(instance, isStopped: isStopped, goesOn: isStopped || (hasStarted && !isKept && !calls.hasCrashed))
     }
 
     func reportEnd(of instance: Instance, _ exit: ExitReason) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Logging
 internal import Synchronization
 
@@ -12,16 +13,20 @@ extension Instances {
         guard let handover = instance.kind.handover, instance.isQuiet else { return }
         // A state with copies reaches the survivor through its fence.
         if instance.copies?.hasState == true, instance.owner.copies?.hasEarlierReleases != true { return }
-        let (actor, codec) = (instance.actor, calls.codec)
+        let (actor, codec) = (instance.actor, calls.stateCodec)
         let epoch = instance.epoch
         let gate = GateCopy(epoch: epoch, version: instance.gate.withLock { $0.version }, since: epoch)
-        switch await inTime(.merging, of: instance, { try await handover.leave(actor, gate, codec) }) {
+        instance.info.record?.state.withLock { $0.writer.forgetJournal() }
+        let result = await inTime(.merging, of: instance) { () -> HandedState? in
+            let state = try await handover.take(actor, codec).taken(with: gate)
+            return try handover.merges(state, codec) ? state : nil
+        }
+        switch result {
         case .success(nil): return
-        case .success(let bytes?) where bytes.count <= Limits.stateBytes:
-            var left = HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
+        case .success(var left?) where left.byteCount <= Limits.stateBytes:
             left.isRival = true
             instance.owner.report(.sealed(instance.activation, left))
-        case .success(let bytes?): warn(instance, "its state of \(bytes.count) bytes exceeds the handover limit")
+        case .success(let left?): warn(instance, "its state of \(left.byteCount) bytes exceeds the handover limit")
         case .failure(let error): warn(instance, Self.text(of: error))
         }
     }
@@ -47,10 +52,13 @@ extension Instances {
     private func merge(
         _ theirs: HandedState, into instance: Instance, _ sealing: Instance.Sealing
     ) async throws(SealFault) {
+        instance.info.record?.state.withLock { $0.writer.forgetJournal() }
         let mine = try await state(of: instance, sealing, Limits.retention)
         guard let handover = instance.kind.handover else { return }
-        let (actor, codec) = (instance.actor, calls.codec)
-        let merged = await inTime(.merging, of: instance) { try await handover.merge(mine, theirs, actor, codec) }
+        let (actor, codec) = (instance.actor, calls.stateCodec)
+        let merged = await inTime(.merging, of: instance) {
+            if let state = try handover.resolve(mine, [theirs], codec) { try await handover.give(state, actor, codec) }
+        }
         guard case .failure(let error) = merged else { return }
         // Roll back, so that no partially merged state remains.
         _ = await give(mine, to: instance)

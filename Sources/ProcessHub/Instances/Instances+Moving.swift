@@ -91,18 +91,19 @@ extension Instances {
     {
         if let kept = instance.husk?.state {
             guard let gate = gate() else { throw .busy }
-            return HandedState(bytes: kept.bytes, stateVersion: kept.stateVersion, gate: gate)
+            return kept.taken(with: gate)
         }
         guard let handover = instance.kind.handover else { throw .noState("it does not support handover") }
-        let (actor, codec) = (instance.actor, calls.codec)
-        let bytes: [UInt8]
+        let (actor, codec) = (instance.actor, calls.stateCodec)
+        var state: HandedState
         switch await inTime(.takingState, of: instance, isTimed: isTimed, { try await handover.take(actor, codec) }) {
-        case .success(let taken): bytes = taken
+        case .success(let taken): state = taken
         case .failure(let error): throw .noState(Self.text(of: error))
         }
-        guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
+        guard state.byteCount <= Limits.stateBytes else { throw .tooLarge(state.byteCount) }
         guard let gate = gate() else { throw .busy }
-        return HandedState(bytes: bytes, stateVersion: UInt64(handover.version), gate: gate)
+        state.gate = gate
+        return state
     }
 
     /// Resumes sealed instances: restarts their bodies and runs their queued calls.
@@ -203,7 +204,7 @@ extension Instances {
             return nil
         }
         guard let handover = instance.kind.handover else { return "the kind does not support handover on this node" }
-        let (actor, codec) = (instance.actor, calls.codec)
+        let (actor, codec) = (instance.actor, calls.stateCodec)
         let result = await inTime(.givingState, of: instance) { try await handover.give(handed, actor, codec) }
         if case .failure(let error) = result { return Self.text(of: error) }
         return nil
@@ -236,6 +237,7 @@ extension Instances {
     func reveal(_ instance: Instance, _ activating: Activating?, fenced: Fenced?) {
         // First, because an instance has one pause at a time, and its first snapshot takes one too.
         let pause = instance.husk == nil && instance.owner.signal.tells(.active) ? instance.pauseTurns() : nil
+        instance.info.record?.begin(instance, isFirst: true)
         if let activating { instance.owner.copies?.began(instance, activating, fenced: fenced) }
         instance.isHidden.store(false, ordering: .relaxed)
         instance.expectStartReport()

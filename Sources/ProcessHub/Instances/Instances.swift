@@ -222,7 +222,11 @@ extension Instances {
         }
         let instance = Instance(
             start.order, kind: plan, actor: process, info: info, owner: start.owner)
-        if start.order.isHidden { return hide(instance, start) }
+        if plan.record.isJournaled || plan.record.events != nil { _ = calls.record(of: info, plan) }
+        if start.order.isHidden {
+            if plan.record.isJournaled { await start.owner.records?.catchUp(instance) }
+            return hide(instance, start)
+        }
         if let handed = left.copy?.state ?? (left.dropsOwn ? nil : start.order.state) {
             if let failure = await give(handed, to: instance) {
                 info.update { $0.epoch = .none }  // `terminate` must not overwrite the state that it could not read.
@@ -230,6 +234,8 @@ extension Instances {
                 return fail(start, .initializerThrew(failure))
             }
             goOn(from: handed.gate, in: instance, under: start.order.epoch, isUnbroken: left.isUnbroken)
+        } else if plan.record.isJournaled {
+            _ = try? await restingState(of: instance)  // The journal begins with the state that the initializer made.
         }
         if start.owner.signal.tells(start.order.role) { await tell(start.order.role, to: process, instance) }
         guard admit(instance, start, fenced: left.fenced), start.order.role == .active else { return }
@@ -270,6 +276,7 @@ extension Instances {
             leavePlace(of: start)
             return false
         }
+        if start.order.role == .active { instance.info.record?.begin(instance, isFirst: true) }
         if instance.copies != nil {
             let order = start.order
             let activating = Activating(order.child, under: order.epoch, since: order.since, own: order.state)
@@ -295,6 +302,8 @@ extension Instances {
             instance.info.end()
             return nil
         }
+        // Before any call, so that a reader who comes after the first finds the process's events.
+        instance.info.record?.open(instance)
         let displaced = calls.open(instance)
         // It may have begun to end before it was in the table.
         if instance.isEnding { calls.close(instance, .ended, cancellingTurns: false) }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+internal import HubCore
 internal import HubWire
 
 /// The arguments of one call as values: what a local call passes on and a remote one encodes.
@@ -38,6 +39,13 @@ struct Arguments {
             result.append(try transform(value))
         }
         return result
+    }
+
+    /// A hash that equal arguments have on every node.
+    func fingerprint(for method: MethodName, with codec: Codec) throws -> UInt64 {
+        var bytes: [UInt8] = []
+        for index in 0..<count { if let value = self[index] { try codec.encodeForComparing(value, into: &bytes) } }
+        return XXHash64.hash(bytes, seed: XXHash64.hash(method.rawValue))
     }
 
     /// The arguments as one CBOR array.

@@ -16,6 +16,7 @@ final class KindPlan: Sendable {
     let handover: HandoverPlan?
     /// How state is replicated; `nil` if the kind is not replicated.
     let replication: CopyPlan?
+    let record: RecordPlan
     /// Whether `run` and `terminate` are the default no-ops. Each flag is set when the default is first called.
     private let bodyIsUsual = Atomic(false)
     private let endIsUsual = Atomic(false)
@@ -29,7 +30,8 @@ final class KindPlan: Sendable {
     ///   a method that it does not have; nothing was registered.
     init<P: DistributedActor>(
         _ type: P.Type, kind: ProcessKind, isConcurrent: Bool, idempotent: Set<MethodName>, errors: ErrorForms,
-        handover: HandoverPlan? = nil, replication: CopyPlan? = nil, fallback: @escaping TargetExecutor
+        handover: HandoverPlan? = nil, replication: CopyPlan? = nil, record: RecordPlan = RecordPlan(),
+        fallback: @escaping TargetExecutor
     ) throws(HubError) {
         try kind.validate()
         let names = try MethodNames(of: type).functions
@@ -44,11 +46,13 @@ final class KindPlan: Sendable {
                 .invalidConfiguration, "\(kind) declares \(stranger) read-only but has no such method",
                 outcome: .notExecuted)
         }
-        if let version = handover?.version, version < 1 {
+        if let version = handover?.version, version < 1 || version >= HandedState.recordVersion {
             throw HubError(
-                .invalidConfiguration, "\(kind) has the state version \(version), but versions begin at 1",
+                .invalidConfiguration,
+                "\(kind) has the state version \(version), but versions begin at 1 and stay below 2^40",
                 outcome: .notExecuted)
         }
+        try record.validate(for: kind)
         let plans = names.map { name, function in
             MethodPlan(
                 kind: kind, name: name, identifier: function.identifier, isIdempotent: idempotent.contains(name),
@@ -60,6 +64,7 @@ final class KindPlan: Sendable {
         self.errors = errors
         self.handover = handover
         self.replication = replication
+        self.record = record
         methods = Dictionary(uniqueKeysWithValues: plans.map { ($0.name, $0) })
     }
 }
@@ -78,12 +83,35 @@ struct HandoverPlan: Sendable {
     let version: Int
     /// How often the state is saved to a store.
     let saving: CopyPlan
-    let take: @Sendable (any DistributedActor, Codec) async throws -> [UInt8]
+    /// The result has no gate yet.
+    let take: @Sendable (any DistributedActor, Codec) async throws -> HandedState
     let give: @Sendable (HandedState, any DistributedActor, Codec) async throws -> Void
-    /// Encodes the state of a losing duplicate; returns `nil` if the kind does not merge states.
-    let leave: @Sendable (any DistributedActor, GateCopy, Codec) async throws -> [UInt8]?
-    /// Takes the survivor's state first, then the loser's.
-    let merge: @Sendable (HandedState, HandedState, any DistributedActor, Codec) async throws -> Void
+    /// Whether the kind merges states, as tried with this one.
+    let merges: @Sendable (HandedState, Codec) throws -> Bool
     /// Merges states that fork from the first into it; returns `nil` if the kind does not merge states.
     let resolve: @Sendable (HandedState, [HandedState], Codec) throws -> HandedState?
+}
+
+/// What a kind says about the library's part of its state.
+struct RecordPlan: Sendable {
+    var keys = KeyRetention()
+    /// `nil` unless the kind publishes events.
+    var events: EventRetention?
+    /// The version of its changes; `nil` unless the kind is journaled.
+    var changeVersion: Int?
+
+    var isJournaled: Bool { changeVersion != nil }
+
+    func validate(for kind: ProcessKind) throws(HubError) {
+        func check(_ isValid: Bool, _ rule: String) throws(HubError) {
+            if !isValid { throw HubError(.invalidConfiguration, "\(kind): \(rule)", outcome: .notExecuted) }
+        }
+        try check(keys.time > .zero, "keyRetention.time must be positive")
+        try check((1...Limits.keys).contains(keys.count), "keyRetention.count must be from 1 to \(Limits.keys)")
+        try check(changeVersion ?? 1 >= 1, "changeVersion must be at least 1")
+        guard let events else { return }
+        let (count, bytes) = (Limits.retainedEvents, Limits.retainedEventBytes)
+        try check((1...count).contains(events.count), "eventRetention.count must be from 1 to \(count)")
+        try check((1...bytes).contains(events.bytes), "eventRetention.bytes must be from 1 to \(bytes)")
+    }
 }

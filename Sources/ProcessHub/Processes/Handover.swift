@@ -2,6 +2,7 @@
 
 public import Distributed
 public import HubCore
+internal import HubWire
 internal import Synchronization
 
 /// A process that keeps its state when it moves to another node: during a deploy, when nodes join or leave, or on
@@ -95,7 +96,7 @@ public struct Held<State: Sendable>: Sendable {
     }
 }
 
-/// A process state that was encoded with another state version.
+/// A process state, or a change of a journal, that was encoded with another version.
 public struct EncodedState: Sendable {
     /// The ``Handover/stateVersion`` that the state was encoded with.
     public let version: Int
@@ -121,43 +122,72 @@ extension Handover {
             version: stateVersion,
             saving: CopyPlan(interval: saving.interval, isSynchronous: saving.isSynchronous, reads: reads),
             take: { try await takeState(of: $0, with: $1) },
-            give: { try await giveState($0, to: $1, with: $2) }, leave: { try await leaveState(of: $0, $1, with: $2) },
-            merge: { try await merge($0, $1, in: $2, with: $3) }, resolve: { try resolve($0, $1, with: $2) })
+            give: { try await giveState($0, to: $1, with: $2) }, merges: { try merges($0, with: $1) },
+            resolve: { try resolve($0, $1, with: $2) })
     }
 
-    private static func takeState(of process: any DistributedActor, with codec: Codec) async throws -> [UInt8] {
-        guard let process = process as? Self else { return [] }
-        let state = try await process.whenLocal { try await $0.prepareHandoverState() }
-        return try state.map { try codec.encode($0) } ?? []
+    private static func takeState(of process: any DistributedActor, with codec: Codec) async throws -> HandedState {
+        guard let state = try await (process as? Self)?.whenLocal({ try await $0.snapshot(with: codec) }) else {
+            throw HubError(.internalFault, "\(kind) has no instance", outcome: .notExecuted)
+        }
+        return state
     }
 
+    /// Takes the process's state and its record without a suspension between the two.
+    private func snapshot(with codec: Codec) async throws -> HandedState {
+        let gate = GateCopy(epoch: .none, version: 0, since: .none)
+        while true {
+            if let record = id.info?.record {
+                let (isHeld, appended) = try record.state.withLock { state in
+                    (
+                        state.holds > 0,
+                        state.holds > 0 ? nil : try state.writer.snapshot(with: gate, at: Clock.elapsed())
+                    )
+                }
+                if let appended { return appended }
+                if isHeld {
+                    try await Task.sleep(for: .milliseconds(1))
+                    continue
+                }
+            }
+            let own = (version: UInt64(Self.stateVersion), bytes: try codec.encode(try await prepareHandoverState()))
+            guard let record = id.info?.record else {
+                return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
+            }
+            let state = try record.state.withLock { state in
+                state.holds > 0 ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
+            }
+            if let state { return state }
+        }
+    }
+
+    /// An instance that has the beginning of a record takes only the rest.
     private static func giveState(
         _ handed: HandedState, to process: any DistributedActor, with codec: Codec
     ) async throws {
-        guard let process = process as? Self else { return }
-        let state = try decode(handed, with: codec)
-        try await process.whenLocal { try await $0.alterHandoverState(state) }
+        guard let process = process as? Self, let info = process.id.info else { return }
+        let contents = try RecordContents(handed, after: info.record?.state.withLock { $0.writer.position })
+        let state = try contents.state.map { try decode($0, with: codec) }
+        guard contents.changes.isEmpty || process is any Journaled else {
+            let why = "the state has a journal, but \(kind) is not Journaled"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        info.record?.state.withLock { $0.writer.forgetJournal() }
+        try await process.whenLocal { process in
+            if let state { try await process.alterHandoverState(state) }
+        }
+        if !contents.changes.isEmpty, let process = process as? any Journaled {
+            try await process.replay(contents.changes, with: codec)
+        }
+        guard handed.isRecord || !handed.initialTimers.isEmpty || info.record != nil else { return }
+        let system = process.actorSystem
+        system.calls.record(of: info, system.plan(of: Self.self)).adopt(handed, contents)
     }
 
-    /// - Returns: `nil` if the kind merges no states.
-    private static func leaveState(
-        of process: any DistributedActor, _ gate: GateCopy, with codec: Codec
-    ) async throws -> [UInt8]? {
-        guard let process = process as? Self,
-            let state = try await process.whenLocal({ try await $0.prepareHandoverState() })
-        else { return nil }
-        let (trial, held) = (ConflictTrial(), Held(state, gate))
+    private static func merges(_ handed: HandedState, with codec: Codec) throws -> Bool {
+        let (trial, held) = (ConflictTrial(), Held(try decode(handed, with: codec), handed.gate))
         _ = ConflictTrial.$current.withValue(trial) { resolveConflict(mine: held, theirs: held) }
-        return trial.keepsMine ? nil : try codec.encode(state)
-    }
-
-    private static func merge(
-        _ mine: HandedState, _ theirs: HandedState, in process: any DistributedActor, with codec: Codec
-    ) async throws {
-        guard let process = process as? Self else { return }
-        let held = try (decode(mine, with: codec), decode(theirs, with: codec))
-        let merged = resolveConflict(mine: Held(held.0, mine.gate), theirs: Held(held.1, theirs.gate))
-        try await process.whenLocal { try await $0.alterHandoverState(merged) }
+        return !trial.keepsMine
     }
 
     /// Merges states that fork from `mine` into it, without an instance.
@@ -172,14 +202,24 @@ extension Handover {
             state = ConflictTrial.$current.withValue(trial) { resolveConflict(mine: held.0, theirs: held.1) }
             if trial.keepsMine { return nil }
         }
-        return HandedState(bytes: try codec.encode(state), stateVersion: UInt64(stateVersion), gate: mine.gate)
+        let merged = (UInt64(stateVersion), try codec.encode(state))
+        return try RecordWriter.merge([mine] + theirs, as: merged, with: mine.gate)
     }
 
+    /// The state must have no journal; see ``Instances/flattened(_:of:in:)``.
     static func decode(_ handed: HandedState, with codec: Codec) throws -> State {
-        let version = Int(clamping: handed.stateVersion)
+        let contents = try RecordContents(handed)
+        guard let state = contents.state, contents.changes.isEmpty else {
+            throw HubError(.invalidConfiguration, "the state of \(kind) has a journal", outcome: .notExecuted)
+        }
+        return try decode(state, with: codec)
+    }
+
+    private static func decode(_ state: RecordContents.Encoded, with codec: Codec) throws -> State {
+        let version = Int(clamping: state.version)
         return version == stateVersion
-            ? try codec.decode(State.self, from: handed.bytes)
-            : try migrate(EncodedState(version: version, bytes: handed.bytes, codec: codec))
+            ? try codec.decode(State.self, from: state.bytes)
+            : try migrate(EncodedState(version: version, bytes: state.bytes, codec: codec))
     }
 }
 

@@ -42,6 +42,9 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
     /// The types that the kind needs in ``HubConfiguration/dependencies``. A hub that lacks one cannot be created.
     static var dependencies: [any Any.Type] { get }
 
+    /// How long each process remembers the answers to idempotency keys. See <doc:ExactlyOnce>.
+    static var keyRetention: KeyRetention { get }
+
     /// Makes an instance. It may be slow or throw without blocking other processes.
     ///
     /// Acquire external resources in ``run()``: in a move, the new instance is created before the old one ends.
@@ -65,6 +68,8 @@ extension HubProcess {
     public static var turns: Turns { .one }
     public static var startDeadline: Duration { StartOptions.defaultDeadline }
     public static var dependencies: [any Any.Type] { [] }
+    public static var keyRetention: KeyRetention { KeyRetention() }
+
     public func run() async throws { actorSystem.plan(of: Self.self)?.noteUsualBody() }
     public func terminate(_ reason: TerminationReason) async { actorSystem.plan(of: Self.self)?.noteUsualEnd() }
     public func roleChanged(to role: Role) async {}

@@ -14,7 +14,10 @@ extension Kinds {
             KindPlan(
                 type, kind: P.kind, isConcurrent: P.turns == .concurrent, idempotent: P.idempotent,
                 errors: ErrorForms(P.errors), handover: (type as? any Handover.Type)?.handoverPlan,
-                replication: (type as? any Replicated.Type)?.copyPlan, fallback: Self.execute))
+                replication: (type as? any Replicated.Type)?.copyPlan,
+                record: RecordPlan(
+                    keys: P.keyRetention, events: (type as? any Publishing.Type)?.eventRetention,
+                    changeVersion: (type as? any Journaled.Type)?.changeVersion), fallback: Self.execute))
     }
 
     /// A registry that registers process types on first use.

@@ -9,6 +9,7 @@ extension Hub {
     package var unfinishedWork: String? {
         guard let version = node.view?.version, runtime.isInformed else { return "it is synchronizing" }
         if let work = runtime.driver.look({ $0.unfinishedWork(inView: version) }) { return work }
+        if runtime.handler.records.isWorking(atMost: Limits.shortestSleep) { return "a timer or a send is under way" }
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
     }
 
@@ -29,6 +30,19 @@ extension Hub {
     /// Puts the processes to sleep that are idle by the test's clock. See ``IdleWatch/lookAtAll()``.
     package func lookForIdleProcesses() -> (next: HubClock.Instant?, isAnyIdle: Bool) {
         runtime.durability.idle.lookAtAll()
+    }
+
+    /// Fires the timers that are due by the test's clock, and wakes the sleepers whose timers are.
+    ///
+    /// - Returns: when the next one is due, and whether any was.
+    package func runTimers() async -> (next: HubClock.Instant?, hasRun: Bool) {
+        let alarms = runtime.handler.records.alarms.ring()
+        var index: HubRuntime.IndexPass?
+        if runtime.storage?.hasSleepers == true, runtime.isInformed, !runtime.isPartitioned {
+            index = try? await runtime.visit(0...UInt64(max(0, node.calls.wall)) / 1_000_000, isAll: true)
+        }
+        let next = [alarms.next, index?.next.map { Int64(clamping: $0) &* 1_000_000 }].compactMap(\.self).min()
+        return (next.map { HubClock.Instant(since1970: .nanoseconds($0)) }, alarms.hasRung || index?.hasWoken == true)
     }
 
     /// The states of this node's instances that go to replicas or a store.

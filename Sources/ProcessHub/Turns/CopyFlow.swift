@@ -130,6 +130,7 @@ final class CopyFlow: Sendable {
     func hasNoBody() { if !isStill.exchange(true, ordering: .relaxed) { post(.hasNoBody(id)) } }
 
     func renewed(under epoch: Epoch) { post(.renewed(id, epoch)) }
+    func hurry() { post(.hurried(id)) }
     func altered() { post(.altered(id)) }
     func suspended() { post(.suspended(id)) }
     func lostConflict() { post(.lostConflict(id)) }

@@ -93,6 +93,10 @@ final class InstanceInfo: Sendable {
     private let state: Mutex<State>
     /// `nil` if no hub made the actor.
     let environment: HubEnvironment?
+    let recordSlot = AtomicLazyReference<ProcessRecord>()
+
+    /// `nil` until the process needs one.
+    var record: ProcessRecord? { recordSlot.load() }
 
     init(_ facts: Facts, _ environment: HubEnvironment? = nil) {
         state = Mutex(State(facts))

@@ -44,6 +44,7 @@ final class InstanceOwner: Sendable {
     let shownHub: HubID
     let hooks: (any StartHooks)?
     let copies: (any CopyKeeper)?
+    let records: (any RecordKeeper)?
     /// The roles that processes are notified of.
     let signal: RoleSignal
     /// The state version and arrival time of the local copy of a remote child.
@@ -61,7 +62,8 @@ final class InstanceOwner: Sendable {
 
     init(
         hub: HubID, shownAs shownHub: HubID? = nil, kinds: Set<ProcessKind>, of registered: Kinds,
-        hooks: (any StartHooks)? = nil, copies: (any CopyKeeper)? = nil, signal: RoleSignal = .none,
+        hooks: (any StartHooks)? = nil, copies: (any CopyKeeper)? = nil, records: (any RecordKeeper)? = nil,
+        signal: RoleSignal = .none,
         held: (@Sendable (ChildID) -> (version: UInt64, since: Instant)?)? = nil, tenure: Tenure? = nil,
         maySuspend: Bool = false, onStopRequest: @escaping @Sendable (Instance) -> Void,
         report: @escaping @Sendable (Report) -> Void
@@ -70,6 +72,7 @@ final class InstanceOwner: Sendable {
         self.shownHub = shownHub ?? hub
         self.hooks = hooks
         self.copies = copies
+        self.records = records
         self.signal = signal
         self.held = held
         self.tenure = tenure

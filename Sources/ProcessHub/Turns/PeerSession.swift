@@ -32,9 +32,9 @@ final class PeerSession: Sendable {
     func define(_ payload: UnsafeRawBufferPointer, among kinds: Kinds) throws(WireFault) {
         var reader = ByteReader(payload)
         let definition = try MethodDefinition(from: &reader)
-        let method = Method(
-            kind: definition.kind, name: definition.method,
-            plan: kinds.plan(of: definition.kind)?.methods[definition.method])
+        let (text, prefix) = (definition.method.rawValue, CallEnvelope.oncePrefix)
+        let name = text.hasPrefix(prefix) ? MethodName(String(text.dropFirst(prefix.count))) : definition.method
+        let method = Method(kind: definition.kind, name: name, plan: kinds.plan(of: definition.kind)?.methods[name])
         let isNew = state.withLock { state in
             guard definition.number >= state.methods.count, state.otherMethods[definition.number] == nil else {
                 return false

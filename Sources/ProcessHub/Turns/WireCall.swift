@@ -34,6 +34,7 @@ final class WireCall: TurnTask {
     let trace: CallTrace
     let deadline: Instant
     let turn: TurnID
+    let once: Once?
     private let state = Mutex(State())
 
     init(
@@ -51,6 +52,7 @@ final class WireCall: TurnTask {
         chain = order.chain
         trace = order.trace
         deadline = order.deadline
+        once = order.once
         self.turn = turn
     }
 
@@ -119,4 +121,5 @@ struct CallOrder: Sendable {
     var arguments: [UInt8]
     var trace = CallTrace()
     var oldestOpen: UInt64 = 0
+    var once: Once?
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+internal import HubCore
 internal import HubWire
 
 /// The value codec of one node: CBOR with Foundation's `Data` as a byte string, and distributed actors by reference.
@@ -9,9 +10,22 @@ package struct Codec: Sendable {
     private let decoder: ValueDecoder
 
     /// - Parameter actorSystem: the system in which references are resolved; asked only when a value holds one.
-    package init(actorSystem: @escaping @Sendable () -> (any Sendable)?) {
-        encoder = ValueEncoder(leaves: .foundation)
-        decoder = ValueDecoder(leaves: .foundation) { actorSystem().map { [.actorSystemKey: $0] } ?? [:] }
+    package init(actorSystem: @escaping @Sendable () -> (any Sendable)?) { self.init(.standard, actorSystem) }
+
+    /// A codec for the states of processes, which are limited only by their bytes.
+    static func ofStates(_ actorSystem: @escaping @Sendable () -> (any Sendable)?) -> Codec {
+        Codec(ValueLimits(elements: Limits.stateBytes), actorSystem)
+    }
+
+    private init(_ limits: ValueLimits, _ actorSystem: @escaping @Sendable () -> (any Sendable)?) {
+        encoder = ValueEncoder(leaves: .foundation, limits: limits)
+        decoder = ValueDecoder(
+            leaves: .foundation, userInfo: { actorSystem().map { [.actorSystemKey: $0] } ?? [:] }, limits: limits)
+    }
+
+    /// Appends bytes that are the same for equal values, whatever the order of their sets and dictionaries.
+    func encodeForComparing(_ value: some Encodable, into bytes: inout [UInt8]) throws {
+        try encoder.sorting.encode(value, into: &bytes)
     }
 
     func encode(_ value: some Encodable, into bytes: inout [UInt8]) throws {

@@ -20,6 +20,7 @@ struct Combination: Hashable, Sendable, CustomStringConvertible {
     enum Seeds: Setting { case seeds, firstWithoutSeeds }
     enum Origin: Setting { case started, declared }
     enum Interceptors: Setting { case direct, intercepted }
+    enum Records: Setting { case noRecords, keysAndTimers }
 
     var kind = Kind.plain
     var turns = Calls.oneTurn
@@ -34,11 +35,12 @@ struct Combination: Hashable, Sendable, CustomStringConvertible {
     var seeds = Seeds.seeds
     var origin = Origin.started
     var interceptors = Interceptors.direct
+    var records = Records.noRecords
 
     static let settings = [
         Column(\.kind), Column(\.turns), Column(\.restart), Column(\.distribution), Column(\.migration),
         Column(\.redundancy), Column(\.partition), Column(\.store), Column(\.idle), Column(\.synchronization),
-        Column(\.seeds), Column(\.origin), Column(\.interceptors),
+        Column(\.seeds), Column(\.origin), Column(\.interceptors), Column(\.records),
     ]
 
     /// A setting, with its values numbered.

@@ -11,10 +11,10 @@ struct CombinationTests {
     /// The rows of the usual test run.
     private static let few = [
         "handover,twoPassive,majority,firstWithoutSeeds,declared",
-        "replicatedSynchronous,concurrentTurns,guided,coldSwap,twoPassive,staticQuorum,gossip,intercepted",
+        "replicatedSynchronous,concurrentTurns,guided,coldSwap,twoPassive,staticQuorum,gossip,intercepted,keysAndTimers",
         "plain,temporary,guided,everywherePassive,dynamicQuorum,sharedStore",
         "handoverSynchronous,transient,loadBalancer,hotSwapWithoutHandover,directory,idle",
-        "plain,twoActive", "handover,guided,twoPassive,directory",
+        "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers",
     ]
 
     /// `PHUB_COMBINATIONS` is a seed for all pairs, or rows of values that spaces separate.

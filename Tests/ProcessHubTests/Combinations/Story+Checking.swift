@@ -22,13 +22,25 @@ extension Story {
     private func checkState(of id: ChildID) async throws {
         guard var one = expected[id] else { return }
         for hub in nodes.hubs {
-            let answer = try await settings.add(1, to: id, in: hub)
+            let answer = try await addOne(to: id, in: hub)
             let count = (answer.epoch == one.epoch || one.keepsCount ? one.count : 0) + 1
             let instance = answer.epoch == one.epoch ? "the same" : "a new"
             try demand(answer.count == count, "\(id) counts \(answer.count), not \(count), in \(instance) instance")
             (one.count, one.epoch) = (count, answer.epoch)
         }
         expected[id] = one
+    }
+
+    /// With records, the call is made twice with one key, and sets a timer.
+    private func addOne(to id: ChildID, in hub: Hub) async throws -> Tallied {
+        guard settings.records == .keysAndTimers, settings.kind != .plain, !settings.isActiveActive else {
+            return try await settings.add(1, to: id, in: hub)
+        }
+        let key = "\(watch.nextNumber())"
+        _ = try await withIdempotencyKey(key) { try await settings.add(1, to: id, in: hub) }
+        let answer = try await withIdempotencyKey(key) { try await settings.add(1, to: id, in: self.hub) }
+        try demand(answer.timers == answer.count, "\(id) has \(answer.timers) timers, not \(answer.count)")
+        return answer
     }
 
     // MARK: - Instances

@@ -99,7 +99,8 @@ final class Story {
     }
 
     private func sleep() async throws {
-        guard settings.idle == .idle else { return }
+        // Without a store, a timer keeps its process awake.
+        guard settings.idle == .idle, settings.records == .noRecords || settings.isStored else { return }
         let sleepers: [ChildID] = ["p2", "p4"]
         try await prepare()
         _ = await endCallers(of: sleepers)

@@ -12,6 +12,7 @@ protocol Tallying: HubProcess where Arguments == Int {
 /// The answer of a ``Tallying`` process.
 struct Tallied: Codable, Sendable {
     var count: Int
+    var timers: Int
     var epoch: Epoch
 }
 
@@ -32,8 +33,11 @@ extension Tallying {
 
     func added(_ number: Int) async -> Tallied {
         await Task.yield()
+        if number > 0, context.callID != nil {
+            try? await schedule("\(tally.count)", after: .seconds(86_400)) { try await $0.add(0) }
+        }
         tally.count += number
-        return Tallied(count: tally.count, epoch: context.epoch)
+        return Tallied(count: tally.count, timers: context.timers.count, epoch: context.epoch)
     }
 
     func roleChanged(to role: Role) { tally.watch.lives(tally.number, at: place) }

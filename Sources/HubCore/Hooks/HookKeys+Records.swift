@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+extension HookKey where Payload == FailedTimer {
+    /// A timer's method has failed on this node. It will be called again.
+    public static var timerFailed: Self { Self("timerFailed") }
+}
+
+/// A failed call of a timer.
+public struct FailedTimer: Hashable, Sendable {
+    /// The process that has the timer.
+    public let child: ChildID
+    /// The timer's name.
+    public let name: String
+    /// How often it has failed in a row.
+    public let failures: Int
+    /// A description of the last error.
+    public let error: String
+
+    package init(_ timer: KeptTimer, of child: ChildID) {
+        (self.child, name, failures, error) = (child, timer.name, timer.failures.count, timer.failures.last)
+    }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The end of one frame of a record. Each frame ends with a hash of itself and of all before it, so two records that
+/// have a position in common are equal up to there.
+package struct JournalPosition: Hashable, Sendable {
+    package var count: Int
+    package var hash: UInt64
+
+    package init(count: Int, hash: UInt64) {
+        self.count = count
+        self.hash = hash
+    }
+
+    /// No record contains it.
+    package static let none = JournalPosition(count: 0, hash: 0)
+}
+
+/// Bytes that grow at their end. Appending to a value that has copies costs no more than one chunk.
+struct AppendedBytes: Hashable, Sendable {
+    private var chunks: [[UInt8]] = []
+    private var tail: [UInt8] = []
+    private(set) var count = 0
+
+    mutating func append(_ bytes: [UInt8]) {
+        count += bytes.count
+        tail += bytes
+        guard tail.count >= Limits.journalChunkBytes else { return }
+        chunks.append(tail)
+        tail = []
+    }
+
+    mutating func truncate(to length: Int) {
+        while count - tail.count > length, let last = chunks.popLast() { (count, tail) = (count - tail.count, last) }
+        tail.removeLast(count - length)
+        count = length
+    }
+
+    /// Searches from the end, where most ranges are.
+    func copy(_ range: Range<Int>, into bytes: inout [UInt8]) {
+        var (place, start) = (chunks.count, count - tail.count)
+        while start > range.lowerBound {
+            place -= 1
+            start -= chunks[place].count
+        }
+        while start < range.upperBound {
+            let chunk = place < chunks.count ? chunks[place] : tail
+            bytes += chunk[max(0, range.lowerBound - start)..<min(chunk.count, range.upperBound - start)]
+            (place, start) = (place + 1, start + chunk.count)
+        }
+    }
+}
+
+// A *record* is a state that has more than the process's own value: the library's part, or changes. It is a sequence
+// of frames, and later snapshots append to it until it is written anew.
+extension HandedState {
+    /// The ``stateVersion`` of a record. No kind has it, so a release without records refuses the state.
+    package static let recordVersion: UInt64 = 1 << 40
+
+    package var isRecord: Bool { stateVersion == Self.recordVersion }
+
+    package var byteCount: Int { bytes.count + (extras.first?.appended.count ?? 0) }
+
+    /// `bytes`, followed by what was appended.
+    package var content: [UInt8] {
+        get { byteCount == bytes.count ? bytes : content(in: 0..<byteCount) }
+        set {
+            if byteCount != bytes.count { extra.appended = AppendedBytes() }
+            bytes = newValue
+        }
+    }
+
+    package func content(in range: Range<Int>) -> [UInt8] {
+        var result: [UInt8] = []
+        result.reserveCapacity(range.count)
+        result += bytes[range.clamped(to: bytes.indices)]
+        if range.upperBound > bytes.count {
+            extra.appended.copy(max(0, range.lowerBound - bytes.count)..<range.upperBound - bytes.count, into: &result)
+        }
+        return result
+    }
+
+    package mutating func append(_ frames: [UInt8]) { if !frames.isEmpty { extra.appended.append(frames) } }
+
+    /// The end of a whole record; `nil` for any other state.
+    package var position: JournalPosition? { position(at: byteCount) }
+
+    package func contains(_ other: JournalPosition) -> Bool { position(at: other.count) == other }
+
+    private func position(at count: Int) -> JournalPosition? {
+        guard isRecord, continues == nil, count >= 8, count <= byteCount else { return nil }
+        return JournalPosition(count: count, hash: content(in: count - 8..<count).reduce(0) { $0 << 8 | UInt64($1) })
+    }
+
+    package func hasSameContent(as other: HandedState) -> Bool {
+        isRecord || other.isRecord ? position == other.position : bytes == other.bytes
+    }
+
+    /// The state without what a receiver has already; `nil` if that is not a part of it.
+    package func changes(after known: JournalPosition) -> HandedState? {
+        guard contains(known) else { return nil }
+        var changes = self
+        changes.content = content(in: known.count..<byteCount)
+        changes.continues = known
+        return changes
+    }
+
+    /// Makes whole what ``changes(after:)`` has returned; `nil` if `known` lacks the part that was left out.
+    package func joined(to known: HandedState?) -> HandedState? {
+        guard let start = continues else { return self }
+        guard let known, known.contains(start) else { return nil }
+        var whole = self
+        (whole.bytes, whole.extra.appended, whole.continues) = (known.bytes, known.extra.appended, nil)
+        if start.count < known.bytes.count {
+            whole.content = Array(known.bytes[..<start.count])
+        } else {
+            whole.extra.appended.truncate(to: start.count - known.bytes.count)
+        }
+        whole.append(content)
+        return whole
+    }
+}

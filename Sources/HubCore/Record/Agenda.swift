@@ -1,0 +1,401 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+/// What makes a call more than an ordinary one. The process's record decides whether it runs.
+package enum Once: Hashable, Sendable {
+    case key(String, fingerprint: UInt64)
+    case send(SendID)
+    /// Runs nothing: the receiver may forget this send and the earlier ones of its origin.
+    case forget(SendID)
+    /// The result is preceded by the cursor of the events that it includes.
+    case cursor
+
+    /// Whether the reply waits for a commit even if the kind is copied at intervals.
+    package var awaitsCommit: Bool {
+        switch self {
+        case .send, .forget: true
+        case .key, .cursor: false
+        }
+    }
+}
+
+/// How long a process remembers the answers to idempotency keys. Whichever limit is reached first applies.
+public struct KeyRetention: Hashable, Sendable {
+    /// A day by default.
+    public var time: Duration
+    /// The most keys of one process; 1,000 by default, and from 1 to 100,000.
+    public var count: Int
+
+    /// Creates a retention.
+    public init(time: Duration = .seconds(86_400), count: Int = 1_000) {
+        self.time = time
+        self.count = count
+    }
+}
+
+/// What a kind and its node say about a process's record.
+package struct AgendaSettings: Hashable, Sendable {
+    package var keys = KeyRetention()
+    package var events = EventRetention()
+    package var isConcurrent = false
+    /// Whether readers get an event only once it is committed.
+    package var isSynchronous = false
+    /// Whether replicas or a store get its states.
+    package var hasCopies = true
+    /// How long one attempt of a send may take.
+    package var callDeadline = Limits.callDeadline
+
+    package init() {}
+}
+
+/// Decides, for one instance, which timers fire, which sends leave, which calls are repetitions, and which events
+/// readers may see. All of it is in the ``LibraryState``, and so takes effect together with the process's own state.
+///
+/// A *commit* is a snapshot that all copies hold. Nothing leaves the process before its commit, because a crash could
+/// still undo it. The driver reports each turn's end, waits for the copies if that returns a ``Commit``, and then
+/// performs ``next(at:wall:isInTurn:)``.
+package struct Agenda: Sendable {
+    /// What a snapshot that is taken from now on will include.
+    package struct Commit: Hashable, Sendable {
+        let serial: UInt64
+        let sends: UInt64
+        let events: UInt64
+        /// The copies confirm that no other instance had taken over at this time.
+        let since: Instant
+    }
+
+    /// What to do now.
+    package struct Step: Hashable, Sendable {
+        /// Run a turn for each, with ``Agenda/admit(timer:)`` and ``Agenda/fired(_:error:began:at:)`` inside it.
+        package var timers: [KeptTimer] = []
+        /// Call each receiver, and report with ``Agenda/delivered(_:_:at:wall:)``.
+        package var sends: [KeptSend] = []
+        /// Tell the hooks, and then call ``Agenda/reported(_:at:)``.
+        package var abandoned: [KeptSend] = []
+        /// Call each receiver with ``Once/forget(_:)``, and report with ``Agenda/toldToForget(_:_:at:)``.
+        package var ended: [EndedSend] = []
+        /// Run an empty turn, so that a snapshot follows, and report with ``Agenda/touched(isRun:at:)``.
+        package var touches = false
+        /// When to ask again, on the continuous clock and on the process's.
+        package var wake: Instant?
+        package var alarm: WallTime?
+
+        package init() {}
+    }
+
+    package enum Verdict: Hashable, Sendable {
+        case run
+        /// It was executed before.
+        case answer(KeptReply)
+        /// The key was used for another call.
+        case mismatch
+        /// It is running in another turn.
+        case busy
+    }
+
+    package var settings: AgendaSettings
+    package private(set) var state = LibraryState()
+    /// The changes since the last snapshot; `nil` if the next snapshot is written anew anyway.
+    package var changes: [RecordChange]?
+    /// The timers that an initializer has set at some time in the process's life.
+    package private(set) var initialTimers: [String] = []
+    /// Those that this instance's initializer has set, until the instance begins.
+    private var initial: [KeptTimer]? = []
+    let origin: Stamp
+
+    /// Something has changed that no turn has ended with.
+    var isChanged = false
+    var wantsCommit = false
+    private(set) var lastSerial: UInt64 = 0
+    private(set) var commitsUnderWay = 0
+    private(set) var committed: Commit?
+    private var isTouching = false
+    var pausedUntil = Instant(nanoseconds: .min)
+    /// The process's state has ended, so there is nothing to commit. Only its sends go on.
+    private(set) var isOrphan = false
+
+    private var running: Set<Once> = []
+    /// The timers that have a turn, and whether each is still the one that the turn is for.
+    var firing: [String: Bool] = [:]
+    var courier = Courier()
+    private var receiptsToSweep = Limits.sweptReceipts
+
+    /// - Parameter origin: unique to this instance.
+    package init(origin: Stamp, _ settings: AgendaSettings) {
+        self.origin = origin
+        self.settings = settings
+    }
+
+    mutating func apply(_ change: RecordChange) {
+        state.apply(change)
+        changes?.append(change)
+    }
+
+    /// Applies a change that must be saved even if no turn follows.
+    package mutating func record(_ change: RecordChange) {
+        apply(change)
+        isChanged = settings.hasCopies
+    }
+}
+
+// MARK: - Beginning and ending
+
+extension Agenda {
+    /// Replaces the state by that of a predecessor. What the initializer has done is dropped, but for new timers.
+    package mutating func adopt(_ new: LibraryState, initialTimers: [String]) {
+        (state, self.initialTimers, courier) = (new, initialTimers, Courier(after: courier))
+        for name in firing.keys { firing[name] = false }
+        (isChanged, wantsCommit) = (false, false)
+        if initial == nil { resumeSends() }
+    }
+
+    /// Applies what the predecessor has changed since the state that was adopted.
+    package mutating func follow(_ changes: [RecordChange], initialTimers: [String]) {
+        for change in changes { state.apply(change) }
+        self.initialTimers = initialTimers
+    }
+
+    /// The instance takes calls from now on.
+    ///
+    /// - Parameter since: a time before its first snapshot; `nil` if that may have been taken.
+    /// - Returns: the commit of that snapshot, if anything waits for it.
+    package mutating func begin(since: Instant?) -> Commit? {
+        for timer in initial.take() ?? [] where !initialTimers.contains(timer.name) {
+            initialTimers = (initialTimers + [timer.name]).suffix(Limits.initialTimers)
+            if state.timers[timer.name] == nil { record(.timer(timer)) }
+        }
+        resumeSends()
+        guard let since else { return nil }
+        isChanged = false
+        return settings.isSynchronous || !state.sends.isEmpty ? beginCommit(since: since) : nil
+    }
+
+    /// The process's state is gone.
+    ///
+    /// - Parameter isAlone: no successor has its sends, so receivers may be told to forget them.
+    package mutating func orphan(isAlone: Bool) {
+        (isOrphan, changes, courier.tellsToForget) = (true, nil, isAlone)
+        for name in state.timerOrder { apply(.timerRemoved(name)) }
+        apply(.keysForgotten(state.keys.count))
+        courier.unpark()
+    }
+
+    /// Whether an orphan has nothing left to do.
+    package var isDone: Bool { state.sends.isEmpty && (state.endedSends.isEmpty || !courier.tellsToForget) }
+
+    /// Whether something is under way that ends by itself.
+    package var isWorking: Bool {
+        isTouching || commitsUnderWay > 0 || !firing.isEmpty || courier.isWorking
+    }
+
+    /// When the process must be awake again; 0 for at once.
+    package var due: WallTime? {
+        let keys = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
+        return [nextTimer, dueOfSends, keys].compactMap(\.self).min()
+    }
+
+    /// - Parameter isStored: whether a store would wake it.
+    package func maySleep(isStored: Bool, at wall: WallTime) -> Bool {
+        guard !isWorking, !isChanged else { return false }
+        guard isStored else { return state.timers.isEmpty && state.sends.isEmpty }
+        return due.map { $0 > wall.later(by: Limits.shortestSleep) } ?? true
+    }
+}
+
+// MARK: - Commits
+
+extension Agenda {
+    /// Call this just before a turn ends.
+    ///
+    /// - Returns: whether a snapshot must follow even if the method is read-only, and the commit to wait for.
+    package mutating func turnEnds(at now: Instant) -> (isChanged: Bool, commit: Commit?) {
+        defer { isChanged = false }
+        return wantsCommit ? (true, beginCommit(since: now)) : (isChanged, nil)
+    }
+
+    private mutating func beginCommit(since: Instant) -> Commit {
+        (lastSerial, commitsUnderWay, wantsCommit) = (lastSerial + 1, commitsUnderWay + 1, false)
+        return Commit(serial: lastSerial, sends: courier.lastNumber, events: state.events.end.number, since: since)
+    }
+
+    /// - Parameter isHeld: `false` if the copies have failed to take it.
+    package mutating func ended(_ commit: Commit, isHeld: Bool, at now: Instant) {
+        commitsUnderWay -= 1
+        if isHeld, commit.serial > committed?.serial ?? 0 { committed = commit }
+        if !isHeld { (wantsCommit, pausedUntil) = (true, now.advanced(by: Limits.copyRetry)) }
+        courier.unpark()
+    }
+
+    package mutating func touched(isRun: Bool, at now: Instant) {
+        isTouching = false
+        if !isRun { pausedUntil = now.advanced(by: Limits.copyRetry) }
+    }
+
+    /// - Parameter isInTurn: a turn runs that no other can run beside, so its end comes before any snapshot.
+    package mutating func next(at now: Instant, wall: WallTime, isInTurn: Bool) -> Step {
+        var step = Step()
+        forgetKeys(at: wall, onlyAll: true)
+        step.alarm = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
+        if pausedUntil <= now { nextTimers(&step, at: wall) }
+        nextSends(&step, at: now, wall: wall)
+        if pausedUntil > now {
+            Instant.lower(&step.wake, to: pausedUntil)
+        } else if isChanged || wantsCommit, !isTouching, !isOrphan, !isInTurn {
+            (isTouching, step.touches) = (true, true)
+        }
+        return step
+    }
+}
+
+extension Agenda.Step {
+    mutating func ring(at time: WallTime?) { if let time { alarm = min(time, alarm ?? time) } }
+}
+
+// MARK: - Timers
+
+extension Agenda {
+    package mutating func schedule(_ timer: KeptTimer) throws(HubError) {
+        guard state.timers.count < Limits.timers || state.timers[timer.name] != nil else {
+            throw HubError(.overloaded, "the process has \(Limits.timers) timers already", outcome: .notExecuted)
+        }
+        initial?.removeAll { $0.name == timer.name }
+        guard initial?.count ?? 0 < Limits.initialTimers else {
+            let why = "an initializer may set \(Limits.initialTimers) timers"
+            throw HubError(.overloaded, why, outcome: .notExecuted)
+        }
+        initial?.append(timer)
+        if firing[timer.name] != nil { firing[timer.name] = false }
+        record(.timer(timer))
+    }
+
+    package mutating func cancel(timer name: String) {
+        initial?.removeAll { $0.name == name }
+        if firing[name] != nil { firing[name] = false }
+        if state.timers[name] != nil { record(.timerRemoved(name)) }
+    }
+
+    private var nextTimer: WallTime? { state.timerOrder.last.flatMap { state.timers[$0]?.next } }
+
+    /// One at a time unless turns are concurrent, so that they fire in the order of their times.
+    private mutating func nextTimers(_ step: inout Step, at wall: WallTime) {
+        for name in state.timerOrder.reversed() where firing[name] == nil {
+            guard firing.count < (settings.isConcurrent ? Limits.firingTimers : 1), let timer = state.timers[name]
+            else { return }
+            guard timer.next <= wall else { return step.ring(at: timer.next) }
+            firing[name] = true
+            step.timers.append(timer)
+        }
+    }
+
+    /// Whether the timer was neither cancelled nor replaced while its turn waited.
+    package func admit(timer name: String) -> Bool { firing[name] == true }
+
+    /// Call this in the timer's turn, whether it was admitted or not.
+    ///
+    /// - Parameter began: when its method was called.
+    /// - Returns: the timer, if it has failed and will be tried again.
+    @discardableResult
+    package mutating func fired(_ name: String, error: String?, began: WallTime, at wall: WallTime) -> KeptTimer? {
+        guard firing.removeValue(forKey: name) == true, var timer = state.timers[name] else { return nil }
+        if let error {
+            timer.failures.add(error, backOff: Limits.timerBackOff, at: wall)
+        } else if let period = timer.period {
+            timer.due = timer.due.later(by: period * (timer.missedTicks(at: began) + 1))
+            timer.failures = Failures()
+        } else {
+            record(.timerRemoved(name))
+            return nil
+        }
+        record(.timer(timer))
+        return error == nil ? nil : timer
+    }
+
+    /// The timer got no turn, as when the process is moving.
+    package mutating func notFired(_ name: String, at now: Instant) {
+        firing[name] = nil
+        pausedUntil = now.advanced(by: Limits.copyRetry)
+    }
+}
+
+// MARK: - Calls that run once
+
+extension Agenda {
+    /// Call this as the turn begins, and ``finish(_:keeping:at:)`` before it ends if the verdict is `run`.
+    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
+        let done = Verdict.answer(.whole(StoredReply(bytes: [], isFailure: false)))
+        if once.awaitsCommit { wantsCommit = true }
+        switch once {
+        case .cursor: return .run
+        case .key(let key, let fingerprint):
+            if let kept = state.keys[key], kept.expires > wall {
+                return kept.fingerprint == fingerprint ? .answer(kept.reply) : .mismatch
+            }
+            return running.insert(.key(key, fingerprint: 0)).inserted ? .run : .busy
+        case .send(let id):
+            if state.received[id.origin]?.number ?? 0 >= id.number { return done }
+            return running.insert(once).inserted ? .run : .busy
+        case .forget(let id):
+            if state.received[id.origin]?.number ?? .max <= id.number { record(.senderForgotten(id.origin)) }
+            return done
+        }
+    }
+
+    /// - Parameter reply: `nil` if the call has failed in a way that lets it run again.
+    package mutating func finish(_ once: Once, keeping reply: StoredReply?, at wall: WallTime) {
+        switch once {
+        case .cursor, .forget: break
+        case .key(let key, let fingerprint):
+            running.remove(.key(key, fingerprint: 0))
+            guard let reply else { return }
+            let kept = reply.bytes.count <= Limits.keptReplyBytes ? KeptReply.whole(reply) : .gone
+            record(.key(key, KeptAnswer(kept, to: fingerprint, expires: wall.later(by: settings.keys.time))))
+            forgetKeys(at: wall, onlyAll: false)
+        case .send(let id):
+            running.remove(once)
+            guard reply?.isFailure == false else { return }
+            if state.received[id.origin]?.number ?? 0 < id.number { record(.received(id, at: wall)) }
+            wantsCommit = true
+            sweepReceipts(at: wall)
+        }
+    }
+
+    /// - Parameter onlyAll: a few expired keys are no reason for a snapshot.
+    private mutating func forgetKeys(at wall: WallTime, onlyAll: Bool) {
+        guard let last = state.keyOrder.last, !onlyAll || state.keys[last]?.expires ?? 0 <= wall else { return }
+        var (count, bytes) = (0, state.keyBytes)
+        while count < state.keyOrder.count, let kept = state.keys[state.keyOrder[count]],
+            onlyAll || kept.expires <= wall || state.keys.count - count > settings.keys.count || bytes > Limits.keyBytes
+        {
+            (count, bytes) = (count + 1, bytes - kept.byteCount)
+        }
+        if count > 0 { record(.keysForgotten(count)) }
+    }
+
+    /// A sender that has lost its state never says that its sends may be forgotten.
+    private mutating func sweepReceipts(at wall: WallTime) {
+        guard state.received.count >= receiptsToSweep else { return }
+        for origin in state.received.filter({ $0.value.at.later(by: Limits.receiptTime) < wall }).keys.sorted() {
+            record(.senderForgotten(origin))
+        }
+        receiptsToSweep = max(Limits.sweptReceipts, state.received.count * 2)
+    }
+}
+
+// MARK: - Events
+
+extension Agenda {
+    package mutating func publish(_ bytes: [UInt8]) {
+        let history = Mix.finish(origin.time ^ Mix.finish(origin.incarnation.rawValue)) >> 24 | 1
+        record(.event(LoggedEvent(bytes, history: history)))
+        if case let surplus = state.events.surplus(over: settings.events), surplus > 0 {
+            record(.eventsDropped(surplus))
+        }
+        if settings.isSynchronous { wantsCommit = true }
+    }
+
+    /// The number of the last event that readers may see; `nil` until the first commit.
+    package var visibleEvents: UInt64? {
+        settings.isSynchronous && !isOrphan ? committed?.events : state.events.end.number
+    }
+}

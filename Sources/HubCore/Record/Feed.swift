@@ -1,0 +1,257 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+/// The readers' half of subscriptions: all readers of one process on one node, and the copy of its log that they share.
+///
+/// A reader is only a cursor. If the copy does not have its place, the host is asked before the reader is told that it
+/// has lost events.
+package struct Feed: Sendable {
+    /// Where the process is, as far as this node knows.
+    package enum Source: Hashable, Sendable {
+        /// This node is still synchronizing.
+        case unknown
+        case noHost
+        case host(Route, isComing: Bool)
+        /// It is asleep, or does not exist.
+        case store
+    }
+
+    package enum Action: Hashable, Sendable {
+        case follow(Follow, on: NodeName)
+        /// Ask every member, this node too, for the last events of the stopped process.
+        case followEverywhere(Follow)
+        /// Read the log of the sleeping process, and report with ``Feed/found(_:for:at:)``.
+        case lookUp(request: UInt64)
+    }
+
+    package enum Read: Hashable, Sendable {
+        /// The reader's cursor is now at the end of these.
+        case events(EventLog)
+        /// Ask again after the feed's next event.
+        case waits
+        case ended
+        case fellBehind(EventCursor)
+        case rewound(EventCursor)
+    }
+
+    private struct Reader: Sendable {
+        /// `nil` until the answer to `request` says where the log ends.
+        var cursor: EventCursor?
+        /// The question whose answer decides about its place.
+        var request: UInt64?
+        /// It came while no instance ran, so it is owed all events of the next one.
+        var isEarly = false
+        var aheadSince: Instant?
+    }
+
+    package let id: UInt64
+    private var source = Source.unknown
+    private var log: EventLog?
+    /// The copy has dropped events by the kind's retention, so the host has too.
+    private var isFull = false
+    private var readers: [UInt64: Reader] = [:]
+    /// The readers that wait for an answer, by the numbers of their requests.
+    private var awaiting = DueQueue<UInt64>()
+    /// The readers that should read again; `nil` for all.
+    private var woken: [UInt64]? = []
+    private var lastReader: UInt64 = 0
+
+    private var asked: UInt64 = 0
+    private var answered: UInt64 = 0
+    /// The earliest place that a reader lacks, until the host has sent it.
+    private var lacked: (cursor: EventCursor, request: UInt64)?
+    /// The request that last asked the host to begin anew.
+    private var reset: UInt64 = 0
+    private var pause = Limits.followRetry.lowerBound
+    /// Set once the process is known to be stopped: until when its last events are waited for.
+    private var stoppedUntil: Instant?
+    package private(set) var hasEnded = false
+
+    /// When to call ``timePassed(at:)``.
+    package private(set) var wake: Instant?
+    private var actions: [Action] = []
+
+    package init(id: UInt64, _ source: Source = .unknown) { (self.id, self.source) = (id, source) }
+
+    package var isEmpty: Bool { readers.isEmpty }
+    /// Whether new readers belong to another feed, because they wait for the next process of this id.
+    package var isStopped: Bool { stoppedUntil != nil || hasEnded }
+    package var host: NodeName? { if case .host(let route, _) = source { route.node } else { nil } }
+
+    /// - Returns: also the readers that should read again, which is `nil` for all.
+    package mutating func takeActions() -> (actions: [Action], woken: [UInt64]?) {
+        defer { (actions, woken) = ([], []) }
+        return (actions, hasEnded ? nil : woken)
+    }
+}
+
+// MARK: - Readers
+
+extension Feed {
+    /// - Parameter cursor: `nil` for the events that are published from now on.
+    package mutating func addReader(after cursor: EventCursor?, at now: Instant) -> UInt64 {
+        lastReader += 1
+        let isAsleep = source == .store && answered == asked && log != nil
+        var reader = Reader(cursor: cursor ?? (isAsleep ? log?.end : nil), isEarly: source.hasNoInstance)
+        if case .at? = reader.cursor.flatMap({ log?.place(of: $0) }) {} else { ask(for: lastReader, &reader, at: now) }
+        readers[lastReader] = reader
+        return lastReader
+    }
+
+    package mutating func removeReader(_ number: UInt64) {
+        readers[number] = nil
+        guard awaiting.count > 2 * readers.count + 16 else { return }
+        awaiting = DueQueue()
+        for (number, reader) in readers.sorted(by: { $0.key < $1.key }) {
+            if let request = reader.request { awaiting.add(number, at: Self.order(request)) }
+        }
+    }
+
+    private static func order(_ request: UInt64) -> Instant { Instant(nanoseconds: Int64(clamping: request)) }
+
+    package mutating func read(_ number: UInt64, at now: Instant) -> Read {
+        guard let slot = readers.index(forKey: number) else { return .ended }
+        var reader = readers.values[slot]
+        defer { readers.values[slot] = reader }
+        guard let cursor = reader.cursor, let place = log?.place(of: cursor) else { return hasEnded ? .ended : .waits }
+        if case .at(let first) = place, let count = log?.events.count {
+            reader = Reader(cursor: cursor)
+            guard first < count, let slice = log?.slice(first..<min(count, first + Limits.eventsPerRead)) else {
+                return hasEnded ? .ended : .waits
+            }
+            reader.cursor = slice.end
+            return .events(slice)
+        }
+        if !hasEnded, place != .before || !isFull {
+            if reader.request == nil { ask(for: number, &reader, at: now) }
+            if reader.request ?? 0 > answered { return .waits }
+        }
+        guard place == .after, !hasEnded else { return place == .before ? .fellBehind(cursor) : .rewound(cursor) }
+        // The host may have been replaced by one that this node has not heard of.
+        let end = (reader.aheadSince ?? now).advanced(by: Limits.cursorPatience)
+        if reader.aheadSince == nil { reader.aheadSince = now }
+        if end > now { Instant.lower(&wake, to: end) }
+        return end > now ? .waits : .rewound(cursor)
+    }
+
+    private mutating func ask(for number: UInt64, _ reader: inout Reader, at now: Instant) {
+        let request = ask(for: reader.cursor, at: now)
+        reader.request = request
+        awaiting.add(number, at: Self.order(request))
+    }
+
+    private mutating func ask(for cursor: EventCursor?, at now: Instant) -> UInt64 {
+        guard let cursor, log.map({ $0.place(of: cursor) == .before }) ?? true else { return ask(at: now) }
+        // The request that is under way brings this place too.
+        if let lacked, lacked.cursor.number < cursor.number || lacked.cursor == cursor { return lacked.request }
+        lacked = (cursor, asked + 1)
+        return ask(resets: true, at: now)
+    }
+
+    @discardableResult
+    private mutating func ask(resets: Bool = false, at now: Instant) -> UInt64 {
+        asked += 1
+        if resets { reset = asked }
+        // An answer stands for all earlier ones, whose requests may be lost.
+        var follow = Follow(feed: id, request: asked, after: lacked?.cursor ?? log?.end, resets: reset > answered)
+        switch source {
+        case _ where stoppedUntil != nil:
+            follow.isForStopped = true
+            actions.append(.followEverywhere(follow))
+        case .host(let route, _): actions.append(.follow(follow, on: route.node))
+        case .store: actions.append(.lookUp(request: asked))
+        case .unknown, .noHost: return asked
+        }
+        Instant.lower(&wake, to: now.advanced(by: pause))
+        return asked
+    }
+}
+
+// MARK: - Events
+
+extension Feed {
+    package mutating func moved(to new: Source, at now: Instant) {
+        guard new != source, !isStopped else { return }
+        (source, pause) = (new, Limits.followRetry.lowerBound)
+        ask(resets: true, at: now)
+    }
+
+    /// Slices may have been lost with the last connection.
+    package mutating func linked(_ node: NodeName, at now: Instant) {
+        if node == host, !hasEnded { ask(resets: true, at: now) }
+    }
+
+    package mutating func stopped(at now: Instant) {
+        guard !isStopped else { return }
+        // A sleeper has published nothing since its log was read.
+        guard source != .store || answered < asked else { return hasEnded = true }
+        (stoppedUntil, pause) = (now.advanced(by: Limits.lastEventsPatience), Limits.followRetry.lowerBound)
+        Instant.lower(&wake, to: now.advanced(by: pause))
+    }
+
+    package mutating func timePassed(at now: Instant) {
+        guard let due = wake, due <= now else { return }
+        (wake, woken) = (nil, nil)
+        if let stoppedUntil, stoppedUntil <= now { hasEnded = true }
+        guard !hasEnded, answered < asked || stoppedUntil != nil else { return }
+        pause = min(pause * 2, Limits.followRetry.upperBound)
+        ask(resets: true, at: now)
+    }
+
+    package mutating func heard(_ slice: EventSlice, from node: NodeName, at now: Instant) {
+        guard !hasEnded, node == host || stoppedUntil != nil else { return }
+        take(slice, at: now)
+    }
+
+    /// - Parameter stored: empty if the process does not exist.
+    package mutating func found(_ stored: EventLog, for request: UInt64, at now: Instant) {
+        guard request > answered, !isStopped else { return }
+        let answer = EventSlice.Answer(to: request, now: stored.end, began: stored.end)
+        // It may have woken since, and published events that the waiting readers are owed.
+        guard source == .store else { return place(by: answer) }
+        var slice = EventSlice(feed: id, stored, EventRetention(count: .max, bytes: .max))
+        (slice.isFirst, slice.answer) = (true, answer)
+        take(slice, at: now)
+    }
+
+    private mutating func take(_ slice: EventSlice, at now: Instant) {
+        if case .at(let count)? = log?.place(of: slice.log.start), slice.isFirst || count == log?.events.count {
+            log?.keepFirst(count)
+            for event in slice.log.events { log?.append(event) }
+        } else if slice.isFirst {
+            (log, isFull) = (slice.log, false)
+        } else {
+            if reset <= answered { ask(resets: true, at: now) }
+            return
+        }
+        if slice.isFirst || !slice.log.events.isEmpty { woken = nil }
+        if let surplus = log?.surplus(over: slice.retention), surplus > 0 {
+            log?.dropFirst(surplus)
+            isFull = true
+        }
+        if slice.isLast { hasEnded = true }
+        guard let answer = slice.answer, answer.request > answered else { return }
+        (answered, pause) = (answer.request, Limits.followRetry.lowerBound)
+        if let request = lacked?.request, request <= answered { lacked = nil }
+        place(by: answer)
+    }
+
+    private mutating func place(by answer: EventSlice.Answer) {
+        while let number = awaiting.popDue(at: Self.order(answer.request)) {
+            guard let reader = readers[number] else { continue }
+            if reader.cursor == nil { readers[number] = Reader(cursor: reader.isEarly ? answer.began : answer.now) }
+            woken?.append(number)
+        }
+    }
+}
+
+extension Feed.Source {
+    fileprivate var hasNoInstance: Bool {
+        switch self {
+        case .noHost, .store: true
+        case .host(_, let isComing): isComing
+        case .unknown: false
+        }
+    }
+}

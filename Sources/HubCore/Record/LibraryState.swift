@@ -1,0 +1,310 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+/// Nanoseconds since 1970 on the clock that processes read.
+package typealias WallTime = Int64
+
+extension WallTime {
+    /// Saturates instead of overflowing.
+    package func later(by time: Duration) -> WallTime { Instant(nanoseconds: self).advanced(by: time).nanoseconds }
+}
+
+/// A call that is to be made later.
+package struct KeptCall: Hashable, Sendable {
+    package var method: MethodName
+    package var arguments: [UInt8]
+
+    package init(_ method: MethodName, _ arguments: [UInt8]) {
+        self.method = method
+        self.arguments = arguments
+    }
+}
+
+/// How often a kept call has failed in a row, and when it is made again.
+package struct Failures: Hashable, Sendable {
+    package var count = 0
+    package var last = ""
+    package var retryAt: WallTime = 0
+
+    package init() {}
+
+    mutating func add(_ error: String, backOff: ClosedRange<Duration>, at wall: WallTime) {
+        retryAt = wall.later(by: min(backOff.lowerBound * (1 << min(count, 20)), backOff.upperBound))
+        (count, last) = (count + 1, error)
+    }
+}
+
+package struct KeptTimer: Hashable, Sendable {
+    package var name: String
+    package var call: KeptCall
+    package var due: WallTime
+    package var period: Duration?
+    /// How long the method may run; `nil` for the node's call deadline.
+    package var deadline: Duration?
+    package var failures = Failures()
+
+    package init(_ name: String, _ call: KeptCall, at due: WallTime, every period: Duration? = nil) {
+        self.name = name
+        self.call = call
+        self.due = due
+        self.period = period
+    }
+
+    package var next: WallTime { max(due, failures.retryAt) }
+
+    /// How many later ticks of a periodic timer have passed too.
+    package func missedTicks(at wall: WallTime) -> Int {
+        period.map { Int(max(0, wall - due) / max(1, $0.wholeNanoseconds)) } ?? 0
+    }
+}
+
+/// The first answer to an idempotency key.
+package struct KeptAnswer: Hashable, Sendable {
+    /// A hash of the method and its arguments.
+    package var fingerprint: UInt64
+    package var expires: WallTime
+    package var reply: KeptReply
+
+    package init(_ reply: KeptReply, to fingerprint: UInt64, expires: WallTime) {
+        self.reply = reply
+        self.fingerprint = fingerprint
+        self.expires = expires
+    }
+
+    var byteCount: Int { if case .whole(let stored) = reply { stored.bytes.count } else { 0 } }
+}
+
+/// Names one send. Each instance numbers its own, so no two histories of a process use the same id.
+package struct SendID: Hashable, Comparable, Sendable {
+    package var origin: Stamp
+    package var number: UInt64
+
+    package init(_ origin: Stamp, _ number: UInt64) {
+        self.origin = origin
+        self.number = number
+    }
+
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.origin, left.number) < (right.origin, right.number)
+    }
+
+    package var text: String {
+        [origin.time, origin.incarnation.rawValue, number].map { String($0, radix: 36) }.joined(separator: "-")
+    }
+}
+
+package struct Receiver: Hashable, Comparable, Sendable {
+    package var hub: HubID
+    package var child: ChildID
+    package var kind: ProcessKind
+
+    package init(_ child: ChildID, of hub: HubID, kind: ProcessKind) {
+        self.hub = hub
+        self.child = child
+        self.kind = kind
+    }
+
+    package static func < (left: Self, right: Self) -> Bool {
+        (left.hub, left.child, left.kind) < (right.hub, right.child, right.kind)
+    }
+}
+
+package struct KeptSend: Hashable, Sendable {
+    package var id: SendID
+    package var receiver: Receiver
+    package var call: KeptCall
+    /// What to start if the receiver does not exist.
+    package var start: Child?
+    package var failures = Failures()
+    /// Set once it is given up, with what is known of its effect. It stays until that has been reported.
+    package var abandoned: Outcome?
+
+    package init(_ id: SendID, to receiver: Receiver, _ call: KeptCall, start: Child?) {
+        self.id = id
+        self.receiver = receiver
+        self.call = call
+        self.start = start
+    }
+
+    var byteCount: Int { call.arguments.count + (start?.arguments.count ?? 0) }
+}
+
+/// The last send of one origin that has ended. Once no copy of it can be under way, the receiver is told to forget it.
+package struct EndedSend: Hashable, Sendable {
+    package struct Key: Hashable, Comparable, Sendable {
+        package var receiver: Receiver
+        package var origin: Stamp
+
+        package init(_ receiver: Receiver, _ origin: Stamp) {
+            self.receiver = receiver
+            self.origin = origin
+        }
+
+        package static func < (left: Self, right: Self) -> Bool {
+            (left.receiver, left.origin) < (right.receiver, right.origin)
+        }
+    }
+
+    package var id: SendID
+    package var receiver: Receiver
+    package var method: MethodName
+    package var due: WallTime
+    package var attempts = 0
+
+    package init(_ id: SendID, to receiver: Receiver, method: MethodName, due: WallTime) {
+        self.id = id
+        self.receiver = receiver
+        self.method = method
+        self.due = due
+    }
+
+    package var key: Key { Key(receiver, id.origin) }
+}
+
+/// One step from a process's record to the next. A record is the sum of its steps.
+package enum RecordChange: Hashable, Sendable {
+    /// The process's own state, which replaces the earlier one and its changes.
+    case state(version: UInt64, [UInt8])
+    /// A change that a journaled process applies to its own state.
+    case change(version: UInt64, [UInt8])
+    case timer(KeptTimer)
+    case timerRemoved(String)
+    case key(String, KeptAnswer)
+    /// The oldest keys are gone.
+    case keysForgotten(Int)
+    case send(KeptSend)
+    /// These two concern the first send to the receiver.
+    case sendFailed(Receiver, Failures, abandoned: Outcome?)
+    case sendRemoved(Receiver)
+    case sendEnded(EndedSend)
+    case receiverForgot(EndedSend.Key)
+    case received(SendID, at: WallTime)
+    case senderForgotten(Stamp)
+    /// The log is empty, and its next event follows this cursor.
+    case eventsBegin(EventCursor)
+    case event(LoggedEvent)
+    case eventsDropped(Int)
+}
+
+/// The part of a process's record that the library owns. It is taken in the same snapshot as the process's own state.
+package struct LibraryState: Hashable, Sendable {
+    package private(set) var timers: [String: KeptTimer] = [:]
+    /// The timers' names, the next one last.
+    private(set) var timerOrder: [String] = []
+
+    package private(set) var keys: [String: KeptAnswer] = [:]
+    /// Oldest first.
+    private(set) var keyOrder: Deque<String> = []
+    private(set) var keyBytes = 0
+
+    /// For each receiver, in the order in which they were made.
+    private(set) var sends: [Receiver: Deque<KeptSend>] = [:]
+    package private(set) var sendCount = 0
+    private(set) var sendBytes = 0
+    package private(set) var endedSends: [EndedSend.Key: EndedSend] = [:]
+    /// The last send that was executed of each origin.
+    package private(set) var received: [Stamp: Receipt] = [:]
+
+    package private(set) var events = EventLog()
+
+    package struct Receipt: Hashable, Sendable {
+        package var number: UInt64
+        var at: WallTime
+    }
+
+    package init() {}
+
+    /// Whether a release without records loses nothing by dropping it.
+    package var isEmpty: Bool {
+        timers.isEmpty && keys.isEmpty && sends.isEmpty && endedSends.isEmpty && received.isEmpty
+            && events.end == .start
+    }
+
+    package mutating func apply(_ change: RecordChange) {
+        switch change {
+        case .state, .change: break
+        case .timer(let timer):
+            removeTimer(timer.name)
+            timerOrder.insert(timer.name, at: place(of: timer))
+            timers[timer.name] = timer
+        case .timerRemoved(let name): removeTimer(name)
+        case .key(let key, let answer):
+            let old = keys.updateValue(answer, forKey: key)
+            if old != nil { keyOrder.removeFirst(key) }
+            keyOrder.append(key)
+            keyBytes += answer.byteCount - (old?.byteCount ?? 0)
+        case .keysForgotten(let count):
+            for _ in 0..<min(count, keyOrder.count) {
+                keyBytes -= keys.removeValue(forKey: keyOrder.removeFirst())?.byteCount ?? 0
+            }
+        case .send(let send):
+            sends[send.receiver, default: []].append(send)
+            (sendCount, sendBytes) = (sendCount + 1, sendBytes + send.byteCount)
+        case .sendFailed(let receiver, let failures, let abandoned):
+            sends[receiver]?[0].failures = failures
+            sends[receiver]?[0].abandoned = abandoned
+        case .sendRemoved(let receiver):
+            guard let send = sends[receiver]?.popFirst() else { return }
+            if sends[receiver]?.isEmpty == true { sends[receiver] = nil }
+            (sendCount, sendBytes) = (sendCount - 1, sendBytes - send.byteCount)
+        case .sendEnded(let ended): endedSends[ended.key] = ended
+        case .receiverForgot(let key): endedSends[key] = nil
+        case .received(let id, let time): received[id.origin] = Receipt(number: id.number, at: time)
+        case .senderForgotten(let origin): received[origin] = nil
+        case .eventsBegin(let cursor): events = EventLog(after: cursor)
+        case .event(let event): events.append(event)
+        case .eventsDropped(let count): events.dropFirst(count)
+        }
+    }
+
+    private mutating func removeTimer(_ name: String) {
+        guard let timer = timers[name] else { return }
+        timerOrder.remove(at: place(of: timer))
+        timers[name] = nil
+    }
+
+    private func place(of timer: KeptTimer) -> Int {
+        var (low, high) = (0, timerOrder.count)
+        while low < high {
+            let middle = (low + high) / 2
+            let isLater = (timers[timerOrder[middle]]?.next ?? 0, timerOrder[middle]) > (timer.next, timer.name)
+            if isLater { low = middle + 1 } else { high = middle }
+        }
+        return low
+    }
+
+    /// The next one first.
+    package var allTimers: [KeptTimer] { timerOrder.reversed().compactMap { timers[$0] } }
+
+    package var allSends: [KeptSend] { sends.keys.sorted().flatMap { sends[$0] ?? [] } }
+
+    /// The changes that make this state from an empty one.
+    package var asChanges: [RecordChange] {
+        var all = timerOrder.compactMap { timers[$0].map(RecordChange.timer) }
+        all += keyOrder.compactMap { key in keys[key].map { .key(key, $0) } }
+        all += allSends.map(RecordChange.send)
+        all += endedSends.sorted { $0.key < $1.key }.map { .sendEnded($0.value) }
+        all += received.sorted { $0.key < $1.key }.map { .received(SendID($0.key, $0.value.number), at: $0.value.at) }
+        if events.start != .start { all.append(.eventsBegin(events.start)) }
+        return all + events.events.map(RecordChange.event)
+    }
+
+    /// Takes over what a history that forked from this one has left to do, and what it knows to be done. Its events are
+    /// not taken: their readers learn that their history is gone.
+    package mutating func merge(_ other: LibraryState) {
+        for timer in other.allTimers where timers[timer.name] == nil { apply(.timer(timer)) }
+        for key in other.keyOrder where keys[key] == nil { other.keys[key].map { apply(.key(key, $0)) } }
+        let known = Set(allSends.map(\.id))
+        for send in other.allSends where !known.contains(send.id) {
+            let key = EndedSend.Key(send.receiver, send.id.origin)
+            if endedSends[key].map({ $0.id < send.id }) ?? true { apply(.send(send)) }
+        }
+        for (key, ended) in other.endedSends where endedSends[key].map({ $0.id < ended.id }) ?? true {
+            apply(.sendEnded(ended))
+        }
+        for (origin, receipt) in other.received where received[origin]?.number ?? 0 < receipt.number {
+            received[origin] = receipt
+        }
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A message about a process's record, between its host and another member.
+package enum RecordMessage: Hashable, Sendable {
+    case follow(ChildID, Follow)
+    /// The sender has no readers left for this feed.
+    case unfollow(ChildID, feed: UInt64)
+    case events(ChildID, EventSlice)
+    /// The sender is about to take the process over, and has its record up to this position.
+    case journalAsked(ChildID, request: UInt64, JournalPosition)
+    /// What the receiver lacks; `nil` if the sender has no journal of the process.
+    case journal(request: UInt64, HandedState?)
+    case pendingAsked(ChildID, request: UInt64)
+    /// The timers and sends of the process, without their arguments; `nil` if it does not run on the sender.
+    case pending(request: UInt64, PendingWork?)
+}
+
+/// Asks a host for a process's events, now and from now on.
+package struct Follow: Hashable, Sendable {
+    /// Chosen by the asking node, and repeated in every slice.
+    package var feed: UInt64
+    package var request: UInt64
+    /// `nil` for the events that are yet to come.
+    package var after: EventCursor?
+    /// Whether to begin at `after` even if the feed has been sent later events.
+    package var resets: Bool
+    /// Only an instance that was stopped is to answer.
+    package var isForStopped = false
+
+    package init(feed: UInt64, request: UInt64, after: EventCursor?, resets: Bool) {
+        self.feed = feed
+        self.request = request
+        self.after = after
+        self.resets = resets
+    }
+}
+
+package struct EventSlice: Hashable, Sendable {
+    package var feed: UInt64
+    package var log: EventLog
+    package var retention: EventRetention
+    /// It does not continue the previous slice, and replaces what the feed has from its start on.
+    package var isFirst = false
+    /// Set on the slice that ends the answer to a ``Follow``.
+    package var answer: Answer?
+    /// The process was stopped, and no event follows.
+    package var isLast = false
+
+    package struct Answer: Hashable, Sendable {
+        package var request: UInt64
+        /// The last event when the request arrived, and when the instance began.
+        package var now: EventCursor
+        package var began: EventCursor
+
+        package init(to request: UInt64, now: EventCursor, began: EventCursor) {
+            self.request = request
+            self.now = now
+            self.began = began
+        }
+    }
+
+    package init(feed: UInt64, _ log: EventLog, _ retention: EventRetention) {
+        self.feed = feed
+        self.log = log
+        self.retention = retention
+    }
+}
+
+/// What operators see of a process's record.
+package struct PendingWork: Hashable, Sendable {
+    /// The first timers and sends.
+    package var changes: [RecordChange] = []
+    package var timers = 0
+    package var sends = 0
+    package var keys = 0
+    /// Sends that have ended, and that their sender or receiver still remembers.
+    package var receipts = 0
+
+    package init() {}
+
+    package init(_ state: LibraryState) {
+        (timers, sends, keys) = (state.timers.count, state.sendCount, state.keys.count)
+        receipts = state.endedSends.count + state.received.count
+        for var timer in state.allTimers.prefix(Limits.shownWork) {
+            timer.call.arguments = []
+            changes.append(.timer(timer))
+        }
+        for var send in state.allSends.prefix(Limits.shownWork) {
+            (send.call.arguments, send.start) = ([], nil)
+            changes.append(.send(send))
+        }
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// An entry of the index by which sleeping processes are woken: look at this child's state at this time.
+///
+/// It is written before the state that needs it, and is only a hint. The state says whether anything is due.
+package struct WakeHint: Hashable, Sendable {
+    package var child: ChildID
+    /// Milliseconds since 1970.
+    package var time: UInt64
+    /// The version of the state that it was written for.
+    package var version: [UInt8]
+
+    package init(_ child: ChildID, time: UInt64, version: [UInt8]) {
+        self.child = child
+        self.time = time
+        self.version = version
+    }
+
+    /// The first millisecond that is not before `due`.
+    package static func time(of due: WallTime) -> UInt64 { (UInt64(max(0, due)) + 999_999) / 1_000_000 }
+
+    package enum Verdict: Hashable, Sendable {
+        /// Its state has yet to be written.
+        case keep
+        /// With this version, so that a later state's hint for the same time stays.
+        case remove(version: [UInt8])
+        /// Write this one, and then remove it.
+        case replace(by: WakeHint)
+        /// It stays until the state that the process writes then has been stored.
+        case wake
+    }
+
+    /// What to do with a hint whose time has come.
+    ///
+    /// - Parameter stored: the child's state in the same store.
+    package func verdict(on stored: FoundCopy?, at wall: WallTime) -> Verdict {
+        guard let stored, !stored.version.lexicographicallyPrecedes(version) else {
+            // A write that is repeated writes its hint again.
+            let written = Epoch(bytes: version.prefix(16)).map { $0.stamp.time >> 16 } ?? 0
+            let age = Duration.milliseconds(Self.time(of: wall) - min(Self.time(of: wall), max(time, written)))
+            return age > Limits.strayHintTime && time > 0 ? .remove(version: version) : .keep
+        }
+        guard stored.child != nil, let due = stored.state.due else { return .remove(version: stored.version) }
+        if due <= wall { return .wake }
+        return .replace(by: WakeHint(child, time: Self.time(of: due), version: stored.version))
+    }
+
+    /// Whether a sleeper needs no wake although this node's store says so. A directory may have an outdated state. Those
+    /// that have the newest one have its hint too.
+    ///
+    /// - Parameter newest: what all members have.
+    package static func isOutdated(_ stored: FoundCopy, by newest: FoundCopy?, at wall: WallTime) -> Bool {
+        guard let newest else { return true }
+        return newest.isNewer(than: stored) && newest.state.due ?? .max > wall
+    }
+}
+
+/// Decides which part of the index a node reads.
+///
+/// A *look* goes on where the last one ended, and visits each hint as it becomes due. A *sweep* visits the overdue ones:
+/// after a restart, those that were written late, and those that are left to clean up.
+package struct TimerIndex: Hashable, Sendable {
+    private var looked: UInt64?
+    /// The last sweep found no hint before this time.
+    private var floor: UInt64 = 0
+    private var sweeps = 0
+
+    package init() {}
+
+    /// The times that the next look covers. The clock may have been set back.
+    package func look(at wall: WallTime) -> ClosedRange<UInt64> {
+        let now = UInt64(max(0, wall)) / 1_000_000
+        return min(looked ?? now, now)...now
+    }
+
+    package mutating func didLook(at times: ClosedRange<UInt64>) { looked = times.upperBound + 1 }
+
+    /// The times that the next sweep covers. Most sweeps skip the tombstones that earlier ones have left.
+    package func sweep(at wall: WallTime) -> ClosedRange<UInt64> {
+        let now = UInt64(max(0, wall)) / 1_000_000
+        return (sweeps % Limits.sweepsPerWholeSweep == 0 ? 0 : min(floor, now))...now
+    }
+
+    /// - Parameter first: the time of the first hint that stays.
+    /// - Returns: the pause until the next sweep.
+    package mutating func didSweep(_ times: ClosedRange<UInt64>, first: UInt64?, took: Duration) -> Duration {
+        let recent = times.upperBound - min(times.upperBound, Limits.sweptAgainMilliseconds)
+        (floor, sweeps) = (min(first ?? recent, recent), sweeps + 1)
+        return min(max(Limits.sweepPause.lowerBound, took * 10), Limits.sweepPause.upperBound)
+    }
+
+    /// Whether this node acts on a hint in a shared store. Once it is late, any node does.
+    package static func isOwn(_ hint: WakeHint, on node: NodeName, among members: [Member], at wall: WallTime) -> Bool {
+        let takers = members.filter { $0.service != .draining }
+        let isLate = WakeHint.time(of: wall) > hint.time + Limits.lateHintMilliseconds
+        if takers.isEmpty || isLate { return true }
+        return takers[Int(XXHash64.hash(hint.child.rawValue) % UInt64(takers.count))].name == node
+    }
+}

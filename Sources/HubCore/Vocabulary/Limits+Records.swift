@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The limits of timers, idempotency keys, sends, events and journals.
+extension Limits {
+    // MARK: Timers
+
+    /// The timers of one process, and those that its initializer may set.
+    package static let timers = 10_000
+    package static let initialTimers = 256
+    /// How many timers of a kind with concurrent turns run side by side.
+    package static let firingTimers = 16
+    package static let timerBackOff: ClosedRange<Duration> = .seconds(1) ... .seconds(300)
+    package static let shortestPeriod: Duration = .milliseconds(1)
+    /// How soon a timer notices that the system's time was changed, and how often the store's index is read.
+    package static let clockLook: Duration = .seconds(1)
+    /// A process that is needed sooner stays awake. It exceeds `clockLook`, so that its hint is seen in time.
+    package static let shortestSleep: Duration = .seconds(2)
+    /// The first page of each pass over the index.
+    package static let firstHints = 16
+    package static let sweepPause: ClosedRange<Duration> = .seconds(5) ... .seconds(60)
+    package static let sweepsPerWholeSweep = 60
+    package static let sweptAgainMilliseconds: UInt64 = 60_000
+    /// After this time, any node acts on a hint in a shared store.
+    package static let lateHintMilliseconds: UInt64 = 3_000
+    /// How long a hint waits for its state.
+    package static let strayHintTime: Duration = .seconds(86_400)
+
+    // MARK: Idempotency keys
+
+    /// The most keys that a kind may keep.
+    package static let keys = 100_000
+    /// One kept answer, and all that a process keeps.
+    package static let keptReplyBytes = 256 << 10
+    package static let keyBytes = 16 << 20
+    /// The pause before a call with a key is made again.
+    package static let keyedCallPause: ClosedRange<Duration> = .milliseconds(10) ... .milliseconds(200)
+
+    // MARK: Sends
+
+    package static let outboxSends = 10_000
+    package static let outboxBytes = 16 << 20
+    /// The receivers that one process calls at a time.
+    package static let sendsUnderWay = 64
+    /// How long a commit allows attempts to begin.
+    package static let sendConfirmation: Duration = .seconds(5)
+    /// The time that an attempt may spend on its way after its deadline.
+    package static let sendMargin: Duration = .seconds(2)
+    /// How often a receiver may throw, and the pauses between.
+    package static let sendFailures = 10
+    package static let sendBackOff: ClosedRange<Duration> = .milliseconds(100) ... .seconds(30)
+    /// How long a receiver may be out of reach, and the pauses between attempts.
+    package static let sendPatience: Duration = .seconds(86_400)
+    package static let sendPause: ClosedRange<Duration> = .milliseconds(25) ... .seconds(2)
+    /// The attempts for a receiver that does not exist. Its start may not have reached this node.
+    package static let sendsToStranger = 7
+    /// How long a receiver remembers a sender that never says it may forget, and from how many on it looks for those.
+    package static let receiptTime: Duration = .seconds(30 * 86_400)
+    package static let sweptReceipts = 1_024
+    /// How long a leaving node goes on with the sends of processes that have ended.
+    package static let lastSends: Duration = .seconds(2)
+    /// The timers, and the sends, that a lookup lists.
+    package static let shownWork = 100
+
+    // MARK: Events
+
+    package static let eventBytes = 512 << 10
+    /// The most that a kind may keep.
+    package static let retainedEvents = 100_000
+    package static let retainedEventBytes = 16 << 20
+    package static let eventsPerMessage = 8_192
+    package static let eventMessageBytes = 128 << 10
+    /// The events that a reader takes from its node's copy at a time.
+    package static let eventsPerRead = 64
+    package static let followRetry: ClosedRange<Duration> = .milliseconds(250) ... .seconds(5)
+    /// How long a cursor may be ahead of a host's log before its history counts as lost.
+    package static let cursorPatience: Duration = .seconds(3)
+    /// How long readers wait for the last events of a stopped process, and how long its host keeps them.
+    package static let lastEventsPatience: Duration = .seconds(8)
+    /// How often a read is repeated because an event was published beside it.
+    package static let subscribeAttempts = 8
+
+    // MARK: Journals
+
+    package static let journalChunkBytes = 16 << 10
+    /// A journal may grow to this size even if the state is smaller.
+    package static let leastJournalBytes = 4 << 10
+    /// The same in a test cluster, where a snapshot would hide a change that was not recorded.
+    package static let leastTestJournalBytes = 1 << 20
+    /// A smaller record of a kind without a journal is written anew each time.
+    package static let smallRecordBytes = 1 << 10
+    /// A store gets the end of a journal with each state, until it is this long and becomes a piece.
+    package static let journalTailBytes = 4 << 10
+    package static let journalPieceBytes = 256 << 10
+    /// The pieces in one read, and in one page of a search for unused ones.
+    package static let readPieces = 128
+    package static let sweptPieces = 64
+    /// The instances whose pieces one stored journal may consist of.
+    package static let journalRuns = 32
+    /// The children of which a store's writer remembers what is stored. Twice as many are remembered at most.
+    package static let rememberedRecords = 32_768
+    /// The target of a move asks for changes until it gets fewer bytes than this, or has asked this often.
+    package static let caughtUpBytes = 16 << 10
+    package static let catchUpRounds = 8
+    /// How long a journal is not written anew after the target of a move has asked for it.
+    package static let journalKept: Duration = .seconds(20)
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Simulated readers. Each follows one child with the production `Feed`, and checks for gaps and repeats.
+
+struct SimulatedFeed {
+    var feed: Feed
+    var reader: UInt64
+    /// The last event that it has read; `nil` before the first.
+    var last: CallBook.State?
+    var wake: Instant?
+}
+
+extension HostedHub {
+    func subscribe(to child: ChildID) {
+        guard feeds[child] == nil, feeds.count < 4 else { return }
+        var feed = Feed(id: resident.mint(), source(of: child))
+        let reader = feed.addReader(after: callChance.below(2) == 0 ? .start : nil, at: now)
+        feeds[child] = SimulatedFeed(feed: feed, reader: reader)
+        change(feedOf: child) { _ in }
+    }
+
+    private func source(of child: ChildID) -> Feed.Source {
+        switch routes[child] {
+        case .route(let route)?: .host(route, isComing: false)
+        case .coming(let route)?: .host(route, isComing: true)
+        case .noHost?: .noHost
+        case .unknownProcess?, nil: isInformed && machine.isReunited(at: now) ? .store : .unknown
+        }
+    }
+
+    func lookAtFeed(of child: ChildID) { change(feedOf: child) { _ in } }
+
+    func change(feedOf child: ChildID, _ body: (inout Feed) -> Void) {
+        guard var own = feeds[child] else { return }
+        body(&own.feed)
+        own.feed.moved(to: source(of: child), at: now)
+        guard read(&own, of: child) else { return feeds[child] = nil }
+        let actions = own.feed.takeActions().actions
+        if let wake = own.feed.wake, wake != own.wake { later(.feed(child), after: Time(now.duration(to: wake))) }
+        own.wake = own.feed.wake
+        feeds[child] = own
+        for action in actions {
+            switch action {
+            case .follow(let follow, let node): send(.follow(child, follow), to: node)
+            case .followEverywhere: break  // No simulated publisher is stopped.
+            case .lookUp(let request): ask(.events(child, request: request)) { .lookupAsked($0, child) }
+            }
+        }
+    }
+
+    /// - Returns: whether the subscription goes on.
+    private func read(_ own: inout SimulatedFeed, of child: ChildID) -> Bool {
+        while true {
+            switch own.feed.read(own.reader, at: now) {
+            case .waits: return true
+            case .ended, .fellBehind: return false
+            case .rewound(let cursor):
+                if world.losesNothing, !world.mayFork { complain(.lost, "\(child) has lost the event \(cursor)") }
+                return false
+            case .events(let log):
+                world.marks.reach(.record(.event))
+                for event in (0..<log.count).map({ CallBook.state(in: log[$0].bytes) }) {
+                    if let last = own.last, world.once.previousEvents[event] != last {
+                        complain(.lost, "a reader of \(child) gets event \(event) after \(last)")
+                    }
+                    own.last = event
+                }
+            }
+        }
+    }
+
+    func foundEvents(of child: ChildID, _ request: UInt64, _ recovery: Recovery) {
+        guard case .found(let copy) = recovery else { return }
+        let log = copy.flatMap { try? RecordContents($0.state).library.events } ?? EventLog()
+        change(feedOf: child) { [now] in $0.found(log, for: request, at: now) }
+    }
+
+    private func send(_ message: RecordMessage, to peer: NodeName) {
+        if peer == name { received(message, from: peer) } else { send(inOrder: .record(message), to: peer) }
+    }
+
+    func received(_ message: RecordMessage, from peer: NodeName) {
+        switch message {
+        case .follow(let child, let follow):
+            guard let number = open[child], let agenda = instances[number]?.record?.writer.agenda else { return }
+            instances[number]?.record?.publisher.follow(
+                follow, from: peer, agenda.state.events, visible: agenda.visibleEvents)
+            sendEvents(of: number)
+        case .events(let child, let slice) where feeds[child]?.feed.id == slice.feed:
+            change(feedOf: child) { [now] in $0.heard(slice, from: peer, at: now) }
+        case .events(let child, let slice): send(.unfollow(child, feed: slice.feed), to: peer)
+        case .unfollow(let child, let feed):
+            if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
+        case .journalAsked, .journal, .pendingAsked, .pending: complain(.wire, "a question that no simulated node asks")
+        }
+    }
+
+    func sendEvents(of number: UInt64) {
+        guard let child = instances[number]?.id.child, let agenda = instances[number]?.record?.writer.agenda else {
+            return
+        }
+        let slices = instances[number]?.record?.publisher.next(
+            agenda.state.events, visible: agenda.visibleEvents, agenda.settings.events)
+        for (node, slice) in slices ?? [] { send(.events(child, slice), to: node) }
+    }
+
+    /// At rest, each reader that has read anything has the last event of the surviving history.
+    func checkReaders(_ lastEvents: [ChildID: CallBook.State]) {
+        for (child, own) in feeds.sorted(by: { $0.key < $1.key }) {
+            guard let read = own.last, let last = lastEvents[child], read != last else { continue }
+            return complain(.lost, "a reader of \(child) rests at event \(read), and the last is \(last)")
+        }
+    }
+}

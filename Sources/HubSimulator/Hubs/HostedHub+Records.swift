@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Makes simulated instances obey their `Agenda`. Each call is journaled and published, and some set a timer or send.
+
+/// An instance's record, and its half of subscriptions.
+struct SimulatedRecord {
+    var writer: RecordWriter
+    var publisher = Publisher(after: .start)
+    /// When its agenda is asked next.
+    var wake: Instant?
+
+    mutating func take(_ handed: HandedState?) {
+        writer.forgetJournal()
+        let handed = handed ?? HandedState(bytes: [], gate: GateCopy(epoch: .none, version: 0, since: .none))
+        if let contents = try? RecordContents(handed) { writer.adopt(handed, contents) }
+        publisher = Publisher(after: writer.agenda.state.events.end)
+    }
+
+    mutating func snapshot(of state: [UInt8], with gate: GateCopy, at now: Instant) -> HandedState? {
+        try? writer.snapshot(with: gate, at: now) ?? writer.snapshot(of: (1, state), with: gate, at: now)
+    }
+}
+
+enum OncePurpose {
+    case key(attempts: Int)
+    case send(KeptSend, of: UInt64)
+    case forget(EndedSend, of: UInt64)
+
+    func once(_ call: Int) -> Once {
+        switch self {
+        case .key: .key("\(call)", fingerprint: 1)
+        case .send(let send, _): .send(send.id)
+        case .forget(let ended, _): .forget(ended.id)
+        }
+    }
+}
+
+extension HostedHub {
+    var wall: WallTime { Int64(clamping: now.wallMilliseconds) * 1_000_000 }
+
+    func makeRecord(for behaviour: Behaviour) -> SimulatedRecord? {
+        guard world.plan.climate.hubs.hasRecords, durability != nil, behaviour.handsOver else { return nil }
+        var settings = AgendaSettings()
+        (settings.isSynchronous, settings.events) = (true, EventRetention(count: 40))
+        let agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
+        return SimulatedRecord(writer: RecordWriter(agenda, isJournaled: true, leastJournalBytes: 12 << 10))
+    }
+
+    @discardableResult
+    private func change<Value>(agendaOf number: UInt64, _ body: (inout Agenda) -> Value) -> Value? {
+        guard var record = instances[number]?.record.take() else { return nil }
+        defer { instances[number]?.record = record }
+        return body(&record.writer.agenda)
+    }
+
+    func beginRecord(_ number: UInt64) {
+        if let commit = change(agendaOf: number, { $0.begin(since: now) }) { turnEnded(number, commit) }
+    }
+
+    // MARK: Turns
+
+    func execute(_ caller: CallWaiter, in number: UInt64) {
+        guard let once = caller.once else { return execute(caller.number, in: number, mayOwe: true) }
+        guard change(agendaOf: number, { $0.admit(once, at: wall) }) == .run || world.meddler?.ignoresRecords == true
+        else { return world.marks.reach(.record(.repetition)) }
+        if case .forget = once { return }
+        world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
+        execute(caller.number, in: number, mayOwe: !once.awaitsCommit)
+        change(agendaOf: number) { $0.finish(once, keeping: StoredReply(bytes: [], isFailure: false), at: wall) }
+    }
+
+    private func execute(_ call: Int, in number: UInt64, mayOwe: Bool) {
+        guard let before = instances[number]?.state, let child = instances[number]?.id.child else { return }
+        let state = world.calls.execute(call, on: before, of: child, on: self)
+        instances[number]?.state = state
+        let bytes = CallBook.bytes(of: state)
+        // Long changes make the store cut pieces.
+        let padding = [UInt8](repeating: 0, count: storeChance.pick([0, 0, 600, 3_000]))
+        world.once.previousEvents[state] = change(agendaOf: number) { agenda in
+            let log = agenda.state.events
+            agenda.record(.change(version: 1, bytes + padding))
+            agenda.publish(bytes)
+            return log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
+        }
+        guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
+            let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
+        else { return }
+        let owed = world.calls.begin(receiver, of: self)
+        world.once.add(OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver), as: owed)
+        let kept = KeptCall("owed", CallBook.bytes(of: owed))
+        let due = wall + storeChance.within(0...(.seconds(6)))
+        change(agendaOf: number) { agenda in
+            if receiver == child { return try? agenda.schedule(KeptTimer("\(owed)", kept, at: due)) }
+            return try? agenda.send(kept, to: Receiver(receiver, of: id, kind: "any"), start: nil)
+        }
+    }
+
+    func turnEnded(_ number: UInt64, _ commit: Agenda.Commit?) {
+        guard let instance = instances[number], instance.record != nil else { return }
+        if let commit {
+            ask(.commit(number, commit)) { .replyWaits(number, $0, changed: instance.flow?.changed ?? 0) }
+        }
+        wakeAgenda(number, after: 0)
+    }
+
+    func committed(_ commit: Agenda.Commit, of number: UInt64, isHeld: Bool) {
+        change(agendaOf: number) { $0.ended(commit, isHeld: isHeld, at: now) }
+        sendEvents(of: number)
+        wakeAgenda(number, after: 0)
+    }
+
+    private func wakeAgenda(_ number: UInt64, after span: Time) {
+        let time = now.advanced(by: .nanoseconds(max(1_000, span)))
+        guard instances[number]?.record?.wake.map({ time < $0 }) ?? true else { return }
+        instances[number]?.record?.wake = time
+        errands.add(.agenda(number), at: time.nanoseconds)
+    }
+
+    func agendaIsDue(_ number: UInt64) {
+        guard let instance = instances[number], let wake = instance.record?.wake, wake <= now else { return }
+        instances[number]?.record?.wake = nil
+        guard instance.phase == .running || instance.phase == .sealed,
+            let step = change(
+                agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: instance.gate.runningCount > 0) })
+        else { return }
+        for timer in step.timers { fire(timer, in: number) }
+        for send in step.sends {
+            world.marks.reach(.record(.send))
+            call(send.receiver.child, CallBook.state(in: send.call.arguments), for: .send(send, of: number))
+        }
+        for ended in step.ended {
+            world.marks.reach(.record(.forget))
+            call(
+                ended.receiver.child, world.calls.begin(ended.receiver.child, of: self), for: .forget(ended, of: number)
+            )
+        }
+        for send in step.abandoned {
+            world.once.giveUp(CallBook.state(in: send.call.arguments))
+            change(agendaOf: number) { $0.reported(send, at: wall) }
+        }
+        if step.touches {
+            let isRun = looks(number)
+            change(agendaOf: number) { $0.touched(isRun: isRun, at: now) }
+        }
+        if step.touches || !step.timers.isEmpty || !step.abandoned.isEmpty { wakeAgenda(number, after: 0) }
+        if let wake = step.wake { wakeAgenda(number, after: Time(now.duration(to: wake))) }
+        if let alarm = step.alarm { wakeAgenda(number, after: min(alarm - wall + 1_000_000, .seconds(1))) }
+    }
+
+    private func fire(_ timer: KeptTimer, in number: UInt64) {
+        let isRun = looks(number) {
+            let call = CallBook.state(in: timer.call.arguments)
+            world.marks.reach(.record(.timer))
+            world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
+            execute(call, in: number, mayOwe: false)
+            change(agendaOf: number) { $0.fired(timer.name, error: nil, began: wall, at: wall) }
+        }
+        if !isRun { change(agendaOf: number) { $0.notFired(timer.name, at: now) } }
+    }
+
+    func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
+        let delivery: Delivery = end == .answered ? .committed : .missed("failed", .unknown)
+        // The runtime's call would wake a sleeper.
+        if end != .answered, world.plan.climate.hubs.idle != nil { lookUp(ongoing.child) }
+        switch purpose {
+        case .key(let attempts):
+            if end == .failed(.unknown), attempts > 0 {
+                call(ongoing.child, ongoing.number, for: .key(attempts: attempts - 1))
+            }
+        case .send(let send, let number):
+            change(agendaOf: number) { $0.delivered(send, delivery, at: now, wall: wall) }
+            wakeAgenda(number, after: 0)
+        case .forget(let ended, let number):
+            change(agendaOf: number) { $0.toldToForget(ended, delivery, at: wall) }
+            wakeAgenda(number, after: 0)
+        }
+    }
+
+    // MARK: Sleepers
+
+    func readIndex() {
+        later(.readsIndex, after: Time(Limits.clockLook))
+        guard isInformed, !isLeaving, !isPartitioned, machine.isReunited(at: now) else { return }
+        for hint in store.hints(until: WakeHint.time(of: wall)) {
+            let stored = store.head(of: hint.child, at: now.wallMilliseconds)?.copy
+            switch hint.verdict(on: stored, at: wall) {
+            case .keep: break
+            case .remove(let version): remove(hint, version)
+            case .replace(let new):
+                _ = store.write(StoredForm.write(new))
+                if new.time != hint.time { remove(hint, new.version) }
+            case .wake:
+                guard rows[hint.child] == nil, let stored, waking.insert(hint.child).inserted else { continue }
+                ask(.dueLookup(hint, stored: stored)) { .lookupAsked($0, hint.child) }
+            }
+        }
+    }
+
+    private func remove(_ hint: WakeHint, _ version: [UInt8]) {
+        _ = store.write(StoreWrite(StoredForm.key(of: hint), version: version, value: []))
+    }
+
+    func lookedUp(_ hint: WakeHint, _ stored: FoundCopy, _ recovery: Recovery) {
+        waking.remove(hint.child)
+        guard case .found(let newest) = recovery, rows[hint.child] == nil else { return }
+        if WakeHint.isOutdated(stored, by: newest, at: wall) { return remove(hint, stored.version) }
+        world.marks.reach(.record(.wokenByTimer))
+        lookedUp(hint.child, recovery)
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// The timers, sends and events that simulated processes have made, used to check that each takes effect once.
+///
+/// Timers, sends and calls with keys are calls of the ``CallBook``. Where histories may fork, nothing is promised.
+struct OnceBook {
+    /// A call that a process owes if its history has the increment that made it.
+    struct Debt {
+        let hub: HubID
+        let maker: ChildID
+        let increment: CallBook.State
+        let receiver: ChildID
+        var isGivenUp = false
+    }
+
+    private(set) var debts: [Int: Debt] = [:]
+    /// For each event, which is an increment, the one before it in its log.
+    var previousEvents: [CallBook.State: CallBook.State] = [:]
+
+    mutating func add(_ debt: Debt, as call: Int) { debts[call] = debt }
+
+    mutating func giveUp(_ call: Int) { debts[call]?.isGivenUp = true }
+
+    /// Call this before a timer, a send or a call with a key is executed.
+    func willExecute(_ call: Int, on state: CallBook.State, in hub: HostedHub, isSend: Bool) {
+        let calls = hub.world.calls
+        guard hub.world.losesNothing, !hub.world.mayFork else { return }
+        if calls.has(state, executed: call) { hub.complain(.twice, "call \(call) takes effect twice") }
+        guard isSend, let debt = debts[call] else { return }
+        for (earlier, other) in debts.sorted(by: { $0.key < $1.key })
+        where earlier < call && other.hub == debt.hub && other.maker == debt.maker && other.receiver == debt.receiver
+            && other.maker != other.receiver && !other.isGivenUp && calls.contains(debt.increment, other.increment)
+            && !calls.has(state, executed: earlier)
+        {
+            hub.complain(.lost, "send \(call) to \(debt.receiver) overtakes send \(earlier)")
+        }
+    }
+
+    /// At rest, a call was executed if and only if the history that made it has survived.
+    func check(_ states: [ChildID: CallBook.State], on hub: HostedHub) {
+        let calls = hub.world.calls
+        for (call, debt) in debts.sorted(by: { $0.key < $1.key }) where debt.hub == hub.id && !debt.isGivenUp {
+            guard let maker = states[debt.maker], let receiver = states[debt.receiver] else { continue }
+            let (isOwed, isDone) = (calls.contains(maker, debt.increment), calls.has(receiver, executed: call))
+            if isOwed != isDone {
+                let words = isOwed ? "is owed and was never executed" : "was executed, and its cause is undone"
+                return hub.complain(.lost, "call \(call) from \(debt.maker) to \(debt.receiver) \(words)")
+            }
+        }
+    }
+}

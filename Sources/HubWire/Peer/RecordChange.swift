@@ -1,0 +1,219 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+// The parts of a record, as they are stored and sent. Every release must read what an earlier one wrote.
+
+extension ByteWriter {
+    mutating func time(_ time: WallTime) { varint(UInt64(max(0, time))) }
+
+    mutating func position(_ position: JournalPosition) {
+        varint(UInt64(position.count))
+        u64(position.hash)
+    }
+
+    mutating func cursor(_ cursor: EventCursor) {
+        varint(cursor.history)
+        varint(cursor.number)
+    }
+
+    mutating func once(_ once: Once) {
+        switch once {
+        case .key(let key, let fingerprint):
+            u8(0)
+            text(key)
+            u64(fingerprint)
+        case .send(let id): sendID(id, tag: 1)
+        case .forget(let id): sendID(id, tag: 2)
+        case .cursor: u8(3)
+        }
+    }
+
+    private mutating func sendID(_ id: SendID, tag: UInt8? = nil) {
+        if let tag { u8(tag) }
+        stamp(id.origin)
+        varint(id.number)
+    }
+
+    private mutating func receiver(_ receiver: Receiver) throws(WireFault) {
+        try name(receiver.child)
+        try name(receiver.hub)
+        try name(receiver.kind)
+    }
+
+    private mutating func call(_ call: KeptCall) throws(WireFault) {
+        try name(call.method)
+        prefixed(call.arguments)
+    }
+
+    private mutating func failures(_ failures: Failures, abandoned: Outcome? = nil) {
+        varint(UInt64(failures.count))
+        text(failures.last)
+        time(failures.retryAt)
+        u8(abandoned.map { $0.rawValue + 1 } ?? 0)
+    }
+
+    /// A tag and a length, so that a later release can add fields at the end.
+    package mutating func change(_ change: RecordChange) throws(WireFault) {
+        u8(change.tag)
+        try lengthPrefixed { writer throws(WireFault) in try writer.content(of: change) }
+    }
+
+    private mutating func content(of change: RecordChange) throws(WireFault) {
+        switch change {
+        case .state(let version, let bytes), .change(let version, let bytes):
+            varint(version)
+            raw(bytes)
+        case .timer(let timer):
+            text(timer.name)
+            try call(timer.call)
+            for value in [timer.due, timer.period?.wholeNanoseconds, timer.deadline?.wholeNanoseconds] {
+                time(value ?? 0)
+            }
+            failures(timer.failures)
+        case .timerRemoved(let name): text(name)
+        case .key(let key, let answer):
+            text(key)
+            keptReply(answer.reply)
+            u64(answer.fingerprint)
+            time(answer.expires)
+        case .keysForgotten(let count), .eventsDropped(let count): varint(UInt64(count))
+        case .send(let send):
+            sendID(send.id)
+            try receiver(send.receiver)
+            try call(send.call)
+            u8(send.start == nil ? 0 : 1)
+            if let start = send.start { try specification(start) }
+            failures(send.failures, abandoned: send.abandoned)
+        case .sendFailed(let receiver, let failures, let abandoned):
+            try self.receiver(receiver)
+            self.failures(failures, abandoned: abandoned)
+        case .sendRemoved(let receiver): try self.receiver(receiver)
+        case .sendEnded(let ended):
+            sendID(ended.id)
+            try receiver(ended.receiver)
+            try name(ended.method)
+            time(ended.due)
+            varint(UInt64(ended.attempts))
+        case .receiverForgot(let key):
+            try receiver(key.receiver)
+            stamp(key.origin)
+        case .received(let id, let time):
+            sendID(id)
+            self.time(time)
+        case .senderForgotten(let origin): stamp(origin)
+        case .eventsBegin(let cursor): self.cursor(cursor)
+        case .event(let event):
+            varint(event.history)
+            raw(event.bytes)
+        }
+    }
+}
+
+extension RecordChange {
+    fileprivate var tag: UInt8 {
+        switch self {
+        case .state: 0
+        case .change: 1
+        case .timer: 2
+        case .timerRemoved: 3
+        case .key: 4
+        case .keysForgotten: 5
+        case .send: 6
+        case .sendFailed: 7
+        case .sendRemoved: 8
+        case .sendEnded: 9
+        case .receiverForgot: 10
+        case .received: 11
+        case .senderForgotten: 12
+        case .eventsBegin: 13
+        case .event: 14
+        case .eventsDropped: 15
+        }
+    }
+}
+
+extension ByteReader {
+    mutating func time() throws(WireFault) -> WallTime { Int64(clamping: try varint()) }
+
+    /// A count that no arithmetic can overflow with.
+    mutating func number() throws(WireFault) -> Int { Int(Int32(clamping: try varint())) }
+
+    mutating func position() throws(WireFault) -> JournalPosition {
+        JournalPosition(count: try number(), hash: try u64())
+    }
+
+    mutating func cursor() throws(WireFault) -> EventCursor { EventCursor(history: try varint(), number: try varint()) }
+
+    mutating func once() throws(WireFault) -> Once {
+        switch try u8() {
+        case 0: .key(try text(limit: Limits.nameBytes), fingerprint: try u64())
+        case 1: .send(try sendID())
+        case 2: .forget(try sendID())
+        case 3: .cursor
+        default: throw fault(.laterVersion)
+        }
+    }
+
+    private mutating func sendID() throws(WireFault) -> SendID { SendID(try stamp(), try varint()) }
+
+    private mutating func receiver() throws(WireFault) -> Receiver {
+        Receiver(try name(), of: try name(), kind: try name())
+    }
+
+    private mutating func call() throws(WireFault) -> KeptCall { KeptCall(try name(), Array(try prefixed())) }
+
+    private mutating func duration() throws(WireFault) -> Duration? {
+        let nanoseconds = try time()
+        return nanoseconds == 0 ? nil : .nanoseconds(nanoseconds)
+    }
+
+    private mutating func failures() throws(WireFault) -> (Failures, abandoned: Outcome?) {
+        var failures = Failures()
+        (failures.count, failures.last, failures.retryAt) = (try number(), try text(), try time())
+        return (failures, Outcome(rawValue: try u8() &- 1))
+    }
+
+    /// - Throws: also for a change that only a later release knows, because going on without it would lose it.
+    package mutating func change() throws(WireFault) -> RecordChange {
+        let tag = try u8()
+        var fields = try prefixedReader()
+        return try fields.content(ofChange: tag)
+    }
+
+    private mutating func content(ofChange tag: UInt8) throws(WireFault) -> RecordChange {
+        switch tag {
+        case 0: return .state(version: try varint(), Array(rest()))
+        case 1: return .change(version: try varint(), Array(rest()))
+        case 2:
+            var timer = KeptTimer(try text(), try call(), at: try time(), every: try duration())
+            (timer.deadline, timer.failures) = (try duration(), try failures().0)
+            return .timer(timer)
+        case 3: return .timerRemoved(try text())
+        case 4: return .key(try text(), KeptAnswer(try keptReply(), to: try u64(), expires: try time()))
+        case 5: return .keysForgotten(try number())
+        case 6:
+            var send = KeptSend(try sendID(), to: try receiver(), try call(), start: nil)
+            if try u8() != 0 { send.start = try specification() }
+            (send.failures, send.abandoned) = try failures()
+            return .send(send)
+        case 7:
+            let (receiver, (failures, abandoned)) = (try receiver(), try failures())
+            return .sendFailed(receiver, failures, abandoned: abandoned)
+        case 8: return .sendRemoved(try receiver())
+        case 9:
+            var ended = EndedSend(try sendID(), to: try receiver(), method: try name(), due: try time())
+            ended.attempts = try number()
+            return .sendEnded(ended)
+        case 10: return .receiverForgot(EndedSend.Key(try receiver(), try stamp()))
+        case 11: return .received(try sendID(), at: try time())
+        case 12: return .senderForgotten(try stamp())
+        case 13: return .eventsBegin(try cursor())
+        case 14:
+            let history = try varint()
+            return .event(LoggedEvent(Array(rest()), history: history))
+        case 15: return .eventsDropped(try number())
+        default: throw fault(.laterVersion)
+        }
+    }
+}

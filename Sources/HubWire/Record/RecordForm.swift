@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// The bytes of a record: a mark, and then frames. A frame is a length, changes, and a hash of these and of the hash
+/// before. The first frame has the whole state.
+package enum RecordForm {
+    /// No CBOR value begins with the first byte, so no kind can take a record for its own state. The second is the format.
+    private static let mark: [UInt8] = [0xFF, 1]
+
+    /// A record of one frame.
+    package static func record(of changes: [RecordChange], gate: GateCopy) throws(WireFault) -> HandedState {
+        HandedState(
+            bytes: try frame(of: changes, after: 0, prefix: mark), stateVersion: HandedState.recordVersion, gate: gate)
+    }
+
+    package static func frame(of changes: [RecordChange], after hash: UInt64, prefix: [UInt8] = []) throws(WireFault)
+        -> [UInt8]
+    {
+        var writer = ByteWriter(capacity: 128)
+        writer.raw(prefix)
+        try writer.lengthPrefixed { writer throws(WireFault) in
+            for change in changes { try writer.change(change) }
+        }
+        let sum = writer.bytes.withUnsafeBytes { XXHash64.hash(.init(rebasing: $0[prefix.count...]), seed: hash) }
+        writer.u64(sum)
+        return writer.bytes
+    }
+
+    /// The size of the mark and the first frame.
+    package static func baseBytes(of state: HandedState) -> Int {
+        state.content(in: 0..<min(state.byteCount, 12)).withUnsafeBytes { memory in
+            var reader = ByteReader(memory, from: mark.count)
+            return (try? reader.number()).map { $0 + reader.offset + 8 } ?? 0
+        }
+    }
+
+    /// Checks and decodes a record.
+    ///
+    /// - Parameters:
+    ///   - position: what the caller has already; the record must contain it.
+    ///   - body: gets each change in order; `nil` only checks the hashes.
+    package static func read(
+        _ state: HandedState, after position: JournalPosition? = nil, _ body: ((RecordChange) -> Void)?
+    ) throws(WireFault) {
+        let bytes = position.map { state.content(in: $0.count..<state.byteCount) } ?? state.content
+        let fault = bytes.withUnsafeBytes { memory -> WireFault? in
+            do throws(WireFault) {
+                var reader = ByteReader(memory)
+                if position == nil {
+                    guard try reader.u8() == mark[0] else { throw reader.fault(.invalidField) }
+                    guard try reader.u8() == mark[1] else { throw reader.fault(.laterVersion) }
+                }
+                var hash = position?.hash ?? 0
+                while !reader.isAtEnd {
+                    let start = reader.offset
+                    var changes = try reader.prefixedReader()
+                    hash = XXHash64.hash(UnsafeRawBufferPointer(rebasing: memory[start..<reader.offset]), seed: hash)
+                    guard try reader.u64() == hash else { throw WireFault(.invalidField, at: start) }
+                    while let body, !changes.isAtEnd { body(try changes.change()) }
+                }
+                return nil
+            } catch {
+                return error
+            }
+        }
+        if let fault { throw fault }
+    }
+}
+
+/// A state, or what was appended to one, taken apart.
+package struct RecordContents: Sendable {
+    package typealias Encoded = (version: UInt64, bytes: [UInt8])
+
+    /// The process's own state; `nil` if only changes were appended.
+    package private(set) var state: Encoded?
+    /// What a journaled process has changed since.
+    package private(set) var changes: [Encoded] = []
+    /// The library's changes.
+    package private(set) var rest: [RecordChange] = []
+    /// Whether this is only what follows the position.
+    package let isAppended: Bool
+
+    /// - Parameter position: what is left out, if the state contains it.
+    package init(_ handed: HandedState, after position: JournalPosition? = nil) throws(WireFault) {
+        isAppended = position.map(handed.contains) ?? false
+        guard handed.isRecord else {
+            state = (handed.stateVersion, handed.bytes)
+            return
+        }
+        var (state, changes, rest) = (self.state, self.changes, self.rest)
+        try RecordForm.read(handed, after: isAppended ? position : nil) { change in
+            switch change {
+            case .state(let version, let bytes): (state, changes) = ((version, bytes), [])
+            case .change(let version, let bytes): changes.append((version, bytes))
+            default: rest.append(change)
+            }
+        }
+        guard state != nil || isAppended else { throw WireFault(.truncated, at: 0) }
+        (self.state, self.changes, self.rest) = (state, changes, rest)
+    }
+
+    package var library: LibraryState { rest.reduce(into: LibraryState()) { $0.apply($1) } }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// An instance's ``Agenda``, and the record that its snapshots add up to. It decides whether a snapshot appends to that
+/// record or writes it anew.
+package struct RecordWriter: Sendable {
+    package var agenda: Agenda
+    /// The last snapshot, if the next may append to it.
+    package private(set) var journal: HandedState?
+    private var baseBytes = 0
+    /// The process's own state in the last snapshot, for a kind that has no journal of its own.
+    private var lastState: RecordContents.Encoded?
+    /// About how much the agenda's changes take, and how many of them were counted.
+    private var unsaved = (bytes: 0, changes: 0)
+    /// Whether the process records its own changes.
+    private let isJournaled: Bool
+    private let leastJournalBytes: Int
+    /// The target of a move has the journal, and would need all of a new one.
+    package var keptUntil = Instant(nanoseconds: .min)
+
+    package init(_ agenda: Agenda, isJournaled: Bool, leastJournalBytes: Int = Limits.leastJournalBytes) {
+        self.agenda = agenda
+        self.isJournaled = isJournaled
+        self.leastJournalBytes = leastJournalBytes
+    }
+
+    /// Where the instance is in the journal, if it has changed nothing since.
+    package var position: JournalPosition? { agenda.changes?.isEmpty == true ? journal?.position : nil }
+
+    /// Goes on from a state that the process has taken.
+    package mutating func adopt(_ state: HandedState, _ contents: RecordContents) {
+        if contents.isAppended {
+            agenda.follow(contents.rest, initialTimers: state.initialTimers)
+        } else {
+            agenda.adopt(contents.library, initialTimers: state.initialTimers)
+        }
+        lastState = isJournaled ? nil : contents.state ?? lastState
+        keep(state)
+    }
+
+    /// The process's state is about to change in a way that no record shows.
+    package mutating func forgetJournal() { (journal, lastState, agenda.changes, unsaved) = (nil, nil, nil, (0, 0)) }
+
+    private mutating func keep(_ state: HandedState) {
+        baseBytes = state.isRecord ? RecordForm.baseBytes(of: state) : 0
+        guard state.isRecord, isJournaled || baseBytes >= Limits.smallRecordBytes else { return forgetJournal() }
+        (journal, agenda.changes, unsaved) = (state, [], (0, 0))
+    }
+
+    /// Whether the journal has grown to the size of the state, so that the next snapshot writes the record anew.
+    package mutating func isFull(at now: Instant) -> Bool {
+        guard let size = journal?.byteCount else { return false }
+        for change in agenda.changes?.dropFirst(unsaved.changes) ?? [] { unsaved.bytes += change.roughSize }
+        unsaved.changes = agenda.changes?.count ?? 0
+        let total = size + unsaved.bytes
+        if total > Limits.stateBytes { return true }
+        return now >= keptUntil && total - baseBytes > max(baseBytes, isJournaled ? leastJournalBytes : 0)
+    }
+
+    /// A snapshot that needs nothing from the process; `nil` if it must give its state.
+    package mutating func snapshot(with gate: GateCopy, at now: Instant) throws(WireFault) -> HandedState? {
+        guard isJournaled, journal != nil, !isFull(at: now) else { return nil }
+        return try append(agenda.changes ?? [], gate)
+    }
+
+    package mutating func snapshot(of state: RecordContents.Encoded, with gate: GateCopy, at now: Instant)
+        throws(WireFault) -> HandedState
+    {
+        let own = RecordChange.state(version: state.version, state.bytes)
+        guard isJournaled || !agenda.state.isEmpty else {
+            forgetJournal()
+            return labelled(HandedState(bytes: state.bytes, stateVersion: state.version, gate: gate))
+        }
+        let isSame = lastState.map { $0 == state } ?? false
+        defer { lastState = isJournaled || journal == nil ? nil : state }
+        // Appending pays only if the library's part is most of the record, or the process's own has not changed.
+        if !isJournaled, journal != nil, isSame || state.bytes.count * 4 < baseBytes, !isFull(at: now),
+            let appended = try append((isSame ? [] : [own]) + (agenda.changes ?? []), gate)
+        {
+            return appended
+        }
+        var record = try RecordForm.record(of: [own] + agenda.state.asChanges, gate: gate)
+        record.isJournal = isJournaled
+        keep(record)
+        return labelled(record)
+    }
+
+    private mutating func append(_ changes: [RecordChange], _ gate: GateCopy) throws(WireFault) -> HandedState? {
+        if !changes.isEmpty, let hash = journal?.position?.hash {
+            let frame = try RecordForm.frame(of: changes, after: hash)
+            journal?.append(frame)
+            journal?.isJournal = true
+            (agenda.changes, unsaved) = ([], (0, 0))
+        }
+        return journal.map { labelled($0.taken(with: gate)) }
+    }
+
+    private func labelled(_ state: HandedState) -> HandedState {
+        var state = state
+        (state.due, state.initialTimers) = (agenda.due, agenda.initialTimers)
+        return state
+    }
+
+    /// The state that goes on after a fork.
+    ///
+    /// - Parameters:
+    ///   - merged: the process's own state, as its kind has merged it.
+    ///   - states: the winner, and then the others.
+    package static func merge(_ states: [HandedState], as merged: RecordContents.Encoded, with gate: GateCopy)
+        throws(WireFault) -> HandedState
+    {
+        var (library, initialTimers) = (nil as LibraryState?, [String]())
+        for state in states {
+            let other = try RecordContents(state).library
+            if library == nil { library = other } else { library?.merge(other) }
+            initialTimers += state.initialTimers.filter { !initialTimers.contains($0) }
+        }
+        var agenda = Agenda(origin: .zero, AgendaSettings())
+        agenda.adopt(library ?? LibraryState(), initialTimers: initialTimers.suffix(Limits.initialTimers))
+        var writer = RecordWriter(agenda, isJournaled: false)
+        return try writer.snapshot(of: merged, with: gate, at: .zero)
+    }
+}
+
+extension RecordChange {
+    fileprivate var roughSize: Int {
+        switch self {
+        case .state(_, let bytes), .change(_, let bytes): bytes.count + 8
+        case .event(let event): event.bytes.count + 12
+        case .timer(let timer): timer.call.arguments.count + 48
+        case .send(let send): send.call.arguments.count + 64
+        case .key(_, let answer): if case .whole(let reply) = answer.reply { reply.bytes.count + 64 } else { 64 }
+        default: 32
+        }
+    }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Turns each batch of a ``StoreQueue`` into the writes that a store gets, in an order that a crash cannot break.
+///
+/// A state's hint and the new pieces of its journal are written first, and the state only once the store has them. No
+/// piece that the stored state needs is ever overwritten. Pieces that it no longer needs are deleted afterwards.
+package struct StorePlan: Sendable {
+    /// What the store has of a child that has pieces or a hint.
+    private struct Stored: Sendable {
+        var epoch: Epoch
+        var version: [UInt8]
+        var runs: [JournalRun] = []
+        /// Where the pieces end; `nil` if the next state must not rely on them.
+        var position: JournalPosition?
+        /// The tag that this epoch has used last.
+        var tag: UInt64?
+        /// When the state is due, and the time of a hint that is no later.
+        var hint: (due: UInt64, time: UInt64)?
+    }
+
+    /// A write whose value is cut from a journal only when its turn comes.
+    private struct Early: Sendable {
+        let write: StoreWrite
+        let child: ChildID
+        var source: (state: HandedState, range: Range<Int>)?
+    }
+
+    package private(set) var queue = StoreQueue()
+    private let isShared: Bool
+    /// The recently used children, and those before them.
+    private var stored: [ChildID: Stored] = [:]
+    private var older: [ChildID: Stored] = [:]
+
+    /// In reverse order.
+    private var early: [Early] = []
+    private var earlyUnderWay = 0
+    private var batch: [StoreWrite]?
+    /// What the store will have after the batch.
+    private var planned: [(child: ChildID, stored: Stored)] = []
+    /// The states of the batch that are answered without being written.
+    private var withheld: [StoreKey: StoreAnswer] = [:]
+    private var sweeps: [PieceSweep] = []
+
+    package init(isShared: Bool) { self.isShared = isShared }
+
+    /// See ``StoreQueue/add(_:)``.
+    package mutating func add(_ write: StoreWrite) -> Bool { queue.add(write) }
+
+    package mutating func unwritten(_ key: StoreKey) -> StoreWrite? { queue.unwritten(key) }
+
+    package mutating func failed(_ why: String, hurries: Bool) -> (answers: [DurabilityEvent], pause: Duration) {
+        queue.failed(why, hurries: hurries)
+    }
+
+    package mutating func takeSweeps() -> [PieceSweep] {
+        defer { sweeps = [] }
+        return sweeps
+    }
+
+    // MARK: What the store has
+
+    private subscript(child: ChildID) -> Stored? {
+        get { stored.isEmpty && older.isEmpty ? nil : stored[child] ?? older[child] }
+        set {
+            if !older.isEmpty { older[child] = nil }
+            if stored.count >= Limits.rememberedRecords { (older, stored) = (stored, [:]) }
+            stored[child] = newValue
+        }
+    }
+
+    /// A state with pieces was read, so the next one can go on from them.
+    package mutating func saw(_ head: StoredHead, of child: ChildID, isDamaged: Bool = false) {
+        let version = head.copy.version
+        if self[child]?.version.lexicographicallyPrecedes(version) ?? true {
+            let tag = head.runs.last.flatMap { $0.epoch == head.copy.epoch ? $0.tag : nil }
+            self[child] = Stored(
+                epoch: head.copy.epoch, version: version, runs: head.runs, position: head.copy.state.continues, tag: tag
+            )
+        }
+        if isDamaged { self[child]?.position = nil }
+    }
+}
+
+// MARK: - Batches
+
+extension StorePlan {
+    /// The records to write next, which are the same again after a failure; `nil` ends the writer's work.
+    package mutating func take(at wall: WallTime) -> [StoreWrite]? {
+        if batch == nil {
+            guard let writes = queue.take() else { return nil }
+            batch = writes.compactMap { plan($0, at: wall) }
+            early.reverse()
+        }
+        guard !early.isEmpty else { return withheld.isEmpty ? batch : batch?.filter { withheld[$0.key] == nil } }
+        var (writes, bytes) = ([StoreWrite](), 0)
+        for next in early.reversed() {
+            if writes.count >= Limits.storeBatch || bytes >= Limits.storeBatchBytes { break }
+            let value = next.source.map { $0.state.content(in: $0.range) } ?? next.write.value
+            writes.append(StoreWrite(next.write.key, version: next.write.version, value: value))
+            bytes += value.count
+        }
+        earlyUnderWay = writes.count
+        return writes
+    }
+
+    /// The store has taken what ``take(at:)`` returned.
+    ///
+    /// - Parameter answer: what became of one record.
+    package mutating func written(_ answer: (StoreKey) -> StoreAnswer) -> [DurabilityEvent] {
+        guard early.isEmpty else {
+            for done in early.suffix(earlyUnderWay) {
+                switch (answer(done.write.key), done.write.key) {
+                // A hint is refused only after a later state has been seen.
+                case (.done, _), (.refused, .hint): break
+                case (let other, _): withheld[.state(done.child)] = other
+                }
+            }
+            early.removeLast(earlyUnderWay)
+            return []
+        }
+        let (withheld, planned) = (withheld, planned)
+        (self.withheld, self.planned, batch) = ([:], [], nil)
+        let answers = queue.written { withheld.isEmpty ? answer($0) : withheld[$0] ?? answer($0) }
+        for (child, new) in planned {
+            if case .done = withheld[.state(child)] ?? answer(.state(child)) { replaced(by: new, of: child) }
+        }
+        return answers
+    }
+
+    private mutating func replaced(by new: Stored, of child: ChildID) {
+        let old = self[child]
+        self[child] = new.runs.isEmpty && new.hint == nil ? nil : new
+        for run in old?.runs ?? [] where !new.runs.contains(where: { $0.epoch == run.epoch && $0.tag == run.tag }) {
+            for name in run.pieces(0..<run.count, of: child) {
+                _ = queue.add(StoreWrite(.piece(name), version: new.version, value: []))
+            }
+        }
+        guard old?.epoch != new.epoch || old?.runs.isEmpty == true, !new.runs.isEmpty || old?.runs.isEmpty == false
+        else { return }
+        let first = old?.runs.first?.epoch ?? .none
+        sweeps.append(PieceSweep(of: child, from: first, head: (new.epoch, new.version), keeping: new.runs))
+    }
+
+    /// - Returns: `nil` if the record is withheld.
+    private mutating func plan(_ write: StoreWrite, at wall: WallTime) -> StoreWrite? {
+        guard case .state(let child) = write.key else { return write }
+        let old = self[child]
+        if let old, write.version.lexicographicallyPrecedes(old.version) {
+            withheld[write.key] = .refused
+            return nil
+        }
+        guard let (copy, time) = write.state else {
+            let epoch = Epoch(bytes: write.version.prefix(16)) ?? .none
+            if old != nil { planned.append((child, Stored(epoch: epoch, version: write.version))) }
+            return write
+        }
+        var (new, head) = (Stored(epoch: copy.epoch, version: write.version), copy)
+        if let hint = StoredForm.hint(for: copy, of: child) { plan(hint, after: old, &new, at: wall) }
+        if copy.state.isJournal { head.state = planPieces(of: copy, child, after: old, &new) }
+        if old != nil || new.hint != nil || !new.runs.isEmpty { planned.append((child, new)) }
+        // A directory may keep an outdated state for good. In format 2, that would stop an earlier release from starting
+        // the process from a later one. It refuses a record by the state's version anyway.
+        let isNewFormat = !new.runs.isEmpty || (isShared && copy.state.isRecord)
+        do {
+            let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
+            return StoreWrite(write.key, version: write.version, value: value)
+        } catch {
+            withheld[write.key] = .failed("\(error)")
+            return nil
+        }
+    }
+
+    /// An earlier hint serves too, as long as it has not been visited: it is then moved to the state's time.
+    private mutating func plan(_ hint: WakeHint, after old: Stored?, _ new: inout Stored, at wall: WallTime) {
+        if let old, old.epoch == new.epoch, let (due, time) = old.hint,
+            due == hint.time || (due < hint.time && time > WakeHint.time(of: wall.later(by: Limits.shortestSleep)))
+        {
+            return new.hint = (hint.time, time)
+        }
+        new.hint = (hint.time, hint.time)
+        early.append(Early(write: StoredForm.write(hint), child: hint.child))
+    }
+
+    /// - Returns: what is left for the state's own record.
+    private mutating func planPieces(of copy: FoundCopy, _ child: ChildID, after old: Stored?, _ new: inout Stored)
+        -> HandedState
+    {
+        let isSameEpoch = old?.epoch == copy.epoch
+        if isSameEpoch { new.tag = old?.tag }
+        // In a shared store, an instance that was replaced may still delete the pieces that it knows.
+        if let old, let position = old.position, copy.state.contains(position), isSameEpoch || !isShared,
+            old.runs.count < Limits.journalRuns
+        {
+            (new.runs, new.position) = (old.runs, position)
+        }
+        let start = new.position?.count ?? 0
+        if copy.state.byteCount - start > Limits.journalTailBytes {
+            let tag = new.tag.map { $0 ^ 1 } ?? copy.number &* 2
+            let own = new.runs.last?.epoch == copy.epoch ? new.runs.popLast() : nil
+            var run = own ?? JournalRun(epoch: copy.epoch, tag: tag, count: 0)
+            let starts = Array(stride(from: start, to: copy.state.byteCount, by: Limits.journalPieceBytes))
+            for (name, first) in zip(run.pieces(run.count..<run.count + starts.count, of: child), starts) {
+                let range = first..<min(first + Limits.journalPieceBytes, copy.state.byteCount)
+                let write = StoreWrite(.piece(name), version: new.version, value: [])
+                early.append(Early(write: write, child: child, source: (copy.state, range)))
+            }
+            run.count += starts.count
+            (new.runs, new.position, new.tag) = (new.runs + [run], copy.state.position, run.tag)
+        }
+        return new.position.flatMap(copy.state.changes(after:)) ?? copy.state
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Consecutive pieces of a stored journal. Only the instance with this epoch writes them, and it alternates between two
+/// tags, so that a long life leaves few tombstones.
+package struct JournalRun: Hashable, Sendable {
+    package let epoch: Epoch
+    package let tag: UInt64
+    package var count: Int
+
+    /// A name that sorts before those of a child's pieces from this epoch on.
+    package static func start(of child: ChildID, at epoch: Epoch) -> String {
+        StoredForm.short(child.rawValue) + "\t" + StoredForm.hex(epoch.stamp.time)
+            + StoredForm.hex(epoch.stamp.incarnation.rawValue)
+    }
+
+    func prefix(of child: ChildID) -> String { Self.start(of: child, at: epoch) + StoredForm.hex(tag) }
+
+    func pieces(_ range: Range<Int>, of child: ChildID) -> [ChildID] {
+        let prefix = prefix(of: child)
+        return range.map { ChildID(prefix + StoredForm.hex(UInt64($0), digits: 6)) }
+    }
+}
+
+/// The record of a child's state. A long journal has only its end there, and the rest in pieces that were written before.
+package struct StoredHead: Sendable {
+    package var copy: FoundCopy
+    package let runs: [JournalRun]
+
+    /// - Parameter now: wall-clock milliseconds since 1970, for the state's age.
+    package init?(_ value: [UInt8], version: [UInt8], at now: UInt64) throws(WireFault) {
+        guard !value.isEmpty else {
+            guard let stop = Epoch(bytes: version.prefix(16)) else { return nil }
+            (copy, runs) = (FoundCopy.erased(at: stop.stamp), [])
+            return
+        }
+        let stored = try StoredForm.copy(from: value)
+        (copy, runs) = (stored.copy, stored.runs)
+        copy.age = .milliseconds(Int64(clamping: now - min(stored.givenAt, now)))
+    }
+
+    /// The state of a record that waits to be written.
+    package init?(_ write: StoreWrite, at now: UInt64) throws(WireFault) {
+        guard let (copy, time) = write.state else {
+            try self.init(write.value, version: write.version, at: now)
+            return
+        }
+        self.init(whole: copy)
+        self.copy.age = .milliseconds(Int64(clamping: now - min(time, now)))
+    }
+
+    private init(whole copy: FoundCopy) { (self.copy, runs) = (copy, []) }
+
+    /// The names of its pieces, in order.
+    package func pieces(of child: ChildID) -> [ChildID] { runs.flatMap { $0.pieces(0..<$0.count, of: child) } }
+
+    /// The whole state.
+    ///
+    /// - Parameter pieces: their values, one after another.
+    /// - Returns: `nil` if they are not the ones that it was written after.
+    package func joined(to pieces: [UInt8]) -> FoundCopy? {
+        let start = HandedState(bytes: pieces, stateVersion: HandedState.recordVersion, gate: copy.state.gate)
+        guard start.position == copy.state.continues, let state = copy.state.joined(to: start),
+            (try? RecordForm.read(state, nil)) != nil
+        else { return nil }
+        var whole = copy
+        whole.state = state
+        return whole
+    }
+}
+
+/// A search for the pieces that earlier instances of a child have left behind, as when they were killed while writing.
+package struct PieceSweep: Hashable, Sendable {
+    /// List the pieces after this name.
+    package private(set) var last: ChildID
+    private let child: ChildID
+    private let end: ChildID
+    private let version: [UInt8]
+    private let kept: [JournalRun]
+
+    /// - Parameter head: the state that has replaced all before it.
+    init(of child: ChildID, from first: Epoch, head: (epoch: Epoch, version: [UInt8]), keeping kept: [JournalRun]) {
+        self.child = child
+        last = ChildID(JournalRun.start(of: child, at: first))
+        end = ChildID(JournalRun.start(of: child, at: head.epoch))
+        version = head.version
+        self.kept = kept
+    }
+
+    /// - Returns: the tombstones to write, and whether to list another page.
+    package mutating func read(_ page: [StoredState]) -> (tombstones: [StoreWrite], goesOn: Bool) {
+        let ranges = kept.filter { $0.count > 0 }.compactMap { run in
+            run.pieces(run.count - 1..<run.count, of: child).first.map { ChildID(run.prefix(of: child))...$0 }
+        }
+        let unused = page.filter { piece in
+            piece.child < end && !piece.value.isEmpty && !ranges.contains { $0.contains(piece.child) }
+        }
+        if let name = page.last?.child { last = ranges.first { $0.contains(name) }?.upperBound ?? name }
+        return (unused.map { StoreWrite(.piece($0.child), version: version, value: []) }, !page.isEmpty && last < end)
+    }
+}

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+// Calls that a process's record knows of: those with a key, sends, timers, and the first call of a subscription.
+
+extension CallDriver {
+    /// The time on the clock that processes read.
+    var wall: WallTime { rig?.hand.clock.now.since1970.wholeNanoseconds ?? Clock.wallNanoseconds() }
+
+    /// The record of an instance, which is made if it has none.
+    ///
+    /// - Parameter kind: `nil` for a type that this node does not know.
+    func record(of info: InstanceInfo, _ kind: @autoclosure () -> KindPlan?) -> ProcessRecord {
+        if let record = info.record { return record }
+        let kind = kind()
+        let plan = kind?.record ?? RecordPlan()
+        var settings = AgendaSettings()
+        (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
+        (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
+        let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
+        let record = info.recordSlot.storeIfNil(
+            ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))
+        if let instance = info.instance { record.open(instance) }
+        return record
+    }
+}
+
+// MARK: - The caller's side
+
+extension CallDriver {
+    /// - Returns: the encoded result; `nil` if the purpose does not concern this call.
+    func call(
+        _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, for purpose: CallPurpose, _ frame: CallFrame
+    ) async throws -> [UInt8]? {
+        switch purpose.sort {
+        case .keep(id):
+            let call = KeptCall(method.name, try encode(arguments, for: id, method))
+            purpose.result.withLock { ($0.kept, $0.kind) = (call, method.kind) }
+            throw CastSent()
+        case .cursor(id) where purpose.result.withLock({ $0.cursor == nil }) && frame.castTarget?.id != id:
+            let bytes = try await callRemotely(id, method, try encode(arguments, for: id, method), frame, once: .cursor)
+            return bytes.withUnsafeBytes { memory in
+                var reader = ByteReader(memory)
+                let cursor = try? EventCursor(history: reader.u64(), number: reader.u64())
+                purpose.result.withLock { $0.cursor = cursor }
+                return Array(reader.rest())
+            }
+        case .key(let key) where frame.copyTarget?.id != id:
+            if kinds.plan(of: method.kind)?.handover?.saving.reads.contains(method.name) == true { return nil }
+            let bytes = try encode(arguments, for: id, method)
+            let once = Once.key(key, fingerprint: try arguments.fingerprint(for: method.name, with: codec))
+            guard frame.castTarget?.id == id else { return try await callUntilKnown(id, method, bytes, frame, once) }
+            _ = try await callRemotely(id, method, bytes, frame, isCast: true, once: once)
+            throw CastSent()
+        case .keep, .cursor, .key: return nil
+        }
+    }
+
+    /// Repeats a call with a key for as long as its outcome is unknown and its deadline allows.
+    private func callUntilKnown(
+        _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ frame: CallFrame, _ once: Once
+    ) async throws -> [UInt8] {
+        let end = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
+        var (frame, pause, isInDoubt) = (frame, Limits.keyedCallPause.lowerBound, false)
+        frame.bound(at: end)
+        while true {
+            do {
+                return try await callRemotely(id, method, arguments, frame, once: once)
+            } catch var error as HubError {
+                let isOpen = error.outcome == .unknown && error.code != .trapped
+                if isInDoubt, error.outcome == .notExecuted, error.code != .keyReused { error.outcome = .unknown }
+                guard isOpen, !isOver, Clock.elapsed().advanced(by: pause) < end,
+                    (try? await Task.sleep(for: pause)) != nil
+                else { throw error }
+                (pause, isInDoubt) = (min(pause * 2, Limits.keyedCallPause.upperBound), true)
+            }
+        }
+    }
+
+    /// Makes one attempt of a send.
+    func deliver(_ call: KeptCall, to receiver: Receiver, start: Child?, _ once: Once, by end: Instant) async
+        -> Delivery
+    {
+        var (id, frame) = (ProcessID(hub: receiver.hub, child: receiver.child), CallFrame())
+        if let start { id = ProcessID(id, origin: ChildOrigin(start)) }
+        frame.bound(at: end)
+        do {
+            _ = try await callRemotely(id, method(call.method, of: receiver.kind), call.arguments, frame, once: once)
+            return .committed
+        } catch let error as HubError {
+            let why = "\(error.code): \(error.message)".capped(bytes: Limits.shownBytes)
+            if isOver { return .impossible(why, error.outcome) }
+            let isUnknown = error.outcome == .notExecuted && [.unknownProcess, .wrongKind].contains(error.code)
+            return isUnknown ? .unknown(why) : .missed(why, error.outcome)
+        } catch {
+            return .threw("\(error)".capped(bytes: Limits.shownBytes))
+        }
+    }
+
+    /// A method that a record names. One that this node lacks can still be called on another.
+    func method(_ name: MethodName, of kind: ProcessKind) -> MethodPlan {
+        kinds.plan(of: kind)?.methods[name]
+            ?? MethodPlan(kind: kind, name: name, identifier: "", isIdempotent: false) {
+                [node = self.name] _, _, _, _ in
+                let why = "\(kind) has no method \(name) on \(node)"
+                throw CallRefused(error: HubError(.unknownMethod, why, outcome: .notExecuted))
+            }
+    }
+}
+
+// MARK: - The process's side
+
+extension CallDriver {
+    /// Runs a call inside its turn, unless the record has its answer.
+    func result(of call: WireCall, _ once: Once) async throws -> Answer {
+        let record = record(of: call.instance.info, call.instance.kind)
+        let id: String
+        switch once {
+        case .cursor: return try await resultWithCursor(of: call, record)
+        case .key(let key, _): id = key
+        case .send(let send), .forget(let send): id = send.text
+        }
+        let (wall, holds) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
+        let verdict = record.state.withLock { state in
+            let verdict = state.agenda.admit(once, at: wall)
+            if verdict == .run { state.holds += holds }
+            return verdict
+        }
+        switch verdict {
+        case .run: break
+        case .answer(.whole(let reply)): return Answer(reply)
+        case .answer(.gone): return .refusal(.replyGone)
+        case .mismatch:
+            let why = "\(call.place): the idempotency key was used with another method or other arguments"
+            return .error(HubError(.keyReused, why, outcome: .notExecuted))
+        case .busy:
+            return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
+        }
+        var answer: Answer
+        do {
+            let result = try await OnceCall.$current.withValue(OnceCall(id, in: call.instance.info)) {
+                try await invoke(call)
+            }
+            answer = self.answer(with: result, to: call)
+        } catch {
+            answer = failure(error, of: call)
+        }
+        var isFinal = false
+        switch answer {
+        case .result: isFinal = true
+        case .failure(.hub(let failure), _): isFinal = failure.outcome == .executed
+        case .failure(.thrown, _): isFinal = !once.awaitsCommit
+        case .failure: break
+        }
+        // Nobody reads the result of a send.
+        if isFinal, once.awaitsCommit { answer = .result([]) }
+        let (reply, end) = (isFinal ? answer.stored : nil, self.wall)
+        record.state.withLock { state in
+            state.agenda.finish(once, keeping: reply, at: end)
+            state.holds -= holds
+        }
+        return answer
+    }
+
+    /// The result, after the cursor of the events that it includes.
+    ///
+    /// If other code has published meanwhile, nothing says whether the result includes those events. A read is then
+    /// repeated. Any other call gets the earlier cursor, so that an event may be repeated but is not missed.
+    private func resultWithCursor(of call: WireCall, _ record: ProcessRecord) async throws -> Answer {
+        let name = call.method.name
+        let isRead =
+            !name.rawValue.utf8.contains(0x28) || call.instance.kind.handover?.saving.reads.contains(name) == true
+        var attempts = isRead ? Limits.subscribeAttempts : 1
+        while true {
+            let before = record.state.withLock { $0.agenda.state.events.end }
+            let result = try await invoke(call)
+            let after = record.state.withLock { $0.agenda.state.events.end }
+            let own = CallFrame.current.scope?.published.exchange(0, ordering: .relaxed) ?? 0
+            let isExact = after.number &- before.number == own
+            attempts -= 1
+            guard isExact || attempts == 0 else { continue }
+            var writer = ByteWriter(capacity: result.count + 16)
+            for word in isExact ? [after.history, after.number] : [before.history, before.number] { writer.u64(word) }
+            writer.raw(result)
+            return answer(with: writer.bytes, to: call)
+        }
+    }
+
+    /// Runs `body` as a turn that no caller waits for. Call this in a task of its own, which `task` cancels.
+    ///
+    /// - Returns: whether the turn was admitted.
+    func runTurn(
+        in instance: Instance, of method: MethodPlan?, in task: TurnHandle, for time: Duration, _ body: () async -> Void
+    ) async -> Bool {
+        guard case .entered(let waited)? = try? await enter(instance, CallFrame(), method) else { return false }
+        let end = Clock.elapsed().advanced(by: time)
+        let scope = TurnScope(waited.scope.id, inside: nil, limit: end, of: instance.info, method)
+        let timer = method.map { method in
+            deadlines.add(
+                .action {
+                    self.overdue("\(instance.id).\(method.name)")
+                    task.cancel()
+                }, at: end)
+        }
+        instance.own(task, as: scope.id)
+        await CallFrame.$current.withValue(CallFrame(in: scope)) { await body() }
+        if let timer { deadlines.cancel(timer) }
+        instance.disown(scope.id)
+        try? leave(LocalTurn(instance: instance, scope: scope, method: method))
+        return true
+    }
+}

@@ -1,0 +1,132 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+
+// Reads stored states, and puts together those whose journals are in pieces.
+
+extension HubStorage {
+    /// Loads the newest state or tombstone of each child.
+    ///
+    /// - Throws: the store's error, or a ``Fault`` if one of the states cannot be read.
+    func load(_ children: [ChildID]) async throws -> [ChildID: FoundCopy] {
+        let (states, faults) = try await load(children, known: [:])
+        if let why = faults.values.first { throw Fault(description: why) }
+        return states
+    }
+
+    /// - Parameter known: a state that its mark covers may lack its pieces.
+    /// - Returns: also why some states cannot be read: only a later release can, or their journals are damaged. Starting
+    ///   without such a state would overwrite it.
+    func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
+        states: [ChildID: FoundCopy], faults: [ChildID: String]
+    ) {
+        var (heads, faults) = try await heads(of: children)
+        for (child, head) in heads where !head.runs.isEmpty {
+            writer.saw(head, of: child)
+            if known[child]?.covers(head.copy.mark) == true { continue }
+            if let whole = try await whole(head, of: child) {
+                heads[child]?.copy = whole
+            } else {
+                (heads[child], faults[child]) = (nil, "\(child): its stored journal is damaged")
+            }
+        }
+        return (heads.mapValues(\.copy), faults)
+    }
+
+    /// The states without their pieces.
+    func heads(of children: [ChildID]) async throws -> (heads: [ChildID: StoredHead], faults: [ChildID: String]) {
+        defer { logProblems() }
+        var (heads, faults) = ([ChildID: StoredHead](), [ChildID: String]())
+        for child in children {
+            heads[child] = try writer.unwritten(.state(child)).flatMap {
+                try StoredHead($0, at: Clock.wallMilliseconds())
+            }
+        }
+        // Another node may have stored a later state than the one queued here.
+        let keys = children.filter { isShared || hasSleepers || heads[$0] == nil }.map { key(.state($0)) }
+        for record in try await reader.read(keys) {
+            let child = record.key.child
+            guard heads[child]?.copy.version.lexicographicallyPrecedes(record.version) ?? true else { continue }
+            do { heads[child] = try head(in: record) } catch {
+                (heads[child], faults[child]) = (nil, error.description)
+            }
+        }
+        return (heads, faults)
+    }
+
+    /// The states that the store has already, without their pieces.
+    func storedHeads(of children: [ChildID]) async throws -> [ChildID: FoundCopy] {
+        var copies: [ChildID: FoundCopy] = [:]
+        for record in try await reader.read(children.map { key(.state($0)) }) {
+            copies[record.key.child] = try? head(in: record)?.copy
+        }
+        return copies
+    }
+
+    /// - Throws: if only a later release can read it.
+    func head(in record: StoredRecord) throws(Fault) -> StoredHead? {
+        do {
+            return try StoredHead(record.value, version: record.version, at: Clock.wallMilliseconds())
+        } catch {
+            if error.rule == .laterVersion { throw Fault(description: "\(record.key.child): \(error)") }
+            unreadable(record.key, error)
+            return nil
+        }
+    }
+
+    /// - Returns: `nil` if the journal is damaged.
+    private func whole(_ first: StoredHead, of child: ChildID) async throws -> FoundCopy? {
+        var head = first
+        for _ in 0..<Limits.catchUpRounds {
+            let names = head.pieces(of: child)
+            var bytes: [UInt8] = []
+            for start in stride(from: 0, to: names.count, by: Limits.readPieces) where bytes.count <= Limits.stateBytes
+            {
+                let keys = names[start...].prefix(Limits.readPieces).map { key(.piece($0)) }
+                for piece in try await reader.read(keys) { bytes += piece.value }
+            }
+            if let whole = head.joined(to: bytes) { return whole }
+            // A later state may have replaced the pieces meanwhile.
+            guard let later = try await heads(of: [child]).heads[child], later.copy.version != head.copy.version else {
+                writer.saw(head, of: child, isDamaged: true)
+                unreadable(key(.state(child)), Fault(description: "its journal is damaged"))
+                return nil
+            }
+            if later.runs.isEmpty { return later.copy }
+            head = later
+        }
+        throw Fault(description: "\(child): its journal changes faster than it can be read")
+    }
+
+    /// The next page of all states, each of them whole. The first page waits for pending writes.
+    func states(after last: ChildID?) async throws -> [StoredState] {
+        let page = try await reader.inTime { [self] in
+            if last == nil {
+                let isWritten = Latch()
+                writer.afterWrites { _ in isWritten.open() }
+                _ = await isWritten.waitUnlessCancelled()
+            }
+            return try await store.states(of: hub, after: last, limit: Limits.storePage)
+        }
+        guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
+            throw Fault(description: "the store's pages of states are not in order")
+        }
+        var (states, bytes) = ([StoredState](), 0)
+        for record in page where bytes < Limits.storeBatchBytes {
+            let child = record.key.child
+            guard StoredForm.mayHavePieces(record.value), let head = try head(in: record), !head.runs.isEmpty else {
+                states.append(StoredState(record))
+                continue
+            }
+            guard let copy = try await whole(head, of: child) else {
+                throw Fault(description: "\(child): its stored journal is damaged")
+            }
+            let value = copy.isErased ? [] : try StoredForm.bytes(of: copy, at: Clock.wallMilliseconds())
+            states.append(StoredState(child: child, version: copy.version, value: value))
+            bytes += value.count
+        }
+        return states
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+internal import HubWire
+
+/// What a process has yet to do, and what it remembers so that nothing happens twice.
+public struct PendingActions: Hashable, Sendable {
+    /// The next 100 timers.
+    public let timers: [ScheduledTimer]
+    /// The number of all its timers.
+    public let timerCount: Int
+    /// The first 100 sends that are not confirmed.
+    public let sends: [PendingSend]
+    /// The number of all such sends.
+    public let sendCount: Int
+    /// The idempotency keys that it remembers.
+    public let keyCount: Int
+    /// The senders and receivers that it remembers because of recent sends.
+    public let receiptCount: Int
+
+    /// Whether the process has none of these.
+    public var isEmpty: Bool { timerCount + sendCount + keyCount + receiptCount == 0 }
+
+    fileprivate init(_ work: PendingWork) {
+        timers = work.changes.compactMap { if case .timer(let timer) = $0 { ScheduledTimer(timer) } else { nil } }
+        sends = work.changes.compactMap { if case .send(let send) = $0 { PendingSend(send) } else { nil } }
+        (timerCount, sendCount, keyCount, receiptCount) = (work.timers, work.sends, work.keys, work.receipts)
+    }
+}
+
+extension Hub {
+    /// The timers and sends of a process, wherever it runs. A sleeping process is not woken, and a busy one not waited for.
+    ///
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess``, or ``HubError/Code/deadlineExceeded`` if it has no
+    ///   instance or its host does not answer, as a node of a release without timers does not.
+    public func pending(of id: ChildID, deadline: Duration = .seconds(2)) async throws -> PendingActions {
+        try id.validate()
+        let end = Clock.elapsed().advanced(by: deadline)
+        repeat {
+            guard let entry = node.calls.table[ProcessID(hub: self.id, child: id)] else {
+                if runtime.storage != nil, let sleeper = try await runtime.sleeping([id]).first {
+                    return PendingActions(PendingWork(try RecordContents(sleeper.copy.state).library))
+                }
+                if runtime.isKnown(id) { continue }
+                throw HubError(.unknownProcess, "\(id) does not exist", outcome: .notExecuted)
+            }
+            if let host = entry.route?.node,
+                case .pending(_, let work?)? = await runtime.handler.records.ask(
+                    host, within: Clock.elapsed().duration(to: end), { .pendingAsked(id, request: $0) })
+            {
+                return PendingActions(work)
+            }
+            try await Task.sleep(for: Limits.declaredLook)
+        } while Clock.elapsed() < end
+        throw HubError(.deadlineExceeded, "\(id): no host answered", outcome: .notExecuted)
+    }
+}

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+// Reads the store's index of sleepers that are due, and wakes them. ``TimerIndex`` and ``WakeHint`` decide.
+
+extension HubRuntime {
+    /// Starts the tasks that read the index. In a test cluster, the clock has it read.
+    func watchTimers() {
+        guard storage != nil, calls.rig == nil else { return }
+        // The tasks end when the hub does.
+        let tasks = [Task.detached { await self.lookRepeatedly() }, Task.detached { await self.sweepRepeatedly() }]
+        let isOver = state.withLock { state in
+            if !state.isOver { state.timerTasks = tasks }
+            return state.isOver
+        }
+        if isOver { for task in tasks { task.cancel() } }
+    }
+
+    private var readsIndex: Bool {
+        storage?.hasSleepers == true && isInformed && !isPartitioned && !isLeaving
+            && (storage?.isShared == true || isReunited)
+    }
+
+    private func lookRepeatedly() async {
+        var pause = Duration.zero
+        while (try? await Task.sleep(for: pause)) != nil {
+            let next = try? await lookAtIndex().next
+            pause =
+                next.map { min(max(.nanoseconds($0 - calls.wall), Limits.tickSpacing), Limits.clockLook) }
+                ?? Limits.clockLook
+        }
+    }
+
+    private func sweepRepeatedly() async {
+        var pause = Duration.zero
+        while (try? await Task.sleep(for: pause)) != nil {
+            do {
+                pause = try await sweepIndex() ?? Limits.clockLook
+            } catch {
+                if Task.isCancelled { return }
+                logger.error(
+                    "the timers of sleeping processes cannot be read", metadata: ["why": "\(Escaped("\(error)"))"])
+                pause = Limits.sweepPause.lowerBound * 4
+            }
+        }
+    }
+
+    /// Visits the hints that have become due.
+    ///
+    /// - Returns: when the next one is, and whether a process was woken.
+    func lookAtIndex() async throws -> (next: WallTime?, hasWoken: Bool) {
+        guard readsIndex else { return (nil, false) }
+        let times = state.withLock { $0.index.look(at: calls.wall) }
+        let pass = try await visit(times)
+        state.withLock { $0.index.didLook(at: times) }
+        return (pass.next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
+    }
+
+    /// Visits the hints that are overdue.
+    ///
+    /// - Returns: the pause until the next sweep; `nil` if the hub is not ready for one.
+    func sweepIndex() async throws -> Duration? {
+        guard readsIndex else { return nil }
+        let (times, began) = (state.withLock { $0.index.sweep(at: calls.wall) }, Clock.elapsed())
+        let first = try await visit(times).first
+        return state.withLock { $0.index.didSweep(times, first: first, took: began.duration(to: Clock.elapsed())) }
+    }
+
+    struct IndexPass {
+        /// The times of the first hint among those that were visited, and of the first one after them.
+        var first: UInt64?
+        var next: UInt64?
+        var hasWoken = false
+    }
+
+    /// - Parameter isAll: whether to act on the hints of other members too.
+    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false) async throws -> IndexPass {
+        var (pass, last) = (IndexPass(), StoredForm.hints(from: times.lowerBound))
+        // Most looks find nothing, so the first page is small.
+        var limit = Limits.firstHints
+        while let storage, pass.next == nil, !isOver,
+            let page = try await storage.page(of: StoredForm.hints(of: id), after: last, limit: limit)
+        {
+            (last, limit) = (page.last?.key.child ?? last, Limits.storePage)
+            let entries = page.map { StoredForm.hint(in: StoredState($0)) }
+            pass.next = entries.first { $0.time > times.upperBound && ($0.hint != nil || !isAll) }?.time
+            var due = entries.compactMap { $0.time <= times.upperBound ? $0.hint : nil }
+            pass.first = pass.first ?? due.first?.time
+            if storage.isShared, !isAll, case let (members, wall) = (members, calls.wall) {
+                due.removeAll { !TimerIndex.isOwn($0, on: calls.name, among: members, at: wall) }
+            }
+            if !due.isEmpty, try await visit(due, in: storage) { pass.hasWoken = true }
+        }
+        return pass
+    }
+
+    /// - Returns: whether a process was woken.
+    private func visit(_ hints: [WakeHint], in storage: HubStorage) async throws -> Bool {
+        let stored = try await storage.storedHeads(of: hints.map(\.child))
+        var (replacements, removed) = ([StoreWrite](), [StoreWrite]())
+        var sleepers: [ChildID: (hint: WakeHint, stored: FoundCopy)] = [:]
+        func remove(_ hint: WakeHint, _ version: [UInt8]) {
+            removed.append(StoreWrite(StoredForm.key(of: hint), version: version, value: []))
+        }
+        for hint in hints {
+            switch hint.verdict(on: stored[hint.child], at: calls.wall) {
+            case .keep: break
+            case .remove(let version): remove(hint, version)
+            case .replace(let new):
+                replacements.append(StoredForm.write(new))
+                if new.time != hint.time { remove(hint, new.version) }
+            case .wake: if !isKnown(hint.child) { sleepers[hint.child] = stored[hint.child].map { (hint, $0) } }
+            }
+        }
+        var due: [SleepingChild] = []
+        for (child, newest) in await lookUp(Array(sleepers.keys)) where !isKnown(child) {
+            guard let (hint, stored) = sleepers[child] else { continue }
+            if WakeHint.isOutdated(stored, by: newest?.copy, at: calls.wall) {
+                remove(hint, stored.version)
+            } else if let newest {
+                due.append(newest)
+            }
+        }
+        await wake(due, atMost: Limits.shortestSleep)
+        if !replacements.isEmpty {
+            let records = replacements.map(storage.writer.record)
+            _ = try await storage.reader.inTime { try await storage.store.write(records) }
+        }
+        for tombstone in removed { storage.writer.write(tombstone) }
+        return !due.isEmpty
+    }
+}

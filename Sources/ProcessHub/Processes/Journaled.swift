@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Distributed
+public import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// A process whose replicas and store get its changes, instead of its whole state after each call.
+///
+/// ```swift
+/// distributed actor Ledger: Journaled {
+///     enum Change: Codable, Sendable { case booked(Int) }
+///     private var entries: [Int] = []
+///     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+///
+///     distributed func book(_ amount: Int) throws { try record(.booked(amount)) }
+///     func apply(_ change: Change) { if case .booked(let amount) = change { entries.append(amount) } }
+///
+///     func prepareHandoverState() -> [Int] { entries }
+///     func alterHandoverState(_ received: [Int]) { entries = received }
+/// }
+/// ```
+///
+/// Change the state only in ``apply(_:)``. See <doc:LargeState>.
+public protocol Journaled: Handover {
+    /// One step from a state to the next.
+    associatedtype Change: Codable & Sendable
+
+    /// The version of ``Change``, from 1, which is the default. Increase it when the format or its meaning changes.
+    static var changeVersion: Int { get }
+
+    /// Changes the state. It is called for each recorded change, and again wherever the journal is read: on replicas,
+    /// after a move, and in recovery. It must depend only on the state and the change, and have no other effect.
+    func apply(_ change: Change)
+
+    /// Converts a change written with another ``changeVersion``.
+    ///
+    /// The default implementation decodes an earlier version as the current ``Change``, and throws for a later one.
+    static func migrate(change old: EncodedState) throws -> Change
+}
+
+extension Journaled {
+    public static var changeVersion: Int { 1 }
+
+    public static func migrate(change old: EncodedState) throws -> Change {
+        guard old.version <= changeVersion else {
+            let why = "a change has version \(old.version), but \(kind) reads only \(changeVersion)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        return try old.decode(Change.self)
+    }
+
+    /// Applies a change and adds it to the journal.
+    ///
+    /// - Throws: ``HubError`` if the change cannot be encoded, or is recorded in `terminate`. It was not applied then.
+    public func record(_ change: Change) throws(HubError) {
+        let bytes: [UInt8]
+        do {
+            bytes = try actorSystem.calls.stateCodec.encode(change)
+        } catch {
+            throw HubError(.unencodableArguments, "\(id): a change: \(error)", outcome: .notExecuted, cause: error)
+        }
+        try changeAgenda { agenda throws(HubError) in
+            agenda.record(.change(version: UInt64(Self.changeVersion), bytes))
+        }
+        // A snapshot is taken on the actor, and so cannot come between the two.
+        apply(change)
+    }
+
+    nonisolated func replay(_ changes: [RecordContents.Encoded], with codec: Codec) async throws {
+        let decoded = try changes.map { version, bytes in
+            version == Self.changeVersion
+                ? try codec.decode(Change.self, from: bytes)
+                : try Self.migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
+        }
+        await whenLocal { process in for change in decoded { process.apply(change) } }
+    }
+}

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Distributed
+public import HubCore
+internal import Logging
+internal import Synchronization
+
+/// A process that publishes events, which readers on any node follow without a gap through moves, sleep and failovers.
+///
+/// ```swift
+/// distributed actor Room: Publishing {
+///     typealias Event = String
+///     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+///     distributed func post(_ text: String) { publish(text) }
+/// }
+///
+/// for try await event in room.events() { print(event.value) }
+/// ```
+///
+/// Its last events belong to its state. A kind with no other state need not write the two methods of ``Handover``. See
+/// <doc:Subscriptions>.
+public protocol Publishing: Handover {
+    associatedtype State = NoArguments
+    /// What the process tells its readers.
+    associatedtype Event: Codable & Sendable
+
+    /// How many events the process keeps for readers that are behind.
+    static var eventRetention: EventRetention { get }
+}
+
+extension Publishing where State == NoArguments {
+    public func prepareHandoverState() async throws -> NoArguments { NoArguments() }
+    public func alterHandoverState(_ received: NoArguments) async throws {}
+}
+
+extension Publishing {
+    public static var eventRetention: EventRetention { EventRetention() }
+
+    /// Adds an event to the process's log. It never waits for readers.
+    ///
+    /// If the kind is synchronous, readers get the event once the copies have it, and otherwise at once. An event that
+    /// cannot be encoded or exceeds 512 KiB is logged as an error, and its readers get one.
+    public func publish(_ event: Event) {
+        let calls = actorSystem.calls
+        var bytes: [UInt8] = []
+        do {
+            let encoded = try calls.codec.encode(event)
+            guard encoded.count <= Limits.eventBytes else {
+                let why = "it has \(encoded.count) bytes, more than \(Limits.eventBytes)"
+                throw HubError(.tooLarge, why, outcome: .notExecuted)
+            }
+            bytes = encoded
+        } catch {
+            logUnpublished(error)
+        }
+        do {
+            try changeAgenda { [bytes] agenda throws(HubError) in agenda.publish(bytes) }
+            if let turn = CallFrame.current.turn, turn.process === id.info { turn.published.add(1, ordering: .relaxed) }
+        } catch {
+            logUnpublished(error)
+        }
+    }
+
+    private func logUnpublished(_ error: any Error) {
+        let calls = actorSystem.calls
+        guard calls.overdueLog.admits(at: Clock.elapsed()) else { return }
+        calls.logger.error(
+            "an event could not be published",
+            metadata: ["process": "\(Escaped("\(id)"))", "why": "\(Escaped("\(error)"))"])
+    }
+}

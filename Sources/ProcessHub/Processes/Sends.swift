@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+public import HubCore
+internal import Synchronization
+
+extension HubProcess {
+    /// Has another process called once, if and only if this process keeps the state that it has now.
+    ///
+    /// ```swift
+    /// try await send(to: other) { try await $0.credit(amount) }
+    /// balance -= amount
+    /// ```
+    ///
+    /// It returns without waiting. The call leaves after this process's state has been saved, and is repeated until the
+    /// receiver has saved its own. Sends to one receiver run in order. One that cannot be delivered ends in the hook
+    /// ``HookKey/sendFailed``. See <doc:ExactlyOnce>.
+    ///
+    /// - Parameters:
+    ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    /// - Throws: ``HubError`` if the arguments cannot be encoded, or with ``HubError/Code/overloaded`` if too many sends
+    ///   are pending. Nothing is sent then.
+    public func send<Other: HubProcess, T>(to receiver: Other, _ call: @Sendable (Other) async throws -> T) async throws
+    {
+        let id = receiver.id
+        try id.hub.validate()
+        try id.child.validate()
+        try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
+            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: id.origin)
+        }
+    }
+}
+
+/// Makes the calls of a closure take effect once for each key, however often and on whichever node it runs.
+///
+/// ```swift
+/// try await withIdempotencyKey(request.id) { try await auction.bid(100) }
+/// ```
+///
+/// A process that has seen the key answers as it did the first time, and runs nothing. So a call whose outcome is
+/// unknown is repeated until its deadline. A key stands for one call to each process; calls of its ``Handover/reads``
+/// are ordinary ones. See <doc:ExactlyOnce>.
+///
+/// - Parameters:
+///   - key: from 1 to 255 bytes, without control characters.
+///   - isolation: the caller's actor, on which the closure runs.
+///   - body: makes the calls.
+/// - Throws: the closure's error, or ``HubError/Code/invalidName`` for an invalid key. A call throws
+///   ``HubError/Code/keyReused`` if the process has seen the key with another method or other arguments.
+public func withIdempotencyKey<T>(
+    _ key: String, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async throws -> T {
+    try IdempotencyKey(key).validate()
+    var frame = CallFrame.current
+    frame.purpose = CallPurpose(.key(key))
+    return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+}
+
+private struct IdempotencyKey: TextName {
+    static let noun = "idempotency key"
+    let rawValue: String
+}
+
+/// A send that its receiver has yet to confirm.
+public struct PendingSend: Hashable, Sendable {
+    /// The receiver sees it as ``ProcessContext/callID``.
+    public let id: String
+    /// The process that it is for.
+    public let receiver: ProcessID
+    /// The method that it calls.
+    public let method: MethodName
+    /// How often that method has thrown.
+    public let failures: Int
+    /// Why the last attempt has failed.
+    public let lastError: String?
+
+    init(_ send: KeptSend) {
+        (id, method, failures) = (send.id.text, send.call.method, send.failures.count)
+        receiver = ProcessID(hub: send.receiver.hub, child: send.receiver.child)
+        lastError = send.failures.last.isEmpty ? nil : send.failures.last
+    }
+}
+
+extension ProcessContext {
+    /// The process's sends that are not confirmed yet, in their order for each receiver.
+    public var pendingSends: [PendingSend] {
+        id.info?.record?.state.withLock { $0.agenda.state.allSends }.map(PendingSend.init) ?? []
+    }
+}
+
+extension HookKey where Payload == FailedSend {
+    /// A process on this node has given up a send. After a crash, the same send may be reported again.
+    public static var sendFailed: Self { Self("sendFailed") }
+}
+
+/// A send that was given up: its receiver does not exist, keeps throwing, or was out of reach for a day.
+public struct FailedSend: Sendable {
+    /// The process that made it.
+    public let sender: ProcessID
+    /// Its id, its receiver and the last error.
+    public let send: PendingSend
+    /// ``Outcome/unknown`` if an attempt may have succeeded without the sender learning of it.
+    public let outcome: Outcome
+    private let arguments: [UInt8]
+    private let codec: Codec
+
+    init(_ kept: KeptSend, from sender: ProcessID, _ codec: Codec) {
+        (self.sender, send, outcome) = (sender, PendingSend(kept), kept.abandoned ?? .unknown)
+        (arguments, self.codec) = (kept.call.arguments, codec)
+    }
+
+    /// Decodes the call's arguments: `let (amount, note) = try failed.arguments(Int.self, String.self)`.
+    ///
+    /// - Parameter types: the types of the first arguments, or of all.
+    /// - Throws: if the call has fewer arguments, or others.
+    public func arguments<each Value: Decodable>(_ types: repeat (each Value).Type) throws -> (repeat each Value) {
+        var offset = CallArray.header(of: arguments)?.offset ?? 0
+        return (repeat try codec.decodePrefix(each types, from: arguments, at: &offset))
+    }
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+public import HubCore
+internal import Synchronization
+
+extension HubProcess {
+    /// Has the process call one of its own methods at a time, once, even if it moves, sleeps or restarts until then.
+    ///
+    /// ```swift
+    /// try await schedule("close", at: terms.closes) { try await $0.close() }
+    /// ```
+    ///
+    /// The timer belongs to the process's state. See <doc:Timers>.
+    ///
+    /// - Parameters:
+    ///   - name: a timer of this name is replaced.
+    ///   - time: on ``ProcessContext/clock``. A time that has passed means now.
+    ///   - deadline: how long the method may run; by default, the node's call deadline.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    /// - Throws: ``HubError`` if the name is invalid, the arguments cannot be encoded, or the process has too many timers.
+    public func schedule<T>(
+        _ name: String, at time: HubClock.Instant, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        try await schedule(name, at: time.since1970.wholeNanoseconds, every: nil, deadline: deadline, call)
+    }
+
+    /// Has the process call one of its own methods after a time. See ``schedule(_:at:deadline:_:)``.
+    public func schedule<T>(
+        _ name: String, after time: Duration, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        try await schedule(name, at: actorSystem.calls.wall.later(by: time), every: nil, deadline: deadline, call)
+    }
+
+    /// Has the process call one of its own methods again and again. See ``schedule(_:at:deadline:_:)``.
+    ///
+    /// Ticks that pass while the process cannot run are not made up for: ``ProcessContext/missedTicks`` counts them.
+    ///
+    /// - Parameters:
+    ///   - name: a timer of this name is replaced.
+    ///   - period: at least a millisecond.
+    ///   - first: the time of the first call; by default, one period from now.
+    ///   - deadline: how long the method may run; by default, the node's call deadline.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    public func schedule<T>(
+        _ name: String, every period: Duration, first: HubClock.Instant? = nil, deadline: Duration? = nil,
+        _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        guard period >= Limits.shortestPeriod else {
+            throw HubError(.invalidConfiguration, "a timer's period must be at least 1 ms", outcome: .notExecuted)
+        }
+        let due = first?.since1970.wholeNanoseconds ?? actorSystem.calls.wall.later(by: period)
+        try await schedule(name, at: due, every: .nanoseconds(period.wholeNanoseconds), deadline: deadline, call)
+    }
+
+    /// Removes a timer, if the process has one of this name.
+    public func cancel(timer name: String) {
+        if id.info?.record != nil { try? changeAgenda { agenda throws(HubError) in agenda.cancel(timer: name) } }
+    }
+
+    private func schedule<T>(
+        _ name: String, at due: WallTime, every period: Duration?, deadline: Duration?,
+        _ call: @Sendable (Self) async throws -> T
+    ) async throws {
+        try TimerName(name).validate()
+        guard deadline.map({ $0 > .zero }) ?? true else {
+            throw HubError(.invalidConfiguration, "a timer's deadline must be positive", outcome: .notExecuted)
+        }
+        try await keep(call, to: self) { kept, _, agenda throws(HubError) in
+            var timer = KeptTimer(name, kept, at: max(0, due), every: period)
+            timer.deadline = deadline
+            try agenda.schedule(timer)
+        }
+    }
+
+    /// Puts the call that a closure makes into the record. No snapshot is taken meanwhile, so the record gets it
+    /// together with what the caller changes just before and after.
+    func keep<Other: HubProcess, T>(
+        _ call: @Sendable (Other) async throws -> T, to process: Other,
+        _ body: (KeptCall, ProcessKind, inout Agenda) throws(HubError) -> Void
+    ) async throws {
+        let record = ownRecord
+        record.state.withLock { $0.holds += 1 }
+        defer { record.state.withLock { $0.holds -= 1 } }
+        let (target, purpose) = (try Other.resolve(id: process.id, using: actorSystem), CallPurpose(.keep(process.id)))
+        var frame = CallFrame.current
+        frame.purpose = purpose
+        do {
+            try await CallFrame.$current.withValue(frame) { _ = try await call(target) }
+        } catch is CastSent {}
+        guard case (let kept?, let kind?, _) = purpose.result.withLock(\.self) else {
+            throw HubError(
+                .invalidConfiguration, "the closure made no call to the process it was given", outcome: .notExecuted)
+        }
+        try changeAgenda { agenda throws(HubError) in try body(kept, kind, &agenda) }
+    }
+
+    private nonisolated var ownRecord: ProcessRecord {
+        actorSystem.calls.record(of: id.info ?? .unplaced(), actorSystem.plan(of: Self.self))
+    }
+
+    nonisolated func changeAgenda(_ body: (inout Agenda) throws(HubError) -> Void) throws(HubError) {
+        // The last state is taken before `terminate`.
+        let isTerminating = ProcessCode.current.map { $0.site == .termination && $0.child == id.child } ?? false
+        try ownRecord.change { state throws(HubError) in
+            guard !state.isClosed, !isTerminating || CallFrame.current.turn?.isCall == true else {
+                throw HubError(.processStopped, "\(id): the instance has ended", outcome: .notExecuted)
+            }
+            try body(&state.agenda)
+        }
+    }
+}
+
+private struct TimerName: TextName {
+    static let noun = "timer name"
+    let rawValue: String
+}
+
+/// A timer that has yet to fire.
+public struct ScheduledTimer: Hashable, Sendable {
+    /// The name that it was scheduled with.
+    public let name: String
+    /// The method that it calls.
+    public let method: MethodName
+    /// When it is due, or was if it is late or keeps failing.
+    public let due: HubClock.Instant
+    /// `nil` unless it repeats.
+    public let period: Duration?
+    /// How often its method has failed in a row.
+    public let failures: Int
+    /// A description of the last of those errors.
+    public let lastError: String?
+    /// When its method is called next, which is after `due` if it has failed.
+    public let nextAttempt: HubClock.Instant
+
+    init(_ timer: KeptTimer) {
+        (name, method, period) = (timer.name, timer.call.method, timer.period)
+        (failures, lastError) = (timer.failures.count, timer.failures.count > 0 ? timer.failures.last : nil)
+        due = HubClock.Instant(since1970: .nanoseconds(timer.due))
+        nextAttempt = HubClock.Instant(since1970: .nanoseconds(timer.next))
+    }
+}
+
+extension ProcessContext {
+    /// The process's timers, the next one first. One that is firing is listed until its method returns.
+    public var timers: [ScheduledTimer] {
+        id.info?.record?.state.withLock { $0.agenda.state.allTimers }.map(ScheduledTimer.init) ?? []
+    }
+
+    /// In the method of a timer, a send or a call with an idempotency key: an id that stays the same if a crash makes the
+    /// call run again. Pass it to other services, together with the process's id, to make their effects happen once.
+    public var callID: String? { onceCall?.id }
+
+    /// In the method of a periodic timer: how many more ticks have passed than the one that it is called for.
+    public var missedTicks: Int { onceCall?.missedTicks ?? 0 }
+
+    private var onceCall: OnceCall? { OnceCall.current.flatMap { $0.process === id.info ? $0 : nil } }
+}

@@ -1,0 +1,235 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import HubWire
+internal import Synchronization
+
+/// The processes that have readers on this node.
+struct Feeds {
+    var all: [UInt64: FeedDriver] = [:]
+    /// The feed that new readers of a child join.
+    var current: [ChildID: FeedDriver] = [:]
+}
+
+/// Runs one ``Feed``, and resumes the readers that wait for it.
+final class FeedDriver: Sendable {
+    fileprivate struct State {
+        var feed: Feed
+        var waiters: [UInt64: [Promise<Void>]] = [:]
+        /// When a timer is set.
+        var wake: Instant?
+        var isAbandoned = false
+    }
+
+    let id: UInt64
+    let child: ChildID
+    fileprivate let state: Mutex<State>
+
+    init(_ id: UInt64, of child: ChildID) {
+        self.id = id
+        self.child = child
+        state = Mutex(State(feed: Feed(id: id)))
+    }
+
+    /// The hub has ended on this node.
+    func abandon() {
+        let waiters = state.withLock { state in
+            defer { (state.waiters, state.isAbandoned) = ([:], true) }
+            return state.waiters
+        }
+        for waiter in waiters.values.joined() { waiter.fulfill(()) }
+    }
+}
+
+extension Records {
+    /// Adds a reader, and sends its question to the host before it returns.
+    func addReader(of child: ChildID, after cursor: EventCursor?) -> EventReader? {
+        let source = source(of: child)
+        let added = state.withLock { state -> (feed: FeedDriver, number: UInt64)? in
+            if state.isOver { return nil }
+            if let feed = state.feeds.current[child],
+                let number = feed.state.withLock({
+                    $0.feed.isStopped ? nil : $0.feed.addReader(after: cursor, at: Clock.elapsed())
+                })
+            {
+                return (feed, number)
+            }
+            state.lastRequest += 1
+            let feed = FeedDriver(state.lastRequest, of: child)
+            (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
+            return feed.state.withLock { state in
+                state.feed = Feed(id: feed.id, source)
+                return (feed, state.feed.addReader(after: cursor, at: Clock.elapsed()))
+            }
+        }
+        guard let (feed, number) = added else { return nil }
+        look(at: feed)  // The process may have moved before the feed was in the table.
+        return EventReader(number, of: feed, self)
+    }
+
+    fileprivate func removeReader(_ number: UInt64, of feed: FeedDriver) {
+        let (waiters, host) = state.withLock { table in
+            feed.state.withLock { state -> ([Promise<Void>], NodeName?) in
+                state.feed.removeReader(number)
+                let waiters = state.waiters.removeValue(forKey: number) ?? []
+                guard state.feed.isEmpty, table.feeds.all.removeValue(forKey: feed.id) != nil else {
+                    return (waiters, nil)
+                }
+                if table.feeds.current[feed.child] === feed { table.feeds.current[feed.child] = nil }
+                state.isAbandoned = true
+                return (waiters, state.feed.host)
+            }
+        }
+        for waiter in waiters { waiter.fulfill(()) }
+        if let host { send(.unfollow(feed.child, feed: feed.id), to: host) }
+    }
+
+    private func source(of child: ChildID) -> Feed.Source {
+        guard let entry = calls.table[ProcessID(hub: hub, child: child)] else {
+            return outlets?.isInformed() == true ? .store : .unknown
+        }
+        // The target of a move is followed at once. It answers when it is asked again, once it runs.
+        return entry.route.map { .host($0, isComing: entry.isComing) } ?? .noHost
+    }
+
+    private func look(at feed: FeedDriver) {
+        let source = source(of: feed.child)
+        change(feed) { $0.feed.moved(to: source, at: Clock.elapsed()) }
+    }
+
+    // MARK: What happens to feeds
+
+    func published(_ rows: [ReadRow]) {
+        let changed = state.withLock { state in
+            state.feeds.current.isEmpty
+                ? [] : rows.compactMap { row in state.feeds.current[row.child].map { ($0, row.end) } }
+        }
+        for (feed, end) in changed {
+            if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }
+        }
+    }
+
+    func informed() { for feed in state.withLock({ Array($0.feeds.current.values) }) { look(at: feed) } }
+
+    func linked(_ peer: NodeName) {
+        for feed in state.withLock({ Array($0.feeds.all.values) }) {
+            change(feed) { $0.feed.linked(peer, at: Clock.elapsed()) }
+        }
+    }
+
+    func heard(_ slice: EventSlice, of child: ChildID, from peer: NodeName) {
+        guard let feed = state.withLock({ $0.feeds.all[slice.feed] }), feed.child == child else {
+            if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
+            return
+        }
+        change(feed) { $0.feed.heard(slice, from: peer, at: Clock.elapsed()) }
+    }
+
+    /// Changes a feed, and does what it asks.
+    @discardableResult
+    fileprivate func change<Value: Sendable>(_ feed: FeedDriver, _ body: (inout FeedDriver.State) -> Value) -> Value {
+        let (value, actions, woken, wake) = feed.state.withLock { state in
+            let value = body(&state)
+            let (actions, readers) = state.feed.takeActions()
+            let woken =
+                readers?.flatMap { state.waiters.removeValue(forKey: $0) ?? [] } ?? Array(state.waiters.values.joined())
+            if readers == nil { state.waiters.removeAll(keepingCapacity: true) }
+            let wake = state.feed.wake.flatMap { due in state.wake.map { due < $0 } ?? true ? due : nil }
+            Instant.lower(&state.wake, to: wake)
+            return state.isAbandoned ? (value, [], woken, nil) : (value, actions, woken, wake)
+        }
+        for waiter in woken { waiter.fulfill(()) }
+        for action in actions { perform(action, for: feed) }
+        if let wake { arm(feed.id, at: wake) }
+        return value
+    }
+
+    private func arm(_ id: UInt64, at wake: Instant) {
+        LoopTimer.after(Clock.elapsed().duration(to: wake)) { [weak self] in
+            guard let self, let feed = state.withLock({ $0.feeds.all[id] }) else { return }
+            change(feed) { state in
+                if state.wake == wake { state.wake = nil }
+                state.feed.timePassed(at: max(wake, Clock.elapsed()))
+            }
+            look(at: feed)
+        }
+    }
+
+    private func perform(_ action: Feed.Action, for feed: FeedDriver) {
+        switch action {
+        case .follow(let follow, let node): send(.follow(feed.child, follow), to: node)
+        case .followEverywhere(let follow):
+            for node in outlets?.members() ?? [] { send(.follow(feed.child, follow), to: node) }
+        case .lookUp(let request):
+            // The feed asks again if the lookup fails.
+            outlets?.lookUp(feed.child) { result in
+                guard
+                    let log = try? result.get().map({ try RecordContents($0.copy.state).library.events }) ?? EventLog()
+                else { return }
+                self.change(feed) { $0.feed.found(log, for: request, at: Clock.elapsed()) }
+            }
+        }
+    }
+}
+
+/// One subscription. It ends when its reader is cancelled or is told of a loss, and when nobody holds it.
+final class EventReader: Sendable {
+    private let number: UInt64
+    private let feed: FeedDriver
+    private let records: Records
+    /// The events that were taken from the feed, and how many of them have been returned.
+    private let taken = Mutex((log: EventLog(), count: 0))
+
+    fileprivate init(_ number: UInt64, of feed: FeedDriver, _ records: Records) {
+        self.number = number
+        self.feed = feed
+        self.records = records
+    }
+
+    deinit { end() }
+
+    private func end() { records.removeReader(number, of: feed) }
+
+    func next() async throws -> (cursor: EventCursor, bytes: [UInt8])? {
+        while true {
+            if Task.isCancelled {
+                end()
+                throw CancellationError()
+            }
+            if let event = takeNext() { return event }
+            let waiter = Promise<Void>()
+            let read = records.change(feed) { state -> Feed.Read? in
+                let read = state.feed.read(number, at: Clock.elapsed())
+                guard read == .waits else { return read }
+                if state.isAbandoned { return nil }
+                state.waiters[number, default: []].append(waiter)
+                return read
+            }
+            switch read {
+            case .events(let log): taken.withLock { $0 = (log, 0) }
+            case .waits: await withTaskCancellationHandler(operation: waiter.value) { waiter.fulfill(()) }
+            case .ended:
+                end()
+                return nil
+            case .fellBehind(let cursor): throw fault(.fellBehind, "the events after \(cursor) are no longer kept")
+            case .rewound(let cursor): throw fault(.rewound, "its history no longer has the event \(cursor)")
+            case nil: throw fault(.nodeStopped, "the hub has ended on this node")
+            }
+        }
+    }
+
+    private func takeNext() -> (cursor: EventCursor, bytes: [UInt8])? {
+        taken.withLock { taken in
+            guard taken.count < taken.log.count else { return nil }
+            taken.count += 1
+            defer { if taken.count == taken.log.count { taken = (EventLog(), 0) } }
+            return (taken.log.cursor(after: taken.count), taken.log[taken.count - 1].bytes)
+        }
+    }
+
+    private func fault(_ code: HubError.Code, _ why: String) -> HubError {
+        end()
+        return HubError(code, "\(records.hub)/\(feed.child): \(why)", outcome: .notExecuted)
+    }
+}

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import HubWire
+internal import Synchronization
+
+// What members ask each other about records: events, the journal before a move, and what is pending.
+
+extension Records {
+    @discardableResult
+    func send(_ message: RecordMessage, to node: NodeName) -> SendResult {
+        guard node == calls.name else { return outlets?.send(message, node) ?? .closed }
+        received(message, from: node)
+        return .queued
+    }
+
+    func received(_ message: RecordMessage, from peer: NodeName) {
+        switch message {
+        case .follow(let child, let follow): followed(child, follow, by: peer)
+        case .unfollow(let child, let feed):
+            state.withLock { $0.publishers[child] }?.state.withLock { $0.publisher?.unfollow(feed, of: peer) }
+        case .events(let child, let slice): heard(slice, of: child, from: peer)
+        case .journalAsked(let child, let request, let position):
+            // The task ends with the answer. Copying a large journal must not block the connection's thread.
+            Task.detached {
+                self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
+            }
+        case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
+        case .journal(let request, _), .pending(let request, _):
+            state.withLock { $0.questions.removeValue(forKey: request) }?.fulfill(message)
+        }
+    }
+
+    /// - Returns: `nil` if no answer came in time.
+    func ask(_ node: NodeName, within time: Duration, _ question: (UInt64) -> RecordMessage) async -> RecordMessage? {
+        let answer = Promise<RecordMessage?>()
+        let request = state.withLock { state in
+            state.lastRequest += 1
+            state.questions[state.lastRequest] = answer
+            return state.lastRequest
+        }
+        let timer = calls.deadlines.add(.action { answer.fulfill(nil) }, at: Clock.elapsed().advanced(by: time))
+        defer {
+            calls.deadlines.cancel(timer)
+            state.withLock { $0.questions[request] = nil }
+        }
+        return send(question(request), to: node) == .queued ? await answer.value() : nil
+    }
+
+    private func instance(of child: ChildID) -> Instance? { calls.table.instance(ProcessID(hub: hub, child: child)) }
+
+    private func pending(of child: ChildID) -> PendingWork? {
+        instance(of: child).map { instance in
+            if let husk = instance.husk?.state {
+                return PendingWork((try? RecordContents(husk).library) ?? LibraryState())
+            }
+            return instance.info.record?.state.withLock { PendingWork($0.agenda.state) } ?? PendingWork()
+        }
+    }
+}
+
+// MARK: - Events
+
+extension Records {
+    private func followed(_ child: ChildID, _ follow: Follow, by peer: NodeName) {
+        let record = state.withLock { follow.isForStopped ? $0.stopped[child] : $0.publishers[child] }
+        record?.change { state in
+            let (log, visible) = (state.agenda.state.events, state.agenda.visibleEvents)
+            state.publisher?.follow(follow, from: peer, log, visible: visible)
+        }
+    }
+
+    func send(_ slices: [(node: NodeName, slice: EventSlice)], of child: ChildID, for record: ProcessRecord) {
+        var failed: [(node: NodeName, feed: UInt64)] = []
+        for (node, slice) in slices where !failed.contains(where: { $0 == (node, slice.feed) }) {
+            let result = send(.events(child, slice), to: node)
+            if result == .queued { continue }
+            failed.append((node, slice.feed))
+            record.state.withLock { state in
+                guard result == .overloaded else { return state.publisher?.unfollow(slice.feed, of: node) ?? () }
+                state.publisher?.notSent(slice, to: node)
+            }
+            if result == .overloaded { LoopTimer.after(Limits.followRetry.lowerBound) { record.proceed() } }
+        }
+    }
+
+    /// Forgets the readers on nodes that are gone.
+    func membersChanged() {
+        let (records, switchboard, name) = (
+            state.withLock { Array($0.publishers.values) }, calls.switchboard, calls.name
+        )
+        for record in records {
+            record.state.withLock { $0.publisher?.drop { $0 != name && switchboard?.connection(to: $0) == nil } }
+        }
+    }
+}
+
+// MARK: - Journals before a move
+
+extension Records {
+    /// What the target of a move lacks of a journal.
+    private func journal(of child: ChildID, _ position: JournalPosition, for target: NodeName) -> HandedState? {
+        guard outlets?.handsOver(child, target) == true, let record = instance(of: child)?.info.record else {
+            return nil
+        }
+        let journal = record.state.withLock { state in
+            state.writer.keptUntil = Clock.elapsed().advanced(by: Limits.journalKept)
+            state.targets = [target: position]
+            return state.writer.journal
+        }
+        return journal.map { $0.changes(after: position) ?? $0 }
+    }
+
+    func catchUp(_ instance: Instance) async {
+        guard let host = calls.table[instance.id]?.route?.node, host != calls.name else { return }
+        var known = outlets?.replica(instance.child)
+        for round in 1...Limits.catchUpRounds {
+            // Without it, the whole state comes in the pause.
+            guard !Task.isCancelled,
+                case .journal(_, let part?)? = await ask(
+                    host, within: Limits.retention,
+                    { .journalAsked(instance.child, request: $0, known?.position ?? .none) }),
+                let whole = part.joined(to: known), await instances.give(whole, to: instance) == nil
+            else { return }
+            // The first round has the process decode all of it, which takes longest.
+            if round > 1, part.continues != nil, part.byteCount < Limits.caughtUpBytes { return }
+            known = whole
+        }
+    }
+
+    /// The state of a move without what its target has.
+    func shortened(_ handed: HandedState, of child: ChildID, for target: NodeName) -> HandedState {
+        guard handed.isRecord, !handed.isRival, let record = instance(of: child)?.info.record else { return handed }
+        return record.state.withLock { $0.targets.removeValue(forKey: target) }.flatMap(handed.changes(after:))
+            ?? handed
+    }
+
+    /// Undoes ``shortened(_:of:for:)`` on the target.
+    func whole(_ handed: HandedState, of child: ChildID, under epoch: Epoch) -> HandedState? {
+        let hidden = instances.state.withLock { $0.hidden.find(ProcessID(hub: hub, child: child), epoch) }
+        return handed.joined(to: hidden?.info.record?.state.withLock { $0.writer.journal })
+    }
+}

@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+/// Does what the records of a hub's instances ask: fires timers, delivers sends and sends events. It decides nothing.
+final class Records: Sendable {
+    /// What it needs of the rest of the hub.
+    struct Outlets {
+        let send: @Sendable (RecordMessage, NodeName) -> SendResult
+        let lookUp: @Sendable (ChildID, @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) -> Void
+        /// The copy that this node has of a child that runs elsewhere.
+        let replica: @Sendable (ChildID) -> HandedState?
+        let handsOver: @Sendable (ChildID, NodeName) -> Bool
+        let members: @Sendable () -> [NodeName]
+        let isInformed: @Sendable () -> Bool
+    }
+
+    struct State {
+        var outlets: Outlets?
+        /// The records with events. Those of stopped processes stay a while, for readers that were between two hosts.
+        var publishers: [ChildID: ProcessRecord] = [:]
+        var stopped: [ChildID: ProcessRecord] = [:]
+        /// The records of ended instances whose sends go on.
+        var orphans: [ObjectIdentifier: ProcessRecord] = [:]
+        var questions: [UInt64: Promise<RecordMessage?>] = [:]
+        var lastRequest = UInt64.random(in: 0..<1 << 40)
+        var feeds = Feeds()
+        var isOver = false
+    }
+
+    let hub: HubID
+    let instances: Instances
+    let alarms: Alarms
+    let state = Mutex(State())
+    private let hooks: HookDispatcher
+    private let logger: Logger
+    private let faults = LogRate()
+
+    var calls: CallDriver { instances.calls }
+    var outlets: Outlets? { state.withLock { $0.outlets } }
+
+    init(_ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger) {
+        self.hub = hub
+        self.instances = instances
+        self.hooks = hooks
+        self.logger = logger
+        alarms = Alarms(instances.calls)
+    }
+
+    func bind(_ outlets: Outlets) { state.withLock { $0.outlets = outlets } }
+
+    /// Gives the sends of ended instances a moment before the node leaves.
+    func untilSent(by end: Instant) async {
+        let end = min(end, Clock.elapsed().advanced(by: Limits.lastSends))
+        while !unsent.isEmpty, Clock.elapsed() < end, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
+        for record in unsent { record.change { $0.agenda.abandonSends() } }
+        let last = Clock.elapsed().advanced(by: Limits.pauseLimit)
+        while !unsent.isEmpty, Clock.elapsed() < last, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
+    }
+
+    private var unsent: [ProcessRecord] {
+        state.withLock { Array($0.orphans.values) }.filter { $0.state.withLock { $0.agenda.state.sendCount > 0 } }
+    }
+
+    /// Whether a timer, a send or a commit is under way that began less than `time` ago.
+    func isWorking(atMost time: Duration) -> Bool {
+        let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
+        return (running + state.withLock { $0.orphans.values }).contains { $0.isWorking(atMost: time) }
+    }
+
+    /// The hub ends on this node.
+    func end() {
+        alarms.end()
+        let last = state.withLock { state in
+            defer { state = State(isOver: true) }
+            return state
+        }
+        for question in last.questions.values { question.fulfill(nil) }
+        for feed in last.feeds.all.values { feed.abandon() }
+    }
+}
+
+// MARK: - Instances
+
+extension Records: RecordKeeper {
+    var wall: WallTime { calls.wall }
+
+    func opened(_ record: ProcessRecord, of instance: Instance) {
+        guard instance.kind.record.events != nil, !instance.owner.hub.isOfCopies,
+            calls.table.instance(instance.id).map({ $0.epoch <= instance.epoch }) ?? true
+        else { return }
+        state.withLock { if !$0.isOver { $0.publishers[instance.child] = record } }
+    }
+
+    func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool) {
+        alarms.remove(record)
+        let isKept = state.withLock { state in
+            if !state.isOver { state.orphans[ObjectIdentifier(record)] = record }
+            guard state.publishers[id.child] === record else { return false }
+            state.publishers[id.child] = nil
+            if isStopped { state.stopped[id.child] = record }
+            return isStopped
+        }
+        guard isKept else { return }
+        LoopTimer.after(Limits.lastEventsPatience) { [weak self, key = ObjectIdentifier(record)] in
+            self?.state.withLock {
+                if $0.stopped[id.child].map(ObjectIdentifier.init) == key { $0.stopped[id.child] = nil }
+            }
+        }
+    }
+
+    func perform(_ work: ProcessRecord.Work, for record: ProcessRecord) {
+        let step = work.step
+        if !work.slices.isEmpty { send(work.slices, of: work.id.child, for: record) }
+        if work.isDone {
+            alarms.remove(record)
+            return state.withLock { $0.orphans[ObjectIdentifier(record)] = nil }
+        }
+        if calls.hasCrashed { return }
+        if let alarm = step.alarm { alarms.set(record, at: alarm) }
+        if let wake = step.wake, !calls.isOver {
+            let action: @Sendable () -> Void = { record.change { if $0.wake == wake { $0.wake = nil } } }
+            LoopTimer.after(work.now.duration(to: wake), action)
+        }
+        // These tasks end by the deadlines of their calls.
+        let end = work.now.advanced(by: calls.callDeadline)
+        for send in step.sends { Task.detached { await self.deliver(send, by: end, for: record) } }
+        for send in step.abandoned { Task.detached { await self.report(send, of: work.id, for: record) } }
+        for send in step.ended { Task.detached { await self.tellToForget(send, by: end, for: record) } }
+        guard let instance = work.instance else { return }
+        for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
+        if step.touches { inTask { await self.touch(instance, for: record, $0) } }
+        if work.compacts { Task.detached { await self.compact(instance, for: record) } }
+    }
+
+    private func inTask(_ body: @escaping @Sendable (TurnHandle) async -> Void) {
+        let handle = TurnHandle()
+        handle.runs(Task.detached { await body(handle) })
+    }
+
+    private func touch(_ instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
+        let isRun = await calls.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
+        record.change { $0.agenda.touched(isRun: isRun, at: Clock.elapsed()) }
+    }
+
+    private func compact(_ instance: Instance, for record: ProcessRecord) async {
+        if instance.kind.record.isJournaled, (try? await instances.snapshot(of: instance, during: nil)) != nil {
+            return record.state.withLock { $0.isCompacting = false }
+        }
+        // The next move takes the whole state.
+        record.state.withLock { state in
+            state.writer.forgetJournal()
+            state.isCompacting = false
+        }
+    }
+}
+
+// MARK: - Timers
+
+extension Records {
+    private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
+        let method = calls.method(timer.call.method, of: instance.kind.kind)
+        let holds = instance.kind.isConcurrent ? 1 : 0
+        var failed: KeptTimer?
+        let isRun = await calls.runTurn(in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline) {
+            let began = wall
+            let isDue = record.state.withLock { state in
+                state.holds += holds
+                return state.agenda.admit(timer: timer.name)
+            }
+            let error = isDue ? await call(timer, method, in: instance, at: began) : nil
+            let end = wall
+            failed = record.state.withLock { state in
+                state.holds -= holds
+                return state.agenda.fired(timer.name, error: error, began: began, at: end)
+            }
+        }
+        if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
+        guard let failed else { return }
+        hooks.tell(.timerFailed, FailedTimer(failed, of: instance.child))
+        log("a timer failed and will be retried", instance.child, ["timer": failed.name, "why": failed.failures.last])
+    }
+
+    /// - Returns: the text of its error.
+    private func call(_ timer: KeptTimer, _ method: MethodPlan, in instance: Instance, at wall: WallTime) async
+        -> String?
+    {
+        let call = OnceCall(
+            "\(timer.name)@\(timer.due / 1_000_000)", in: instance.info, missedTicks: timer.missedTicks(at: wall))
+        do {
+            try await OnceCall.$current.withValue(call) {
+                try await calls.invoke(method, on: instance, bytes: timer.call.arguments)
+            }
+            return nil
+        } catch is ResultFault {
+            return nil  // Nobody reads the result.
+        } catch let refused as CallRefused {
+            return refused.error.message.capped(bytes: Limits.shownBytes)
+        } catch let fault as ArgumentFault {
+            return "its arguments cannot be decoded: \(fault.reason)".capped(bytes: Limits.shownBytes)
+        } catch {
+            return Instances.text(of: error)
+        }
+    }
+
+    private func log(_ text: Logger.Message, _ child: ChildID, _ facts: [String: String], isRateLimited: Bool = true) {
+        guard !isRateLimited || faults.admits(at: Clock.elapsed()) else { return }
+        var metadata: Logger.Metadata = facts.mapValues { "\(Escaped($0))" }
+        metadata["child"] = "\(Escaped(child.rawValue))"
+        logger.error(text, metadata: metadata)
+    }
+}
+
+// MARK: - Sends
+
+extension Records {
+    private func deliver(_ send: KeptSend, by end: Instant, for record: ProcessRecord) async {
+        let delivery = await calls.deliver(send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
+        let wall = wall
+        record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
+    }
+
+    private func tellToForget(_ send: EndedSend, by end: Instant, for record: ProcessRecord) async {
+        let delivery = await calls.deliver(
+            KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
+        let wall = wall
+        record.change { $0.agenda.toldToForget(send, delivery, at: wall) }
+    }
+
+    private func report(_ send: KeptSend, of sender: ProcessID, for record: ProcessRecord) async {
+        let facts = [
+            "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
+            "why": send.failures.last,
+        ]
+        let isHeard = hooks.hears(.sendFailed)
+        log("a send was given up", sender.child, facts, isRateLimited: isHeard)
+        hooks.tell(.sendFailed, FailedSend(send, from: sender, calls.codec))
+        if isHeard { await hooks.settled(atMost: Limits.hookTime) }
+        let wall = wall
+        record.change { $0.agenda.reported(send, at: wall) }
+    }
+}

@@ -1,0 +1,229 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// An instance's way to its hub, for what its record asks.
+protocol RecordKeeper: AnyObject, Sendable {
+    /// The time on the clock that processes read.
+    var wall: WallTime { get }
+    func opened(_ record: ProcessRecord, of instance: Instance)
+    func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)
+    func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)
+    /// Gives the hidden instance of a move the journal of the instance that still serves.
+    func catchUp(_ instance: Instance) async
+}
+
+/// Holds an instance's timers, keys, sends, events and journal under one lock, and has its hub do what they ask. It
+/// decides nothing. An instance gets one when it first needs it.
+final class ProcessRecord: Sendable {
+    struct Work {
+        let id: ProcessID
+        /// `nil` once it has ended.
+        let instance: Instance?
+        let now: Instant
+        var step = Agenda.Step()
+        var slices: [(node: NodeName, slice: EventSlice)] = []
+        /// No copy asks for snapshots, and the journal has grown to the size of the state.
+        var compacts = false
+        /// The instance has ended, and none of its sends is left.
+        var isDone = false
+    }
+
+    struct State {
+        var writer: RecordWriter
+        var publisher: Publisher?
+        /// How much of the journal each target of a move has.
+        var targets: [NodeName: JournalPosition] = [:]
+        /// While it is above zero, the process's state and its record may disagree, and no snapshot is taken.
+        var holds = 0
+        /// Whether nothing that is added now could take effect.
+        var isClosed = false
+        var isCompacting = false
+        /// When a timer is set to call ``ProcessRecord/proceed()``.
+        var wake: Instant?
+
+        fileprivate var phase = Phase.made
+        fileprivate var home: (id: ProcessID, keeper: any RecordKeeper)?
+        /// A retain cycle until the instance ends.
+        fileprivate var instance: Instance?
+        fileprivate var adopted = EventCursor.start
+        fileprivate var isProceeding = false
+        fileprivate var proceedsAgain = false
+        fileprivate var lastWork = Instant.zero
+
+        var agenda: Agenda {
+            _read { yield writer.agenda }
+            _modify { yield &writer.agenda }
+        }
+    }
+
+    fileprivate enum Phase {
+        /// → begun
+        case made
+        /// It waits for its instance to take calls. → open, ended
+        case begun(Agenda.Commit?)
+        /// → ended
+        case open
+        case ended(isStopped: Bool, goesOn: Bool)
+    }
+
+    let state: Mutex<State>
+    private let publishes: Bool
+
+    init(_ plan: RecordPlan, origin: Stamp, _ settings: AgendaSettings, leastJournalBytes: Int) {
+        let writer = RecordWriter(
+            Agenda(origin: origin, settings), isJournaled: plan.isJournaled, leastJournalBytes: leastJournalBytes)
+        state = Mutex(State(writer: writer))
+        publishes = plan.events != nil
+    }
+
+    /// Changes the record, and does what has become due.
+    @discardableResult
+    func change<Value: Sendable, Failure>(_ body: (inout State) throws(Failure) -> Value) throws(Failure) -> Value {
+        defer { proceed() }
+        return try state.withLock { state throws(Failure) in try body(&state) }
+    }
+
+    /// Whether something is under way that began less than `time` ago.
+    func isWorking(atMost time: Duration) -> Bool {
+        state.withLock { $0.agenda.isWorking && $0.lastWork.duration(to: Clock.elapsed()) < time }
+    }
+}
+
+// MARK: - Beginning and ending
+
+extension ProcessRecord {
+    func adopt(_ handed: HandedState, _ contents: RecordContents) {
+        change { state in
+            state.writer.adopt(handed, contents)
+            state.adopted = state.agenda.state.events.end
+        }
+    }
+
+    /// - Parameter isFirst: no snapshot of the instance has been asked for yet.
+    func begin(_ instance: Instance, isFirst: Bool) {
+        state.withLock { state in
+            guard case .made = state.phase, let keeper = instance.owner.records else { return }
+            state.agenda.settings.hasCopies = instance.copies?.hasState == true
+            state.agenda.settings.isSynchronous = instance.copies?.isSynchronous == true
+            (state.home, state.instance) = (
+                (ProcessID(hub: instance.owner.shownHub, child: instance.child), keeper), instance
+            )
+            state.phase = .begun(state.agenda.begin(since: isFirst ? Clock.elapsed() : nil))
+            if publishes { state.publisher = Publisher(after: state.adopted) }
+        }
+    }
+
+    /// The instance takes calls. A passive replica's record stays as it is until the replica takes over.
+    func open(_ instance: Instance) {
+        if instance.owner.hub.isOfCopies, instance.info.facts.role == .passive { return }
+        begin(instance, isFirst: false)
+        let commit = state.withLock { state -> Agenda.Commit?? in
+            guard case .begun(let commit) = state.phase else { return nil }
+            state.phase = .open
+            return commit
+        }
+        guard let commit else { return }
+        instance.owner.records?.opened(self, of: instance)
+        turnEnded(commit, in: instance)
+    }
+
+    /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
+    func end(_ instance: Instance, isStopped: Bool, goesOn: Bool) {
+        if instance.isHidden.load(ordering: .relaxed) || instance.info.facts.role == .passive { return }
+        begin(instance, isFirst: false)
+        let home = state.withLock { state in
+            (state.phase, state.instance, state.isClosed) = (.ended(isStopped: isStopped, goesOn: goesOn), nil, true)
+            state.writer.forgetJournal()
+            if goesOn { state.agenda.orphan(isAlone: isStopped || instance.kind.handover == nil) }
+            return state.home
+        }
+        if let home { home.keeper.ended(self, of: home.id, isStopped: isStopped) }
+        proceed()
+    }
+}
+
+// MARK: - Turns
+
+extension ProcessRecord {
+    /// Call this just before the gate finishes a turn, and ``turnEnded(_:in:)`` just after.
+    func turnEnds() -> (isChanged: Bool, commit: Agenda.Commit?) {
+        state.withLock { state in
+            if case .made = state.phase { (false, nil) } else { state.agenda.turnEnds(at: Clock.elapsed()) }
+        }
+    }
+
+    func turnEnded(_ commit: Agenda.Commit?, in instance: Instance) {
+        guard let commit else { return proceed() }
+        let ended: @Sendable (Bool) -> Void = { isHeld in
+            self.change { $0.agenda.ended(commit, isHeld: isHeld, at: Clock.elapsed()) }
+        }
+        guard let copies = instance.copies, copies.hasState else { return ended(instance.isOwned) }
+        copies.afterHeld(by: nil) { loss in ended(loss == nil && instance.isOwned) }
+        if !copies.isSynchronous { copies.hurry() }
+        proceed()
+    }
+
+    /// Does what is due. One thread at a time does, so that events leave in order.
+    func proceed() {
+        var next = state.withLock { state -> (keeper: any RecordKeeper, instance: Instance?)? in
+            guard let keeper = state.home?.keeper else { return nil }
+            state.proceedsAgain = state.isProceeding
+            defer { state.isProceeding = true }
+            return state.isProceeding ? nil : (keeper, state.instance)
+        }
+        while let (keeper, instance) = next {
+            let isInTurn = instance.map { !$0.kind.isConcurrent && $0.isBusy } ?? false
+            let wall = keeper.wall
+            if let work = state.withLock({ Self.work(&$0, wall: wall, isInTurn: isInTurn) }) {
+                keeper.perform(work, for: self)
+            }
+            next = state.withLock { state in
+                (state.isProceeding, state.proceedsAgain) = (state.proceedsAgain, false)
+                return state.isProceeding ? (keeper, state.instance) : nil
+            }
+        }
+    }
+
+    private static func work(_ state: inout State, wall: WallTime, isInTurn: Bool) -> Work? {
+        guard let id = state.home?.id else { return nil }
+        var work = Work(id: id, instance: state.instance, now: Clock.elapsed())
+        var (acts, isStopped) = (false, false)
+        switch state.phase {
+        case .made, .begun: return nil
+        case .open: acts = state.instance?.isEnding == false
+        case .ended(let stopped, let goesOn): (acts, isStopped, work.isDone) = (goesOn, stopped, !goesOn)
+        }
+        if acts { work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn) }
+        if acts, state.instance == nil { work.isDone = state.agenda.isDone }
+        if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
+        if let wake = work.step.wake, state.wake.map({ $0 <= wake }) == true { work.step.wake = nil }
+        Instant.lower(&state.wake, to: work.step.wake)
+        if var publisher = state.publisher.take() {
+            let (log, retention) = (state.agenda.state.events, state.agenda.settings.events)
+            work.slices = publisher.next(log, visible: state.agenda.visibleEvents, retention, isStopped: isStopped)
+            state.publisher = publisher
+        }
+        if acts, !state.agenda.settings.hasCopies, !state.isCompacting, state.writer.isFull(at: work.now) {
+            (work.compacts, state.isCompacting) = (true, true)
+        }
+        return work
+    }
+}
+
+/// What the method of a timer, a send or a call with a key knows of its call.
+final class OnceCall: Sendable {
+    @TaskLocal static var current: OnceCall?
+
+    let process: InstanceInfo
+    let id: String
+    let missedTicks: Int
+
+    init(_ id: String, in process: InstanceInfo, missedTicks: Int = 0) {
+        self.id = id
+        self.process = process
+        self.missedTicks = missedTicks
+    }
+}

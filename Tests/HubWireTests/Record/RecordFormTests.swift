@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@testable import HubWire
+
+@Suite struct RecordFormTests {
+    static let stamp = Stamp(time: 7, incarnation: Incarnation(rawValue: 9))
+    static let gate = GateCopy(epoch: Epoch(stamp), version: 1, since: Epoch(stamp))
+
+    /// One of each.
+    static let changes: [RecordChange] = {
+        let (receiver, call, id) = (Receiver("r", of: "h", kind: "K"), KeptCall("m(_:)", [1]), SendID(stamp, 3))
+        let ended = EndedSend(id, to: receiver, method: "m(_:)", due: 5)
+        var failures = Failures()
+        (failures.count, failures.last, failures.retryAt) = (2, "no", 11)
+        return [
+            .state(version: 2, [4]), .change(version: 3, [5]), .timer(KeptTimer("t", call, at: 6, every: .seconds(1))),
+            .timerRemoved("u"),
+            .key("k", KeptAnswer(.whole(StoredReply(bytes: [8], isFailure: true)), to: 12, expires: 13)),
+            .keysForgotten(1),
+            .send(KeptSend(id, to: receiver, call, start: Child(id: "r", kind: "K", arguments: [2]))),
+            .sendFailed(receiver, failures, abandoned: .unknown), .sendRemoved(receiver), .sendEnded(ended),
+            .receiverForgot(ended.key), .received(id, at: 14), .senderForgotten(stamp),
+            .eventsBegin(EventCursor(history: 15, number: 16)), .event(LoggedEvent([17], history: 15)),
+            .eventsDropped(1),
+        ]
+    }()
+
+    private static let committed = """
+        ff018702000202040102030502150174056d285f3a290101068094ebdc03000000000003020175040e016b020108000000000000000c0d05
+        0101064f000000000000000700000000000000090301720168014b056d285f3a290101012a01030001720a000000000000000000000a0000
+        00000000000000000101010300014b010002010200000000000000070c01720168014b02026e6f0b02080601720168014b091f0000000000
+        00000700000000000000090301720168014b056d285f3a2905000a1601720168014b000000000000000700000000000000090b1200000000
+        000000070000000000000009030e0c10000000000000000700000000000000090d020f100e020f110f0101629e08ae736ecdc3
+        """
+
+    private func read(_ bytes: [UInt8]) throws -> [RecordChange] {
+        var found: [RecordChange] = []
+        let state = HandedState(bytes: bytes, stateVersion: HandedState.recordVersion, gate: Self.gate)
+        try RecordForm.read(state) { found.append($0) }
+        return found
+    }
+
+    @Test("a record of every change matches the committed bytes")
+    func golden() throws {
+        let written = try RecordForm.record(of: Self.changes, gate: Self.gate).content.hex
+        let committed = Self.committed.filter(\.isHexDigit)
+        #expect(written == committed)
+        #expect(try read([UInt8](hex: committed)) == Self.changes)
+    }
+
+    @Test("a journal with any changed byte, or without a frame in its middle, is refused")
+    func damage() throws {
+        var record = try RecordForm.record(of: [Self.changes[0]], gate: Self.gate)
+        var ends = [record.byteCount]
+        for change in Self.changes.dropFirst() {
+            record.append(try RecordForm.frame(of: [change], after: #require(record.position).hash))
+            ends.append(record.byteCount)
+        }
+        let bytes = record.content
+        #expect(try read(bytes) == Self.changes)
+        for place in bytes.indices {
+            var changed = bytes
+            changed[place] ^= 0x10
+            #expect(throws: WireFault.self) { try read(changed) }
+        }
+        #expect(throws: WireFault.self) { try read(Array(bytes[..<ends[3]] + bytes[ends[4]...])) }
+    }
+
+    @Test("the messages about records arrive unchanged")
+    func messages() throws {
+        let cursor = EventCursor(history: 1, number: 2)
+        var log = EventLog(after: cursor)
+        for history: UInt64 in [1, 1, 3] { log.append(LoggedEvent([4], history: history)) }
+        var slice = EventSlice(feed: 5, log, EventRetention())
+        (slice.isFirst, slice.isLast, slice.answer) = (true, true, .init(to: 6, now: log.end, began: cursor))
+        var record = try RecordForm.record(of: Self.changes, gate: Self.gate)
+        (record.due, record.initialTimers, record.isJournal) = (8, ["t"], true)
+        let pending = PendingWork(try RecordContents(record).library)
+        let all: [RecordMessage] = [
+            .follow("c", Follow(feed: 5, request: 6, after: cursor, resets: true)), .unfollow("c", feed: 5),
+            .events("c", slice), .journalAsked("c", request: 7, try #require(record.position)),
+            .journal(request: 7, record), .journal(request: 7, nil), .pendingAsked("c", request: 9),
+            .pending(request: 9, pending), .pending(request: 9, nil),
+        ]
+        for message in all.map(HubMessage.record) { #expect(try HubMessage.decode(message.encoded) == message) }
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@testable import HubWire
+
+@Suite struct StorePlanTests {
+    private typealias Disk = [StoreKey: StoreWrite]
+
+    /// The changes that a node would recover; `nil` if a piece is missing.
+    private func recover(_ disk: Disk) throws -> Int? {
+        guard let write = disk[.state("c")], let head = try StoredHead(write.value, version: write.version, at: 0)
+        else { return 0 }
+        let pieces = head.pieces(of: "c").flatMap { disk[.piece($0)]?.value ?? [] }
+        guard let copy = head.runs.isEmpty ? head.copy : head.joined(to: pieces) else { return nil }
+        let contents = try RecordContents(copy.state)
+        return ((contents.state?.bytes.count ?? 0) + contents.changes.reduce(0) { $0 + $1.bytes.count }) / 700
+    }
+
+    @Test("a crash after any write leaves the acknowledged state, and the store stays small", arguments: [false, true])
+    func crashes(isShared: Bool) throws {
+        var (plan, disk) = (StorePlan(isShared: isShared), Disk())
+        var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: true)
+        for count in 1...120 {
+            writer.agenda.record(.change(version: 1, Array(repeating: 1, count: 700)))
+            let state =
+                try writer.snapshot(with: RecordFormTests.gate, at: .zero)
+                ?? writer.snapshot(
+                    of: (1, Array(repeating: 1, count: 700 * count)), with: RecordFormTests.gate, at: .zero)
+            let request = StoreRequest.saveState("c", FoundCopy(state: state, number: UInt64(count)))
+            let write = try StoredForm.write(request, for: .none, at: 0) { .none }
+            _ = plan.add(try #require(write))
+            while let batch = plan.take(at: 0) {
+                // A store may write the records of one batch in any order.
+                for write in count % 2 == 0 ? batch : batch.reversed() {
+                    if disk[write.key].map({ write.version.lexicographicallyPrecedes($0.version) }) == true { continue }
+                    disk[write.key] = write
+                    #expect(try [count - 1, count].contains(recover(disk)))
+                }
+                _ = plan.written { _ in .done }
+            }
+            #expect(try recover(disk) == count)
+            #expect(disk.values.reduce(0) { $0 + $1.value.count } < 700 * count * 3 / 2 + Limits.leastJournalBytes)
+        }
+        let piece = try #require(disk.first { if case .piece = $0.key { !$0.value.value.isEmpty } else { false } })
+        disk[piece.key] = nil
+        #expect(try recover(disk) == nil)
+    }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import TestSupport
+import Testing
+
+/// Keeps nothing through a crash.
+private distributed actor Crier: Publishing {
+    typealias Event = String
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func cry(_ text: String) { publish(text) }
+}
+
+extension EventStream {
+    /// The next values, or fewer if the sequence ends.
+    func take(_ count: Int) async throws -> [Value] {
+        var values: [Value] = []
+        for try await event in self {
+            values.append(event.value)
+            if values.count == count { break }
+        }
+        return values
+    }
+}
+
+@Suite("Subscriptions", .live)
+struct SubscriptionTests {
+    @Test("a reader misses nothing through moves and crashes, and a stop ends it", arguments: Keeping.allCases)
+    func follows(keeping: Keeping) async throws {
+        try await keeping.run([Ticker.self]) { cluster in
+            let ticker = try await cluster.hub.start(Ticker.self, id: "t")
+            try await ticker.tell(100)
+            let (total, changes) = try await ticker.subscribe { try await $0.total() }
+            async let read = changes.take(.max)
+            for number in 1...12 {
+                try await ticker.tell(number)
+                if number % 3 == 0 { try await cluster.move("t") }
+                if number % 5 == 0 { try await cluster.failOver("t") }
+            }
+            try await cluster.hub.stop("t")
+            #expect(total == 100)
+            #expect(try await read == Array(1...12))
+        }
+    }
+
+    @Test("a reader that came before the process keeps it neither awake nor from waking")
+    func sleep() async throws {
+        try await Keeping.sharedStore.run([Ticker.self]) { cluster in
+            let ticker = try cluster.hub.process("t", as: Ticker.self, orStart: .init(), idle: .seconds(10))
+            async let read = ticker.events(after: .start).take(3)
+            for number in 1...3 {
+                try await ticker.tell(number)
+                try await cluster.advance(by: .seconds(60))
+                #expect(cluster.hub.lookup("t") == nil)
+            }
+            #expect(try await read == [1, 2, 3])
+        }
+    }
+
+    @Test("a cursor resumes from its text, unless the log has passed it")
+    func cursors() async throws {
+        try await Keeping.replicas.run([Ticker.self]) { cluster in
+            let ticker = try await cluster.hub.start(Ticker.self, id: "t")
+            for number in 1...5 { try await ticker.tell(number) }
+            var events = ticker.events(after: .start).makeAsyncIterator()
+            let text = try #require(await events.next()).cursor.description
+            let cursor = try #require(EventCursor(text))
+            #expect(try await ticker.events(after: cursor).take(4) == [2, 3, 4, 5])
+            for number in 6...60 { try await ticker.tell(number) }
+            #expect(await hubError { try await ticker.events(after: cursor).take(1) }?.code == .fellBehind)
+            #expect(EventCursor("") == nil && EventCursor("1-x") == nil)
+        }
+    }
+
+    @Test("a reader learns that a crash has undone what it read")
+    func rewound() async throws {
+        try await withTestCluster {
+            $0.processes = [Crier.self]
+        } body: { cluster in
+            let crier = try await cluster.hub.start(Crier.self, id: "c")
+            var events = crier.events(after: .start).makeAsyncIterator()
+            try await crier.cry("moved")
+            try await cluster.move("c")
+            try await crier.cry("lost")
+            #expect(try await [events.next()?.value, events.next()?.value] == ["moved", "lost"])
+            try await cluster.crash(cluster.host(of: "c"))
+            for text in ["one", "two", "three"] { try await crier.cry(text) }
+            #expect(await hubError { try await events.next() }?.code == .rewound)
+        }
+    }
+}
