@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
 # A chat through two gateways, while the three nodes that run its rooms are replaced one after the other. Each client has to
-# get every message, in order and once, over the connection that it began with.
+# get every message, in order and once, over the connection that it began with. Each gateway serves a page at /.
 set -euo pipefail
 cd "$(dirname "$0")"
 swift build "$@"
@@ -43,13 +43,14 @@ talk >"$logs/numbers" & talking=$!
 deploy
 wait $talking
 
+numbers() { grep -o '"number":[0-9]*' "$logs/$1" | cut -d: -f2; }
 count=$(tail -n 1 "$logs/numbers")
 for client in ann bob; do
     for _ in {1..50}; do
-        if [ "$(grep -c ^id: "$logs/$client")" -ge "$count" ]; then break; fi
+        if [ "$(numbers $client | wc -l)" -ge "$count" ]; then break; fi
         sleep 0.1
     done
     kill -0 "$(<"$logs/$client.pid")" # Its connection is the first one still.
-    diff <(sed -n 's/^id: //p' "$logs/$client") <(seq "$count") >/dev/null
+    diff <(numbers $client) <(seq "$count") >/dev/null
     echo "$client got all of $count messages"
 done

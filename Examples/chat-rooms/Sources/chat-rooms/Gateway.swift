@@ -12,10 +12,13 @@ struct Gateway: Sendable {
 
     var router: Router<BasicRequestContext> {
         let router = Router()
+        router.get("/") { _, _ in
+            Response(
+                status: .ok, headers: [.contentType: "text/html"], body: .init(byteBuffer: ByteBuffer(string: page)))
+        }
         router.get("/rooms/:room") { request, context in
-            // A reconnecting browser sends the id of its last event.
-            let last = HTTPField.Name("Last-Event-ID").flatMap { request.headers[$0] }.flatMap { Int($0) }
-            return events(of: try await room(context), after: last ?? 0, for: request)
+            let last = HTTPField.Name("Last-Event-ID").flatMap { request.headers[$0] }.flatMap { EventCursor($0) }
+            return events(of: try await room(context), after: last, for: request)
         }
         router.post("/rooms/:room") { request, context in
             let text = String(buffer: try await request.body.collect(upTo: 4_096))
@@ -31,21 +34,37 @@ struct Gateway: Sendable {
         return try await hub.start(Room.self, id: ChildID(name), options: .init(existing: .keep))
     }
 
-    /// The messages of a room as server-sent events, for as long as the client stays.
-    private func events(of room: Room, after last: Int, for request: Request) -> Response {
+    /// The messages of a room as server-sent events, until the client or this gateway leaves.
+    private func events(of room: Room, after last: EventCursor?, for request: Request) -> Response {
         let body = ResponseBody { writer in
             try await request.body.consumeWithCancellationOnInboundClose { _ in
                 var last = last
-                while !Task.isShuttingDownGracefully {
-                    for message in try await room.messages(after: last) {
-                        let json = String(decoding: try JSONEncoder().encode(message), as: UTF8.self)
-                        try await writer.write(ByteBuffer(string: "id: \(message.number)\ndata: \(json)\n\n"))
-                        last = message.number
+                while true {
+                    do {
+                        let messages: EventStream<Message>
+                        if let last {
+                            messages = room.events(after: last)
+                        } else {
+                            let (recent, later) = try await room.subscribe { try await $0.recent }
+                            try await writer.write(line("recent", recent, id: later.start ?? .start))
+                            messages = later
+                        }
+                        for try await event in messages.cancelOnGracefulShutdown() {
+                            try await writer.write(line("message", event.value, id: event.cursor))
+                        }
+                        return
+                    } catch let error as HubError where error.code == .fellBehind || error.code == .rewound {
+                        last = nil
                     }
                 }
             }
             try await writer.finish(nil)
         }
         return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: body)
+    }
+
+    private func line(_ name: String, _ value: some Encodable, id: EventCursor) throws -> ByteBuffer {
+        let json = String(decoding: try JSONEncoder().encode(value), as: UTF8.self)
+        return ByteBuffer(string: "event: \(name)\nid: \(id)\ndata: \(json)\n\n")
     }
 }
