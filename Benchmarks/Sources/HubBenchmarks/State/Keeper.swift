@@ -44,7 +44,7 @@ struct Keeper: Sendable {
             name: NodeName(words[0]), discovery: .seeds(words[1] == "-" ? [] : [words[1]]),
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
-            $0.processes = [Tally.self, Cart.self]
+            $0.processes = [Tally.self, Cart.self, Book.self, Bell.self, Radio.self]
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
         }
@@ -55,10 +55,11 @@ struct Keeper: Sendable {
         }
     }
 
-    private func id(_ index: Int) -> ChildID { ChildID("c\(index)") }
+    func id(_ index: Int) -> ChildID { ChildID("c\(index)") }
 
     private func answer(_ request: [String]) async throws -> [Double] {
         let numbers = request.dropFirst().compactMap { Int($0) }
+        if let figures = try await answer(request.first ?? "", numbers) { return figures }
         let start = Clocks.elapsed()
         switch request.first {
         case "members": while hub.members.count != numbers[0] { try await Task.sleep(for: .milliseconds(5)) }

@@ -6,7 +6,7 @@ internal import Harness
 internal import Synchronization
 
 /// Three nodes that keep states, with all callers on the first.
-private final class Keepers {
+final class Keepers {
     let nodes: [OtherProcess]
     private let folder = FileManager.default.temporaryDirectory.appending(path: "bench-\(UUID().uuidString)")
 
@@ -26,11 +26,21 @@ private final class Keepers {
         try? FileManager.default.removeItem(at: folder)
     }
 
-    func ask(_ words: String) throws -> [Double] {
-        nodes[0].tell([words])
-        let figures = nodes[0].answer().compactMap { Double($0) }
+    func ask(_ words: String, on node: Int = 0) throws -> [Double] {
+        nodes[node].tell([words])
+        let figures = nodes[node].answer().compactMap { Double($0) }
         guard !figures.isEmpty else { throw WrongAnswer() }
         return figures
+    }
+
+    var largestDirectory: Double {
+        let sizes = ["n0", "n1", "n2"].map { name in
+            let path = "\(folder.path)/\(name)"
+            return (FileManager.default.subpaths(atPath: path) ?? []).reduce(0) {
+                $0 + ((try? FileManager.default.attributesOfItem(atPath: "\(path)/\($1)"))?[.size] as? Int ?? 0)
+            }
+        }
+        return Double(sizes.max() ?? 0)
     }
 
     var cpu: Double { Double(nodes.reduce(0) { $0 + $1.usedCPU() }) }
