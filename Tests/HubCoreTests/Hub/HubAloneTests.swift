@@ -153,7 +153,7 @@ struct HubAloneTests {
         #expect(cluster.answers[none]?["nobody"] == .failed(.unknown))
     }
 
-    @Test("a child that crashes again and again is restarted for ever, at longer and longer intervals (W31)")
+    @Test("a child that crashes again and again is restarted for ever, at longer and longer intervals")
     func crashing() {
         let cluster = cluster()
         cluster.start([Child(id: "c", kind: "crash"), Child(id: "good", kind: "ok")], on: "a")
@@ -216,7 +216,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("thousands of children in one batch, then in two at once: bounded work between continuations (W47–W53)")
+    @Test("thousands of children in one batch, then in two at once: bounded work between continuations")
     func large() {
         let count = Thorough.extent(10_000, otherwise: 1_500)
         for batches in [1, 2] {
@@ -252,7 +252,7 @@ struct HubAloneTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("twice as many children take twice the work, and not more (W47–W53)")
+    @Test("twice as many children take twice the work, and not more")
     func proportional() {
         let work = [1_000, 2_000].map { count -> UInt64 in
             let cluster = cluster()

@@ -348,7 +348,7 @@ final class HubCluster {
         if answer.outcome != .failed(.duplicate) || answers[id]?[answer.child] == nil {
             answers[id]?[answer.child] = answer.outcome
         }
-        // Read your writes: the asking node's readers see what its caller is told (S12, W39).
+        // Read your writes: the asking node's readers see what its caller is told (S12).
         guard case .started(let route, _) = answer.outcome else { return }
         if case .desired(_, _, _, let hosts) = node.rows[answer.child],
             hosts.contains(where: { $0.epoch >= route.epoch })

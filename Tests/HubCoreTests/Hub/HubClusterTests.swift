@@ -165,7 +165,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("two nodes lost together lose no child (W3, L2)")
+    @Test("two nodes lost together lose no child (L2)")
     func twoLost() {
         let cluster = cluster(5)
         let all = children(400)
@@ -322,7 +322,7 @@ struct HubClusterTests {
         return epochs
     }
 
-    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice (L6, W1)")
+    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice (L6)")
     func join() {
         let cluster = cluster(2)
         let all = children(300)
@@ -718,7 +718,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("thousands of children on three nodes: bounded work between continuations (W47–W53)")
+    @Test("thousands of children on three nodes: bounded work between continuations")
     func large() {
         let cluster = cluster(3)
         let all = children(Thorough.extent(10_000, otherwise: 1_500))
@@ -736,7 +736,7 @@ struct HubClusterTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a newcomer that compares with four at once: bounded work between continuations (W47–W53)")
+    @Test("a newcomer that compares with four at once: bounded work between continuations")
     func comparesWithMany() {
         let cluster = cluster(4)
         let all = children(Thorough.extent(3_000, otherwise: 1_500))

@@ -157,7 +157,7 @@ struct PlacingTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a child that two nodes start at once with different placements is started once (I01)")
+    @Test("a child that two nodes start at once with different placements is started once")
     func atOnce() {
         let cluster = cluster(3, AtRandom())
         // What one node tells another arrives in order, as it does on a connection.

@@ -225,7 +225,7 @@ struct RegistryTests {
 
     // MARK: - Exchanges
 
-    @Test("equal tables compare digests and send nothing else (W49)")
+    @Test("equal tables compare digests and send nothing else")
     func equalTables() {
         var world = exchanged(2)
         for number in 0..<3_000 { world.start(ChildID(rawValue: "c\(number)"), on: number % 2) }

@@ -5,7 +5,7 @@ internal import Testing
 
 @testable import HubCore
 
-/// No event does work in proportion to the number of children (W47 to W53).
+/// No event does work in proportion to the number of children.
 @Suite("Registry work", .serialized, .computing)
 struct RegistryWorkTests {
     private static let many = Thorough.extent(20_000, otherwise: 4_000)
@@ -31,7 +31,7 @@ struct RegistryWorkTests {
         return world
     }
 
-    @Test("one start and one stop touch as many rows among thousands as among 200 (W47)")
+    @Test("one start and one stop touch as many rows among thousands as among 200")
     func single() async {
         var work: [UInt64] = []
         for count in [200, Self.many] {
@@ -49,7 +49,7 @@ struct RegistryWorkTests {
         #expect(work[1] <= 200)
     }
 
-    @Test("a newcomer takes thousands of children in batches of a bounded size, on both sides (W50, W52)")
+    @Test("a newcomer takes thousands of children in batches of a bounded size, on both sides")
     func newcomer() async {
         var world = Self.world(Self.many)
         await Task.yield()
@@ -66,7 +66,7 @@ struct RegistryWorkTests {
         #expect(rows <= Self.many * 21 / 20, "\(rows)")
     }
 
-    @Test("a node that leaves with thousands of copies makes no single step long (W50)")
+    @Test("a node that leaves with thousands of copies makes no single step long")
     func leaving() async {
         var world = Self.world(Self.many)
         await Task.yield()
@@ -78,7 +78,7 @@ struct RegistryWorkTests {
         #expect(!world.nodes[1].hasWork)
     }
 
-    @Test("comparing thousands of equal children looks at none of them (W48, W49)")
+    @Test("comparing thousands of equal children looks at none of them")
     func comparing() async {
         var world = Self.world(Self.many)
         await Task.yield()

@@ -36,7 +36,7 @@ struct SlotTableTests {
         }
     }
 
-    @Test("no single insert or removal of 100 000 does work in proportion to them (W47)")
+    @Test("no single insert or removal of 100 000 does work in proportion to them")
     func growth() {
         var table = SlotTable(bits: 12)
         var dearest: UInt64 = 0

@@ -29,7 +29,7 @@ struct HostilePeerTests {
     }
 
     @Test(
-        "W54: no name reaches code outside the registered methods of the registered kinds",
+        "no name reaches code outside the registered methods of the registered kinds",
         arguments: [
             "run()", "terminate(_:)", "init(_:actorSystem:)", "local()", "count",
             "$s16ProcessHubTests5BenchC7nothingyyYaKFTE",
@@ -49,7 +49,7 @@ struct HostilePeerTests {
     }
 
     @Test(
-        "W54: a kind that was not registered is never decoded, whatever type of that name exists",
+        "a kind that was not registered is never decoded, whatever type of that name exists",
         arguments: [
             "Pair", "ProcessHubTests.Bench", "Swift.Int", "Task", "Outer",
         ])
@@ -64,7 +64,7 @@ struct HostilePeerTests {
     }
 
     @Test(
-        "W55: arbitrary bytes in a frame start nothing, and the node stays up",
+        "arbitrary bytes in a frame start nothing, and the node stays up",
         arguments: FrameType.allCases)
     func frames(type: FrameType) async throws {
         try await Pair.run { pair in

@@ -33,7 +33,7 @@ struct HookDispatcherTests {
         #expect(journal.entries == (0..<100).flatMap { number in ["b", "d", "a", "c", "e"].map { "\($0)\(number)" } })
     }
 
-    @Test("a duplicate hook id for a key is refused, with the whole list that contains it (M22)")
+    @Test("a duplicate hook id for a key is refused, with the whole list that contains it")
     func twice() throws {
         let hooks = dispatcher()
         try hooks.add([.on(Self.key, id: "a") { _ in }, .on(HookKey<Int>("other"), id: "a") { _ in }])
@@ -45,7 +45,7 @@ struct HookDispatcherTests {
         #expect(hooks.hooks(of: "number").map(\.id) == ["b", "a"] && hooks.hooks(of: "other").map(\.id) == ["a"])
     }
 
-    @Test("a hook that throws or hangs does not block other hooks (W32)")
+    @Test("a hook that throws or hangs does not block other hooks")
     func hanging() async throws {
         let (hooks, journal) = (dispatcher(), Journal())
         let isLetGo = Latch()

@@ -21,7 +21,7 @@ struct HubHookTests {
         try await running(node) { try await body(hub) }
     }
 
-    @Test("a start, a restart and a stop are reported in that order (M24)")
+    @Test("a start, a restart and a stop are reported in that order")
     func order() async throws {
         let journal = Journal()
         try await hub {
@@ -129,7 +129,7 @@ struct HubHookTests {
         _ = try Hub("h", on: node) { $0.hooks = [Self.silent(.activated), Self.silent(.deactivated)] }
     }
 
-    @Test("hooks can be added and removed while the hub runs, and custom keys are dispatched (M23, M24)")
+    @Test("hooks can be added and removed while the hub runs, and custom keys are dispatched")
     func ownKey() async throws {
         let paid = HookKey<Int>("invoicePaid")
         let journal = Journal()

@@ -22,7 +22,7 @@ struct RegistryWatchTests {
         return watch.news(in: [ReadRow(child: "c", content: content, isComing: isComing)]) { _ in [] }
     }
 
-    @Test("each change is reported once, and an unchanged row is not reported (W43)")
+    @Test("each change is reported once, and an unchanged row is not reported")
     func changes() {
         #expect(row().isEmpty)
         #expect(row(at("a", 1)) == [.inserted(child("a", 1))])
@@ -39,7 +39,7 @@ struct RegistryWatchTests {
         #expect(watch.news(in: [ReadRow(child: "c", content: .gone)]) { _ in [] }.isEmpty)
     }
 
-    @Test("a child whose node is lost is reported as removed (W42)")
+    @Test("a child whose node is lost is reported as removed")
     func lost() {
         #expect(row(at("b", 1)) == [.inserted(child("b", 1))])
         watch.see(["a"])

@@ -10,7 +10,7 @@ extension Child: CustomTestStringConvertible {
     public var testDescription: String { "\(kind) \(id.rawValue.prefix(20))" }
 }
 
-/// What never leaves the caller: limits and names are checked where a child is handed over (W30).
+/// What never leaves the caller: limits and names are checked where a child is handed over.
 @Suite("Child rules")
 struct ChildRulesTests {
     /// Arguments that cannot be encoded.
@@ -37,7 +37,7 @@ struct ChildRulesTests {
     private static let deep = (0..<40).reduce(MetadataValue.bool(true)) { value, _ in .list([value]) }
 
     @Test(
-        "a child that breaks a limit is refused with a specific code, as not executed (W30)",
+        "a child that breaks a limit is refused with a specific code, as not executed",
         arguments: [
             (child(""), HubError.Code.invalidName), (child("a\u{7}"), .invalidName),
             (child(ChildID(String(repeating: "x", count: 256))), .invalidName),
@@ -69,7 +69,7 @@ struct ChildRulesTests {
         _ = try Hub("h", on: testNode("a")) { $0.children = [child] }
     }
 
-    @Test("an empty batch and a child declared twice fail with specific errors (M01)")
+    @Test("an empty batch and a child declared twice fail with specific errors")
     func nothing() async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node)

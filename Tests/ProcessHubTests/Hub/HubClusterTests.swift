@@ -15,7 +15,7 @@ struct HubClusterTests {
         ids(count).enumerated().map { Child(Bench.self, id: $0.element, .init(start: $0.offset), tags: ["t"]) }
     }
 
-    @Test("children are placed by hashing, found from every node, and run exactly once (I02, I09)")
+    @Test("children are placed by hashing, found from every node, and run exactly once")
     func placed() async throws {
         try await Cluster.run(3) { cluster in
             let result = try await cluster.hubs[1].start(children(300)).result
@@ -38,7 +38,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("an awaited operation is visible in the caller's registry, wherever the child runs (W39)")
+    @Test("an awaited operation is visible in the caller's registry, wherever the child runs")
     func readYourWrites() async throws {
         try await Cluster.run(3) { cluster in
             for number in 0..<60 {
@@ -53,7 +53,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("one id that is started on two nodes at once is started by one of them (I01)")
+    @Test("one id that is started on two nodes at once is started by one of them")
     func concurrent() async throws {
         try await Cluster.run(2) { cluster in
             for number in 0..<40 {
@@ -81,7 +81,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("metadata and tags that one node changes are seen by all (W44)")
+    @Test("metadata and tags that one node changes are seen by all")
     func update() async throws {
         try await Cluster.run(3) { cluster in
             _ = try await cluster.hubs[0].start(children(20)).result.get()
@@ -110,7 +110,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("a node that joins takes its share, and nothing is lost on the way (W1)")
+    @Test("a node that joins takes its share, and nothing is lost on the way")
     func join() async throws {
         try await Cluster.run(2) { cluster in
             _ = try await cluster.hubs[0].start(children(120)).result.get()
@@ -125,7 +125,7 @@ struct HubClusterTests {
         }
     }
 
-    @Test("several nodes that declare the same children run each once (W8)")
+    @Test("several nodes that declare the same children run each once")
     func declared() async throws {
         try await Cluster.run(3) {
             $0.processes = [Bench.self]

@@ -9,7 +9,7 @@ import Testing
 @Suite("Hub introspection", .live)
 struct HubScenarioTests {
     @Test(
-        "children, members and states are the same from every node (M07, M08, M09, M10, M11, M12, M15, M16)",
+        "children, members and states are the same from every node",
         arguments: [1, 3])
     func views(count: Int) async throws {
         try await Cluster.run(count) { cluster in
@@ -33,7 +33,7 @@ struct HubScenarioTests {
         }
     }
 
-    @Test("a hub refuses an invalid configuration and stops only once (M13, M14)")
+    @Test("a hub refuses an invalid configuration and stops only once")
     func ends() async throws {
         let node = testNode("a")
         #expect(throws: HubError.self) { try Hub("", on: node) }

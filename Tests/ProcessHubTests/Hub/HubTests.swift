@@ -37,7 +37,7 @@ struct HubTests {
         }
     }
 
-    @Test("a child that is started can be looked up, called and stopped (M03, M06, M17, M20, M21, W39)")
+    @Test("a child that is started can be looked up, called and stopped")
     func life() async throws {
         try await hub { hub in
             #expect(hub.lookup("c") == nil)
@@ -64,7 +64,7 @@ struct HubTests {
         }
     }
 
-    @Test("a batch start is one request that can be awaited many times or never (M01, M18, M19)")
+    @Test("a batch start is one request that can be awaited many times or never")
     func many() async throws {
         try await hub { hub in
             let children = (0..<1_000).map { Child(Bench.self, id: "n-\($0)", .init(start: $0), tags: ["t\($0 % 10)"]) }
@@ -88,7 +88,7 @@ struct HubTests {
         }
     }
 
-    @Test("an already started child is refused individually, or kept on request (M01, W8)")
+    @Test("an already started child is refused individually, or kept on request")
     func existing() async throws {
         try await hub { hub in
             _ = try await hub.start(Bench.self, id: "a", .init(start: 1))
@@ -107,7 +107,7 @@ struct HubTests {
         }
     }
 
-    @Test("a child listed twice in a request is started once, and only the duplicate is refused (M01)")
+    @Test("a child listed twice in a request is started once, and only the duplicate is refused")
     func namedTwice() async throws {
         try await hub { hub in
             let children = ["c", "d", "c"].map { Child(Bench.self, id: $0, .init()) }
@@ -122,7 +122,7 @@ struct HubTests {
         }
     }
 
-    @Test("a throwing initializer or an unsupported kind fails only that child and leaves no entry (M02)")
+    @Test("a throwing initializer or an unsupported kind fails only that child and leaves no entry")
     func failing() async throws {
         try await hub { hub in
             let batch = [
@@ -139,7 +139,7 @@ struct HubTests {
         }
     }
 
-    @Test("with roll-back one failure undoes the whole batch (M04)")
+    @Test("with roll-back one failure undoes the whole batch")
     func rollBack() async throws {
         try await hub { hub in
             let batch = [
@@ -152,7 +152,7 @@ struct HubTests {
         }
     }
 
-    @Test("a slow initializer keeps no other child waiting, and is given up at its deadline (W36)")
+    @Test("a slow initializer keeps no other child waiting, and is given up at its deadline")
     func slow() async throws {
         try await hub { hub in
             let latch = Latch()
@@ -173,7 +173,7 @@ struct HubTests {
         }
     }
 
-    @Test("stopping an unknown child fails at once, and the rest of the batch is stopped (M05)")
+    @Test("stopping an unknown child fails at once, and the rest of the batch is stopped")
     func stopUnknown() async throws {
         try await hub { hub in
             _ = try await hub.start(Bench.self, id: "a", .init())
@@ -184,7 +184,7 @@ struct HubTests {
         }
     }
 
-    @Test("metadata and tags change in the registry and in the process (W44)")
+    @Test("metadata and tags change in the registry and in the process")
     func update() async throws {
         try await hub { hub in
             let bench = try await hub.start(Bench.self, id: "c", .init(), metadata: ["n": 1], tags: ["old"])
@@ -221,7 +221,7 @@ struct HubTests {
         #expect(refused?.code == .overloaded && refused?.outcome == .notExecuted)
     }
 
-    @Test("children of the configuration run, and run on when the same ones are declared again (V02, W8)")
+    @Test("children of the configuration run, and run on when the same ones are declared again")
     func declared() async throws {
         let children = (0..<10).map { Child(Bench.self, id: "boot-\($0)", .init(start: $0)) }
         try await hub {
@@ -277,7 +277,7 @@ struct SupervisionTests {
     }
 
     @Test(
-        "a child that fails is started again, under a higher epoch, unless it is temporary (I07, V01)",
+        "a child that fails is started again, under a higher epoch, unless it is temporary",
         arguments: [RestartPolicy.permanent, .transient])
     func failure(policy: RestartPolicy) async throws {
         try await hub { hub in
@@ -315,7 +315,7 @@ struct SupervisionTests {
         }
     }
 
-    @Test("a temporary child is removed everywhere after its first exit, without affecting others (W29)")
+    @Test("a temporary child is removed everywhere after its first exit, without affecting others")
     func temporary() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init(start: 3))
@@ -328,7 +328,7 @@ struct SupervisionTests {
         }
     }
 
-    @Test("a child that keeps failing backs off without disturbing other children (W31)")
+    @Test("a child that keeps failing backs off without disturbing other children")
     func quarantine() async throws {
         try await hub { hub in
             let neighbour = try await hub.start(Bench.self, id: "n", .init())
