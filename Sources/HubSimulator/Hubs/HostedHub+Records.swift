@@ -89,7 +89,8 @@ extension HostedHub {
             let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
         else { return }
         let owed = world.calls.begin(receiver, of: self)
-        world.once.add(OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver), as: owed)
+        let debt = OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
+        world.once.add(debt, as: owed)
         let kept = KeptCall("owed", CallBook.bytes(of: owed))
         let due = wall + storeChance.within(0...(.seconds(6)))
         change(agendaOf: number) { agenda in

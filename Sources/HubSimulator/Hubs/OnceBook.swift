@@ -12,8 +12,12 @@ struct OnceBook {
         let maker: ChildID
         let increment: CallBook.State
         let receiver: ChildID
+        let madeAt: Time
         var isGivenUp = false
     }
+
+    /// How long a call may be owed: the longest timer, and the time to wake its process.
+    static let patience: Time = .seconds(10)
 
     private(set) var debts: [Int: Debt] = [:]
     /// For each event, which is an increment, the one before it in its log.
@@ -40,11 +44,11 @@ struct OnceBook {
 
     /// At rest, a call was executed if and only if the history that made it has survived.
     func check(_ states: [ChildID: CallBook.State], on hub: HostedHub) {
-        let calls = hub.world.calls
+        let (calls, now) = (hub.world.calls, hub.world.now)
         for (call, debt) in debts.sorted(by: { $0.key < $1.key }) where debt.hub == hub.id && !debt.isGivenUp {
             guard let maker = states[debt.maker], let receiver = states[debt.receiver] else { continue }
             let (isOwed, isDone) = (calls.contains(maker, debt.increment), calls.has(receiver, executed: call))
-            if isOwed != isDone {
+            if isOwed != isDone, isDone || debt.madeAt + Self.patience <= now {
                 let words = isOwed ? "is owed and was never executed" : "was executed, and its cause is undone"
                 return hub.complain(.lost, "call \(call) from \(debt.maker) to \(debt.receiver) \(words)")
             }

@@ -108,6 +108,7 @@ package final class World {
         run(until: end)
         healAll()
         hubs?.isClosing = true
+        if plan.climate.hubs.hasRecords { run(until: now + OnceBook.patience) }
         // A paused node that was asked to leave does so now, and may then restart.
         var quiet = now
         repeat {
