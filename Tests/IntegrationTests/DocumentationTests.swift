@@ -175,8 +175,12 @@ extension Documented {
         // Doc: Publishing.swift
         distributed actor Room: Publishing {
             typealias Event = String
+            private var count = 0
             init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-            distributed func post(_ text: String) { publish(text) }
+            distributed func post(_ text: String) { count += 1; publish(text) }
+
+            func prepareHandoverState() -> Int { count }
+            func alterHandoverState(_ received: Int) { count = received }
         }
         // Doc: end
 
@@ -209,6 +213,8 @@ extension Documented {
         distributed func close() {}
         distributed func bid(_ amount: Int) {}
         distributed func credit(_ amount: Int) {}
+        func prepareHandoverState() -> NoArguments { NoArguments() }
+        func alterHandoverState(_ received: NoArguments) {}
 
         func open(_ terms: (opens: HubClock.Instant, closes: HubClock.Instant)) async throws {
             // Doc: Timers.swift

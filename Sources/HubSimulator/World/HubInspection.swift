@@ -87,7 +87,8 @@ struct HubInspection {
             }
         }
         hubs.once.check(states, on: first)
-        for hub in serving { hub.checkReaders(states) }
+        // While callers go on, an event may be on its way.
+        if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }
     }
 
     /// All known or running children, sorted.

@@ -10,27 +10,24 @@ internal import Synchronization
 /// ```swift
 /// distributed actor Room: Publishing {
 ///     typealias Event = String
+///     private var count = 0
 ///     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-///     distributed func post(_ text: String) { publish(text) }
+///     distributed func post(_ text: String) { count += 1; publish(text) }
+///
+///     func prepareHandoverState() -> Int { count }
+///     func alterHandoverState(_ received: Int) { count = received }
 /// }
 ///
 /// for try await event in room.events() { print(event.value) }
 /// ```
 ///
-/// Its last events belong to its state. A kind with no other state need not write the two methods of ``Handover``. See
-/// <doc:Subscriptions>.
+/// Its last events are saved with its state. See <doc:Subscriptions>.
 public protocol Publishing: Handover {
-    associatedtype State = NoArguments
     /// What the process tells its readers.
     associatedtype Event: Codable & Sendable
 
     /// How many events the process keeps for readers that are behind.
     static var eventRetention: EventRetention { get }
-}
-
-extension Publishing where State == NoArguments {
-    public func prepareHandoverState() async throws -> NoArguments { NoArguments() }
-    public func alterHandoverState(_ received: NoArguments) async throws {}
 }
 
 extension Publishing {

@@ -156,7 +156,6 @@ distributed actor Ticker: Replicated, Publishing {
 
 /// A list that only grows. It uses every part of the record.
 distributed actor Scribe: Replicated, Journaled, Publishing {
-    typealias State = [String]
     typealias Event = String
     enum Change: Codable, Sendable { case wrote(String) }
     static var kind: ProcessKind { "Notebook" }

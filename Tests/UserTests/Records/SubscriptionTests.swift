@@ -11,6 +11,8 @@ private distributed actor Crier: Publishing {
     typealias Event = String
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     distributed func cry(_ text: String) { publish(text) }
+    func prepareHandoverState() -> NoArguments { NoArguments() }
+    func alterHandoverState(_ received: NoArguments) {}
 }
 
 extension EventStream {
@@ -39,6 +41,7 @@ struct SubscriptionTests {
                 if number % 3 == 0 { try await cluster.move("t") }
                 if number % 5 == 0 { try await cluster.failOver("t") }
             }
+            #expect(try await ticker.total() == 178)
             try await cluster.hub.stop("t")
             #expect(total == 100)
             #expect(try await read == Array(1...12))

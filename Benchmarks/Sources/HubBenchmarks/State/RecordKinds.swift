@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Distributed
+internal import Floors
 internal import Harness
 internal import ProcessHub
 internal import Synchronization
@@ -60,6 +61,8 @@ distributed actor Radio: Publishing {
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     distributed func announce() { publish(Clocks.elapsed()) }
     distributed func ping() {}
+    func prepareHandoverState() -> NoArguments { NoArguments() }
+    func alterHandoverState(_ received: NoArguments) {}
 }
 
 extension Keeper {
