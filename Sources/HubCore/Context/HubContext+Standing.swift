@@ -55,6 +55,11 @@ extension HubContext {
     /// Whether this node may run nothing, because it lost its authority or quorum.
     var isHalted: Bool { isAuthorityLost || isPartitioned }
 
+    /// Whether this node moves its suspended instances to members that reach the authority.
+    var isEvacuating: Bool {
+        mutating get { stranding.isOwn && !isPartitioned && candidates.leavesOutStranded && now >= stranding.movesFrom }
+    }
+
     /// Whether children of unreachable members may be taken over: those members now know that they lack quorum.
     func isPastMargin() -> Bool { now >= takeoverFrom }
 

@@ -23,6 +23,7 @@ struct HubContext: Hashable, Sendable {
     // What this node may do.
     var quorum: QuorumWatch
     var isAuthorityLost = false
+    var stranding = Stranding()
     var drain: Drain?
     var formerMembers = FormerMembers()
     /// Activations older than this belong to an incarnation that was declared dead.
@@ -70,7 +71,9 @@ struct Intake: Hashable, Sendable {
         case .registry(let message): message.rows
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
-        case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .unknown: 1
+        case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
+            .unknown:
+            1
         }
     }
 }
@@ -88,6 +91,8 @@ enum Due: Hashable, Sendable {
     case undeclared
     /// Announce the kinds that this node cannot run, with the number of repeats left.
     case lacking(Int)
+    /// Repeat that this node is stranded, and expire the reports of others.
+    case stranding
 }
 
 /// The progress of moving all children off this node.

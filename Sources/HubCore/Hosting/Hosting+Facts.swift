@@ -41,7 +41,7 @@ extension Hosting {
         let own = hosted?.fact(lifeBegan: hub.lifeBegan, lives: hub.memberLives) ?? .nothing
         // A cordoned node also keeps the children that were placed on it.
         let isCordoned = hub.view?[hub.node]?.service == .damped
-        let isAtHome = hub.drain == nil && (isCordoned || !hub.candidates.movesOnJoin)
+        let isAtHome = hub.drain == nil && !hub.isEvacuating && (isCordoned || !hub.candidates.movesOnJoin)
         let isPlaced = hub.registry.isPlaced(slot) && !(isCordoned && hub.registry.placedOn(slot).contains(hub.node))
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,

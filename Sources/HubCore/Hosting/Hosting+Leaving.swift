@@ -38,7 +38,9 @@ extension Hosting {
             if move.stage == .offered, move.due <= hub.now { offerAgain(place, &hub) }
             return
         }
-        guard child.phase == .active || child.phase == .waiting, !child.isSuspended, !child.isMerging else { return }
+        guard child.phase == .active || child.phase == .waiting, !child.isSuspended || hub.isEvacuating,
+            !child.isMerging
+        else { return }
         if child.phase == .active, !child.isHusk, hub.isStuck(slot, before: owner) { return }
         // A draining node consults the strategy again without waiting.
         if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0 { return resumeWaiting(place, &hub) }

@@ -7,12 +7,17 @@ extension Hosting {
     ///
     /// - Returns: whether to skip reconciling the child for now.
     mutating func staysSealed(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+        if hub.isEvacuating { withdrawClaim(slot, &hub) }
         guard !hub.quorum.isIdle || hub.settings.authority == .asked, let place = children.place(of: slot),
             let child = children[place], child.phase == .active, hub.registry.desired(of: slot) == .running
         else { return false }
+        if child.isSuspended, !hub.isEvacuating, child.leaving != nil {
+            abandonMove(of: place, child, reopens: true, &hub)
+            show(place, &hub)
+        }
         if hub.isHalted {
             if !child.isSuspended { suspend(place, child, &hub) }
-            return true
+            return !hub.isEvacuating
         }
         guard child.isSuspended else { return false }
         // After a takeover, or if this node was declared dead, the instance must take a new epoch or end.
@@ -20,6 +25,15 @@ extension Hosting {
         if child.epoch.stamp < hub.lifeBegan || hub.rival(of: slot, against: child.epoch) != nil { return false }
         resume(sealed: place, &hub)
         return false
+    }
+
+    /// Lets a child move whose claim would wait for as long as the authority is out of reach.
+    private mutating func withdrawClaim(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), phase(place) == .claiming, let instance = instance(place, &hub),
+            hub.owner(of: slot).map({ $0 != hub.node }) ?? false
+        else { return }
+        release(instance.child, under: instance.epoch, &hub)
+        _ = putOff(instance, .zero, &hub)
     }
 
     private mutating func suspend(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {

@@ -124,7 +124,10 @@ extension HubMachine {
         case .outdated(let instances, let epoch): hosting.outdated(instances, by: epoch, &hub)
         case .freed(let instances): for instance in instances { hosting.freed(instance, &hub) }
         case .lost: become(isAuthorityLost: true)
-        case .regained: become(isAuthorityLost: false)
+        case .stranded: become(isStranded: hub.isAuthorityLost)
+        case .regained:
+            become(isAuthorityLost: false)
+            become(isStranded: false)
         }
     }
 

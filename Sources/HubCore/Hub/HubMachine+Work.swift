@@ -122,6 +122,7 @@ extension HubMachine {
         case .declares(let children):
             if let incarnation = next.incarnation { declarations.note(Set(children), of: incarnation) }
         case .traps(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
+        case .stranded(let isStranded): heard(isStranded: isStranded, from: next.node)
         case .copy, .record, .unknown: break  // copies and records are handled outside the machine
         }
         return true
@@ -174,6 +175,7 @@ extension HubMachine {
             case .drain: drainDue()
             case .declared: hub.renewStops()
             case .undeclared: findUndeclared()
+            case .stranding: strandingDue()
             case .lacking(let repeats): hub.announceLacking(repeats)
             }
         }

@@ -17,6 +17,8 @@ package enum HubMessage: Hashable, Sendable {
     case copy(CopyMessage)
     case traps(TrapNews)
     indirect case record(RecordMessage)
+    /// Whether the sender cannot reach the authority, and is no candidate for any child.
+    case stranded(Bool)
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
 }

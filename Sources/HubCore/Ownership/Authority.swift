@@ -2,9 +2,9 @@
 
 /// Grants ownership of a hub's children, so that each has at most one owner at any time.
 ///
-/// By default a hub has no authority, and two nodes may start the same child during a partition. The product `HubEtcd`
-/// provides one on etcd. A custom authority needs storage that all nodes can reach and that supports conditional
-/// writes.
+/// By default a hub has no authority, and two nodes may start the same child during a partition. The products
+/// `HubPostgres` and `HubEtcd` each provide one. A custom authority needs storage that all nodes can reach and that
+/// supports conditional writes.
 ///
 /// Requests may be slow or fail. The hub ignores late answers, and retries after an error or a timeout.
 public protocol Authority: Sendable {
@@ -55,10 +55,20 @@ public protocol OwnershipLease: Sendable {
     /// Reports are hints and may be lost. They let a refused claim be retried before its
     /// ``OwnershipAnswer/taken(for:)`` has passed, and let a node notice a revoked lease before its next renewal.
     func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async
+
+    /// Keeps a short text with this lease, and reads those of the hub's other leases. Returns none by default.
+    ///
+    /// Nodes that cannot reach each other learn from these notes which group is larger, and the smaller one gives up
+    /// its children. Reading must also work after this lease has ended.
+    ///
+    /// - Parameter note: at most 64 bytes; `nil` keeps the last one, which is empty at first.
+    /// - Returns: the note of each node whose lease has not ended, including this one.
+    func notes(leaving note: String?) async throws -> [NodeName: String]
 }
 
 extension OwnershipLease {
     public func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {}
+    public func notes(leaving note: String?) async throws -> [NodeName: String] { [:] }
 }
 
 /// A change that may have freed children of a hub.

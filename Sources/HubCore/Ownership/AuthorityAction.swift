@@ -24,6 +24,8 @@ package enum AuthorityAnswer: Hashable, Sendable {
     case outdated([InstanceID], by: Epoch)
     /// Until `regained`, no instance may start or admit calls.
     case lost
+    /// It has been `lost` for so long that peers with the same problem have noticed it too.
+    case stranded
     case regained
     /// The children of these refused claims may be free now, so retry immediately.
     case freed([InstanceID])

@@ -10,6 +10,10 @@ package struct Candidates: Sendable {
     package let loadMeasurement: LoadMeasurement?
     /// Incremented with each view, because the candidates may have changed.
     package private(set) var changes: UInt64 = 0
+    /// The nodes that cannot reach the authority. A change takes effect with the next view.
+    package var stranded: Set<NodeName> = []
+    /// Whether they are no candidates, because others remain.
+    package private(set) var leavesOutStranded = false
     private var base: Choice
     /// The kinds that some members cannot run.
     private var narrowed: [ProcessKind: Narrowed] = [:]
@@ -80,7 +84,10 @@ package struct Candidates: Sendable {
     ///
     /// - Parameter isDraining: excludes this node, regardless of the view.
     package mutating func see(_ view: MemberView, isDraining: Bool) {
-        let members = view.members.filter { $0.service == .inService && !(isDraining && $0.name == view.node) }
+        var members = view.members.filter { $0.service == .inService && !(isDraining && $0.name == view.node) }
+        leavesOutStranded =
+            !stranded.isEmpty && members.contains { $0.traits.weight > 0 && !stranded.contains($0.name) }
+        if leavesOutStranded { members.removeAll { stranded.contains($0.name) } }
         lives = [:]
         changes += 1
         staying = []
@@ -88,6 +95,7 @@ package struct Candidates: Sendable {
             lives[member.name] = member.incarnation
             if member.service != .draining, !(isDraining && member.name == view.node) { staying.insert(member.name) }
         }
+        if leavesOutStranded { staying.subtract(stranded) }
         loads = loads.filter { lives[$0.key] != nil }
         let living = Set(lives.values)
         narrowed = narrowed.mapValues { Narrowed(lacking: $0.lacking.intersection(living)) }

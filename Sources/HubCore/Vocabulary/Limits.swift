@@ -262,6 +262,9 @@ package enum Limits {
     /// The retry delay for acquiring a lease, and the timeout for releasing one.
     package static let leaseRetry: Duration = .milliseconds(500)
     package static let leaseEnd: Duration = .seconds(1)
+    /// How often a node repeats that it cannot reach the authority, and how long its peers believe that.
+    package static let strandedRepeat: Duration = .seconds(1)
+    package static let strandedReport: Duration = .seconds(5)
 
     /// The retry delay for taking a snapshot of a process that stayed busy.
     package static let copyRetry: Duration = .milliseconds(100)

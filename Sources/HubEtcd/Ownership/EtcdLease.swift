@@ -8,11 +8,13 @@ internal import HubCore
 struct EtcdLease: OwnershipLease {
     let keys: OwnershipKeys
     private let id: String
+    private let node: NodeName
     let client: EtcdClient
 
     init(_ keys: OwnershipKeys, node: NodeName, seconds: Int64, _ client: EtcdClient) async throws {
         self.keys = keys
         self.client = client
+        self.node = node
         let lease: EtcdLeaseMessage = try await client.send("lease/grant", EtcdLeaseMessage(seconds: seconds))
         guard let id = lease.id else { throw EtcdFault(message: "no lease was granted") }
         self.id = id
@@ -29,6 +31,23 @@ struct EtcdLease: OwnershipLease {
         guard seconds > 0 else { return nil }
         // A 10% margin, far more than any clock drift.
         return .milliseconds(seconds * 900)
+    }
+
+    /// A note follows the node's name in the lease's key, after a tab, which no name contains.
+    func notes(leaving note: String?) async throws -> [NodeName: String] {
+        let read = EtcdStep.get(from: keys.leases.first, to: keys.leases.end)
+        var transaction = EtcdTransaction(success: [read])
+        if let note {
+            let leave = EtcdStep.put(keys.lease(id), "\(node.rawValue)\t\(note)", lease: id)
+            transaction = EtcdTransaction(compare: [.exists(keys.lease(id))], success: [leave, read], failure: [read])
+        }
+        let answer: EtcdTransaction.Answer = try await client.send("kv/txn", transaction)
+        let notes = answer.entries.map { entry in
+            let name = entry.bytes.prefix { $0 != UInt8(ascii: "\t") }
+            let note = entry.bytes.dropFirst(name.count + 1)
+            return (NodeName(String(decoding: name, as: UTF8.self)), String(decoding: note, as: UTF8.self))
+        }
+        return Dictionary(notes, uniquingKeysWith: max)
     }
 
     func end() async {

@@ -8,7 +8,7 @@ internal import HubCore
 /// | key | value | |
 /// |---|---|---|
 /// | `…/child/ID` | epoch and lease | the child's latest grant |
-/// | `…/lease/LEASE` | name of the node | expires with the lease, which frees its children |
+/// | `…/lease/LEASE` | name of the node, and its note | expires with the lease, which frees its children |
 /// | `…/floor` | epoch | the highest released epoch; new grants must be above it |
 struct OwnershipKeys: Hashable, Sendable {
     private let base: String

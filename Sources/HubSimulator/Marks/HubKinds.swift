@@ -114,7 +114,7 @@ extension HubMessage {
         case .lacking: .lacking
         case .cluster: .cluster
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
-        case .load, .declares, .unknown: nil
+        case .load, .declares, .stranded, .unknown: nil
         case .traps: nil  // No simulated process traps.
         case .copy, .record: nil  // They have marks of their own.
         }
@@ -241,6 +241,7 @@ extension AuthorityAnswer {
         case .refused: .refused
         case .outdated: .outdated
         case .lost: .lost
+        case .stranded: .lost
         case .regained: .regained
         case .freed: .freed
         }

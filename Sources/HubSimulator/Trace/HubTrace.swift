@@ -215,7 +215,7 @@ extension TraceBytes {
         switch answer {
         case .granted(let instances), .refused(let instances, _), .outdated(let instances, _), .freed(let instances):
             for instance in instances { traced(instance) }
-        case .lost, .regained: break
+        case .lost, .stranded, .regained: break
         }
     }
 }

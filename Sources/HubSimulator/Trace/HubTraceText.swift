@@ -100,6 +100,7 @@ extension HubMessage {
             "a cluster of \(news.size)\(news.hasBegun ? "" : ", not begun"), lost \(news.lost.map(\.name.rawValue).joined(separator: " "))"
         case .traps(let news): "\(news.traps.count) traps"
         case .load(let load): "load \(load)"
+        case .stranded(let isStranded): "stranded \(isStranded)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
@@ -222,6 +223,7 @@ extension AuthorityAnswer {
         case .refused(let instances, _): "refused \(instances.words)"
         case .outdated(let instances, let epoch): "outdated \(instances.words), \(epoch) was before"
         case .lost: "lost"
+        case .stranded: "stranded"
         case .regained: "regained"
         case .freed(let instances): "freed \(instances.words)"
         }

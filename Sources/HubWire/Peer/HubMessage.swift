@@ -41,6 +41,9 @@ extension HubMessage {
             case .record(let message):
                 writer.u8(9)
                 try message.encode(into: &writer)
+            case .stranded(let isStranded):
+                writer.u8(10)
+                writer.u8(isStranded ? 1 : 0)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -61,7 +64,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 9
+    private static let lastTag: UInt8 = 10
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -81,6 +84,7 @@ extension HubMessage {
             return .copy(message)
         case 8: return .traps(try TrapNews(from: &fields))
         case 9: return try RecordMessage(from: &fields).map(HubMessage.record)
+        case 10: return .stranded(try fields.u8() != 0)
         default: return nil
         }
     }

@@ -171,7 +171,9 @@ extension HubRuntime {
         let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         durability.driver.start()
         driver.start(with: recalled.map { [$0] } ?? [])
-        claimant?.begin()
+        claimant?.begin { [weak self] in
+            self.map { .init(of: $0.calls.name, among: $0.members, hasQuorum: !$0.isPartitioned) }
+        }
         for one in early where one.record.isSent() {
             driver.post(one.event(Clock.elapsed().duration(to: one.deadline)))
         }

@@ -48,6 +48,7 @@ extension Instances {
             }
             // Seal synchronously, because an unseal order may follow.
             let sealing = instance.beginSealing()
+            if instance.gate.withLock({ $0.isSuspended && $0.runningCount == 0 }) { instance.turnsAreOver() }
             // The task has a time limit. The hub's machine waits for its report.
             Task.detached {
                 let report: InstanceOwner.Report
@@ -114,6 +115,7 @@ extension Instances {
     }
 
     func unseal(_ instance: Instance) {
+        if instance.unsealIfSuspended() { return }
         if instance.unseal() { beginBody(of: instance) }
         calls.run(instance.gate.withLock { $0.open() }, in: instance)
     }

@@ -24,6 +24,12 @@ final class Claimant: Sendable {
         var requests = 0
         /// Opened to renew the lease ahead of time.
         var renewal = Latch()
+        /// Counts the times without a lease, so that the timer of an earlier one is ignored.
+        var outage = 0
+        /// The time between renewals. Peers that lose the authority together notice it at most this far apart.
+        var interval = Limits.authorityAnswer
+        var isolation = Isolation()
+        var side: @Sendable () -> Isolation.Side? = { nil }
     }
 
     let tenure = Tenure()
@@ -52,9 +58,12 @@ final class Claimant: Sendable {
     }
 
     /// Starts the lease loop. No child starts until there is a lease.
-    func begin() {
+    ///
+    /// - Parameter side: tells whom this node reaches.
+    func begin(side: @escaping @Sendable () -> Isolation.Side?) {
         hasBegun.store(true, ordering: .relaxed)
-        post(.authorityAnswered(.lost))
+        state.withLock { $0.side = side }
+        lost()
         // The task ends after `end(isQuiet:)`.
         Task.detached { [self] in
             while !isOver.isOpen {
@@ -63,6 +72,7 @@ final class Claimant: Sendable {
                 await keep(lease)
                 watch.cancel()
                 close()
+                if state.withLock({ $0.isolation.yields }) { await yield(lease) }
                 if givesBack.load(ordering: .relaxed) { _ = await within(Limits.leaseEnd) { await lease.end() } }
             }
             hasEnded.open()
@@ -132,7 +142,9 @@ extension Claimant {
                 patience = time / 2
                 await confirm(&unconfirmed, under: lease, until: sent.advanced(by: time / 3))
                 if unconfirmed.isEmpty { open(lease, until: end) }
-                pause = unconfirmed.isEmpty ? time / 3 : time / 20
+                state.withLock { $0.interval = time / 3 }
+                if await isOutnumbered(by: lease, within: time / 6) == true { return }
+                pause = unconfirmed.isEmpty ? Clock.elapsed().duration(to: sent.advanced(by: time / 3)) : time / 20
             case .success(nil)?: return
             case .failure?, nil:
                 if Clock.elapsed() >= end { close() }
@@ -143,7 +155,7 @@ extension Claimant {
 
     /// - Returns: whether the hub still runs.
     private func waitToRenew(atMost time: Duration) async -> Bool {
-        _ = await state.withLock { $0.renewal }.wait(atMost: time)
+        _ = await state.withLock { $0.renewal }.wait(atMost: max(.zero, time))
         state.withLock { $0.renewal = Latch() }
         return !isOver.isOpen
     }
@@ -181,6 +193,7 @@ extension Claimant {
             guard state.lease == nil else { return false }
             state.lease = lease
             state.period += 1
+            state.outage += 1
             state.requests = 0
             return true
         }
@@ -196,7 +209,45 @@ extension Claimant {
         guard state.withLock({ $0.lease.take() }) != nil else { return }
         if isOver.isOpen { return }
         logger.error("lost the ownership lease: processes serve no calls until it is regained")
+        lost()
+    }
+
+    /// Reports the loss, and later that it lasts.
+    private func lost() {
         post(.authorityAnswered(.lost))
+        let (outage, interval) = state.withLock { ($0.outage, $0.interval) }
+        _ = calls.deadlines.add(
+            .action { [weak self] in
+                guard let self, !isOver.isOpen, state.withLock({ $0.outage == outage }) else { return }
+                post(.authorityAnswered(.stranded))
+            }, at: Clock.elapsed().advanced(by: interval + Limits.leaseRetry))
+    }
+}
+
+// MARK: - Being cut off
+
+extension Claimant {
+    /// - Returns: whether a larger group of nodes is out of this node's reach; `nil` if the authority did not answer.
+    private func isOutnumbered(by lease: any OwnershipLease, within time: Duration) async -> Bool? {
+        let (note, side) = state.withLock { ($0.isolation.note, $0.side) }
+        guard case .success(let notes)? = await within(time, { try await lease.notes(leaving: note) }),
+            let side = side(), !side.members.isEmpty
+        else { return nil }
+        return state.withLock { state in
+            state.isolation.read(notes, on: side)
+            return state.isolation.yields
+        }
+    }
+
+    /// Frees this node's children, and returns once it has rejoined the larger group or that group is gone.
+    private func yield(_ lease: any OwnershipLease) async {
+        logger.error("cut off from a larger group of nodes: leaving the processes to them")
+        // The cancelled calls get the time that they would have before a lease expires.
+        _ = await isOver.wait(atMost: state.withLock { $0.interval } / 3)
+        _ = await within(Limits.leaseEnd) { await lease.end() }
+        while await !isOver.wait(atMost: Limits.leaseRetry) {
+            if await isOutnumbered(by: lease, within: Limits.authorityAnswer) == false { return }
+        }
     }
 }
 

@@ -338,6 +338,13 @@ final class Instance: Sendable {
         return resumeBody()
     }
 
+    /// Ends the move of a suspended instance, which must not resume.
+    func unsealIfSuspended() -> Bool {
+        guard gate.withLock({ $0.isSuspended }) else { return false }
+        state.withLock { $0.sealing = nil }
+        return true
+    }
+
     // MARK: Ending
 
     /// Takes the callbacks of the instance's own code that awaits its stop. Called when the stop arrives.

@@ -40,6 +40,7 @@ struct InstanceGate: Sendable {
     var version: UInt64 { gate.version }
     var waitingCount: Int { waiters.count }
     var isOpen: Bool { gate.isOpen }
+    var isSuspended: Bool { gate.isSuspended }
     var runningCount: Int { gate.runningCount }
     /// In ascending order.
     var runningTurns: [TurnID] { gate.runningTurns }

@@ -95,7 +95,7 @@ struct OperationMessageTests {
                 outcomes.enumerated().map {
                     ItemAnswer(place: UInt8($0.offset), result: .decided($0.element, stamp: stamp))
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
-        .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]),
+        .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
         .traps(
             TrapNews(
                 release: Release(7),

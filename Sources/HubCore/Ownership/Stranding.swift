@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The nodes that cannot reach the authority. They repeat that, so a report that is not renewed expires.
+package struct Stranding: Hashable, Sendable {
+    package var isOwn = false
+    /// Whether the next repetition and expiry have a timer.
+    package var isScheduled = false
+    /// When this node may hand children over. One peer's return usually means that the authority is back for all.
+    package private(set) var movesFrom = Instant(nanoseconds: .min)
+    /// When each peer's report expires.
+    private var peers: [NodeName: Instant] = [:]
+
+    package init() {}
+
+    package func nodes(on node: NodeName) -> Set<NodeName> { Set(peers.keys).union(isOwn ? [node] : []) }
+
+    /// - Returns: whether the stranded nodes have changed.
+    package mutating func hear(_ isStranded: Bool, from peer: NodeName, at now: Instant) -> Bool {
+        if isStranded { return peers.updateValue(now.advanced(by: Limits.strandedReport), forKey: peer) == nil }
+        guard peers.removeValue(forKey: peer) != nil else { return false }
+        movesFrom = now.advanced(by: Limits.strandedReport)
+        return true
+    }
+
+    /// - Returns: whether the stranded nodes have changed.
+    package mutating func expire(at now: Instant) -> Bool {
+        let expired = peers.filter { $0.value <= now }.keys
+        for peer in expired { _ = hear(false, from: peer, at: now) }
+        return !expired.isEmpty
+    }
+}
