@@ -28,6 +28,8 @@ public struct EtcdStore: HubStore {
         let hasOwners = Atomic(false)
         /// How many keys to read at once. etcd builds a whole answer in memory, even one that is too long to accept.
         let readWidth = Atomic(8)
+        /// The same for a page of states.
+        let listWidth = Atomic(8)
     }
 
     private let hints = Hints()
@@ -207,17 +209,34 @@ extension EtcdStore {
     }
 
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        try await list(.child, of: hub, after: last, limit: limit)
+    }
+
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        let width = hints.listWidth.load(ordering: .relaxed)
+        // After a timeout, the retry asks for less.
+        var next = max(1, width / 2)
+        defer { hints.listWidth.store(next, ordering: .relaxed) }
+        let page = try await list(.state, of: hub, after: last, limit: min(limit, width))
+        let fitting = Limits.storeBatchBytes / max(1, page.map(\.value.count).max() ?? 0)
+        next = max(1, min(fitting, page.count < width ? width : 2 * width, EtcdTransaction.steps))
+        return page
+    }
+
+    private func list(
+        _ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int
+    ) async throws -> [StoredRecord] {
         // To etcd, 0 is no limit.
         guard limit > 0 else { return [] }
-        let range = keys.children(of: hub, after: last)
+        let range = keys.range(of: part, in: hub, after: last)
         do {
             let answer: EtcdTransaction.Answer = try await client.get().send(
                 "kv/txn", EtcdTransaction(success: [.get(from: range.first, to: range.end, limit: limit)]))
             return answer.entries.map { entry in
-                StoredRecord(.init(hub: hub, part: .child, child: keys.child(in: entry.key, of: hub)), entry)
+                StoredRecord(.init(hub: hub, part: part, child: keys.child(in: entry.key, of: part, in: hub)), entry)
             }
         } catch let fault as EtcdFault where fault.isOfLength && limit > 1 {
-            return try await children(of: hub, after: last, limit: limit / 2)
+            return try await list(part, of: hub, after: last, limit: limit / 2)
         }
     }
 }

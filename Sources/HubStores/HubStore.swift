@@ -48,7 +48,8 @@ public protocol HubStore: Sendable {
 
     /// Like ``children(of:after:limit:)``, for ``StoredRecord/Part/state``. End a page early at a few megabytes.
     ///
-    /// Only a store that is not shared needs this: its node copies the states to other members. By default it throws.
+    /// Backups and the list of stored processes need this. So does a store that is not shared: its node copies the
+    /// states to other members. By default it throws.
     func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord]
 }
 
@@ -57,7 +58,8 @@ extension HubStore {
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore { self }
 
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
-        throw HubError(.invalidConfiguration, "the store lacks states(of:after:limit:)", outcome: .notExecuted)
+        throw HubError(
+            .invalidConfiguration, "the store \(Self.self) lacks states(of:after:limit:)", outcome: .notExecuted)
     }
 }
 

@@ -31,6 +31,10 @@ public final class MemoryStore: HubStore {
         list(.child, of: hub, after: last, limit: limit)
     }
 
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        list(.state, of: hub, after: last, limit: limit)
+    }
+
     package func list(_ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         let found = records.withLock { records in
             records.values.filter { $0.key.hub == hub && $0.key.part == part && $0.key.child > last ?? "" }

@@ -13,15 +13,15 @@ struct RecordKeys: Hashable, Sendable {
 
     func key(_ key: StoredRecord.Key) -> Data { start(key.hub, key.part) + Data(key.child.rawValue.utf8) }
 
-    /// The half-open key range of the children after `last`.
-    func children(of hub: HubID, after last: ChildID?) -> (first: Data, end: Data) {
-        let start = start(hub, .child)
+    /// The half-open key range of a part's records after `last`.
+    func range(of part: StoredRecord.Part, in hub: HubID, after last: ChildID?) -> (first: Data, end: Data) {
+        let start = start(hub, part)
         let first = last.map { start + Data($0.rawValue.utf8) + [0] } ?? start
         return (first, start.dropLast() + [UInt8(ascii: "/") + 1])
     }
 
-    func child(in key: Data, of hub: HubID) -> ChildID {
-        ChildID(String(decoding: key.dropFirst(start(hub, .child).count), as: UTF8.self))
+    func child(in key: Data, of part: StoredRecord.Part, in hub: HubID) -> ChildID {
+        ChildID(String(decoding: key.dropFirst(start(hub, part).count), as: UTF8.self))
     }
 
     private func start(_ hub: HubID, _ part: StoredRecord.Part) -> Data {
