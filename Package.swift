@@ -20,6 +20,7 @@ let package = Package(
         .library(name: "HubCommand", targets: ["HubCommand"]),
         .library(name: "HubEtcd", targets: ["HubEtcd"]),
         .library(name: "HubMetrics", targets: ["HubMetrics"]),
+        .library(name: "HubPostgres", targets: ["HubPostgres"]),
         .library(name: "HubStores", targets: ["HubStores"]),
         .library(name: "HubTesting", targets: ["HubTesting"]),
         .library(name: "HubSQLite", targets: ["HubSQLite"]),
@@ -27,7 +28,8 @@ let package = Package(
         .executable(name: "phub-sim", targets: ["phub-sim"]),
     ],
     traits: [
-        .trait(name: "SQLite", description: "HubSQLite, a store in an SQLite database. Needs the system's SQLite.")
+        .trait(name: "SQLite", description: "HubSQLite, a store in an SQLite database. Needs the system's SQLite."),
+        .trait(name: "Postgres", description: "The driver of HubPostgres. Needs the system's libpq."),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
@@ -79,6 +81,11 @@ let package = Package(
                 "HubCore", "HubStores",
                 .product(name: "GRDB", package: "GRDB.swift", condition: .when(traits: ["SQLite"])),
             ],
+            swiftSettings: settings),
+        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"]), .brew(["libpq"])]),
+        .target(
+            name: "HubPostgres",
+            dependencies: ["HubCore", "HubStores", .target(name: "CPostgres", condition: .when(traits: ["Postgres"]))],
             swiftSettings: settings),
         .target(
             name: "ProcessHub",
@@ -185,10 +192,19 @@ let package = Package(
             dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/TrapProgram",
             swiftSettings: settings),
         .target(name: "TestEtcd", path: "Tests/TestEtcd", swiftSettings: settings),
+        .target(name: "TestPostgres", dependencies: ["TestEtcd"], path: "Tests/TestPostgres", swiftSettings: settings),
+        .testTarget(
+            name: "HubPostgresTests",
+            dependencies: [
+                "HubPostgres", "HubCore", "HubEtcd", "HubStores", "HubTesting", "ProcessHub", "TestEtcd",
+                "TestPostgres", "TestSupport",
+            ],
+            swiftSettings: settings),
         .executableTarget(
             name: "etcd-program",
             dependencies: [
-                "HubEtcd", "ProcessHub", "TestEtcd", .product(name: "Logging", package: "swift-log"),
+                "HubEtcd", "HubPostgres", "ProcessHub", "TestEtcd", "TestPostgres",
+                .product(name: "Logging", package: "swift-log"),
             ],
             path: "Tests/EtcdProgram", swiftSettings: settings),
         .testTarget(
@@ -258,7 +274,8 @@ let package = Package(
         .testTarget(
             name: "UserTests",
             dependencies: [
-                "Handoff", "ProcessHub", "HubAdmin", "HubCommand", "HubEtcd", "HubMetrics", "HubTesting", "TestEtcd",
+                "Handoff", "ProcessHub", "HubAdmin", "HubCommand", "HubEtcd", "HubMetrics", "HubPostgres", "HubTesting",
+                "TestEtcd",
                 "TestSupport",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),

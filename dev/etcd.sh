@@ -9,15 +9,20 @@
 #   dev/etcd.sh [MINUTES] [SEED]     30 minutes by default; on failure, exits with 1 and keeps the nodes' logs
 #   dev/etcd.sh MINUTES SEED FAULT…  injects only these faults, such as killTarget
 #   dev/etcd.sh costs [CHILDREN]     times starts and failover, compared with a hub without an authority
+#   dev/etcd.sh rate                 compares synchronous calls on PostgreSQL with updates by pgbench
+#
+# With ENGINE=postgres, one PostgreSQL server takes the place of etcd. That and `rate` need the server and libpq.
 #
 # TESTS_ON_ETCD=1 swift test --filter ProcessHubTests runs the ordinary cluster tests with etcd as their authority, as CI does.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-swift build -c release --product etcd-program >&2
-program=$(swift build -c release --show-bin-path)/etcd-program
+options=(-c release)
+if [ "${ENGINE:-}" = postgres ] || [ "${1:-}" = rate ]; then options+=(--traits Postgres); fi
+swift build "${options[@]}" --product etcd-program >&2
+program=$(swift build "${options[@]}" --show-bin-path)/etcd-program
 export SWIFT_BACKTRACE=enable=no
-if [ "${1:-}" = costs ]; then exec "$program" "$@"; fi
+if [ "${1:-}" = costs ] || [ "${1:-}" = rate ]; then exec "$program" "$@"; fi
 set -- "$program" faults "${1:-30}" "${2:-1}" "${@:3}"
 if command -v nft > /dev/null && unshare --net ip link set lo up 2> /dev/null; then
     exec unshare --net sh -c 'ip link set lo up && exec "$@"' sh "$@"

@@ -6,11 +6,12 @@ import PackageDescription
 let package = Package(
     name: "postgres-store",
     platforms: [.macOS(.v15)],
-    dependencies: [.package(name: "swift-process-hub", path: "../..")],
+    dependencies: [.package(name: "swift-process-hub", path: "../..", traits: ["Postgres"])],
     targets: [
-        .systemLibrary(
-            name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"]), .brew(["libpq"])]),
         .executableTarget(
             name: "postgres-store",
-            dependencies: ["CPostgres", .product(name: "HubStores", package: "swift-process-hub")]),
+            dependencies: [
+                .product(name: "ProcessHub", package: "swift-process-hub"),
+                .product(name: "HubPostgres", package: "swift-process-hub"),
+            ])
     ])

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Starts a PostgreSQL server of its own on loopback, checks the store against it, and stops it.
+# Starts a PostgreSQL server of its own on loopback, runs the program twice, and checks that it kept its state.
 # Needs PostgreSQL and its C library: postgresql and libpq-dev on Debian.
 set -euo pipefail
 cd "$(dirname "$0")"
@@ -19,4 +19,8 @@ fi
 trap '"${as[@]}" pg_ctl -D "$folder/data" -m immediate stop >/dev/null; rm -rf "$folder"' EXIT
 "${as[@]}" initdb -D "$folder/data" -U shop -A trust >/dev/null
 "${as[@]}" pg_ctl -D "$folder/data" -w -l "$folder/log" -o "-h 127.0.0.1 -p $port -k $folder" start >/dev/null
-"$program" host=127.0.0.1 port=$port user=shop dbname=postgres
+for balance in 5 10; do
+    answer=$("$program" "postgresql://shop@127.0.0.1:$port/postgres")
+    echo "$answer"
+    grep -qx "balance: $balance" <<< "$answer"
+done

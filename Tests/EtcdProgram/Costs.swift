@@ -5,19 +5,19 @@ internal import Logging
 internal import ProcessHub
 internal import TestEtcd
 
-/// What it costs that etcd grants ownership, and keeps what is to run, beside a hub in which nobody does: two nodes, each in a
+/// What it costs that the engine grants ownership, and keeps what is to run, beside a hub in which nobody does: two nodes, each in a
 /// process of its own.
 struct Costs {
     let children: Int
 
     func run() async throws {
-        let etcd = try await EtcdServer(fast: false)
-        defer { etcd.end() }
-        EtcdProgram.say("| | nobody grants ownership | etcd does | etcd is the store, too |")
+        let engine = try await Engine(members: 1)
+        defer { engine.end() }
+        EtcdProgram.say("| | nobody grants ownership | the engine does | it is the store, too |")
         EtcdProgram.say("|---|---|---|---|")
         let without = try await measure([])
-        let with = try await measure(etcd.endpoints)
-        let stored = try await measure(etcd.endpoints, isStored: true)
+        let with = try await measure(engine.endpoints)
+        let stored = try await measure(engine.endpoints, isStored: true)
         for ((one, other), last) in zip(zip(without, with), stored) {
             EtcdProgram.say("| \(one.what) | \(one.time) | \(other.time) | \(last.time) |")
         }

@@ -6,23 +6,23 @@ internal import ProcessHub
 internal import Synchronization
 internal import TestEtcd
 
-/// Injects faults, one at a time, into three nodes and three etcd members under load.
+/// Injects faults, one at a time, into three nodes and their engine under load.
 final class Faults: Sendable {
     enum Fault: String, CaseIterable {
         case stopNode = "a node is paused for longer than its lease"
         case killNode = "a node is killed and started again"
         case endNode = "a node shuts down gracefully and returns"
-        case stopMember = "a member of etcd is paused"
-        case killMember = "a member of etcd is killed and started again"
-        case stopMajority = "two members of etcd are paused for longer than any lease"
-        case stopLeader = "etcd's leader is paused"
-        case killLeader = "etcd's leader is killed and started again"
-        case killTarget = "processes move during an etcd election, and their new node is killed"
-        case killAll = "processes move during an etcd election, and all nodes are killed"
+        case stopMember = "a member of the engine is paused"
+        case killMember = "a member of the engine is killed and started again"
+        case stopMajority = "most members of the engine are paused for longer than any lease"
+        case stopLeader = "the engine's leader is paused"
+        case killLeader = "the engine's leader is killed and started again"
+        case killTarget = "processes move while the leader is lost, and their new node is killed"
+        case killAll = "processes move while the leader is lost, and all nodes are killed"
         case revoke = "all leases are revoked"
-        case cutFromNodes = "a node reaches etcd, and no other node"
-        case cutFromEtcd = "a node reaches the others, and not etcd"
-        case split = "a node and etcd's leader are cut off from the rest"
+        case cutFromNodes = "a node reaches the engine, and no other node"
+        case cutFromEtcd = "a node reaches the others, and not the engine"
+        case split = "a node and the engine's leader are cut off from the rest"
 
         var isPartition: Bool { [.cutFromNodes, .cutFromEtcd, .split].contains(self) }
     }
@@ -41,7 +41,7 @@ final class Faults: Sendable {
     }
 
     private static let leaseSeconds = 5
-    private let etcd: EtcdServer
+    private let engine: Engine
     private let network: Network?
     private let folder: URL
     private let nodes: [NodeSettings]
@@ -56,11 +56,11 @@ final class Faults: Sendable {
     init(seed: UInt64) async throws {
         let network = try Network()
         self.network = network
-        etcd = try await EtcdServer(members: 3, fast: false) { network?.launcher(Network.group(ofMember: $0)) ?? [] }
+        engine = try await Engine(members: 3) { network?.launcher(Network.group(ofMember: $0)) ?? [] }
         folder = FileManager.default.temporaryDirectory.appending(path: "writers-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         let ports = try EtcdServer.freePorts(4).map(Int.init)
-        let (store, endpoints) = (folder.appending(path: "store").path, etcd.endpoints)
+        let (store, endpoints) = (folder.appending(path: "store").path, engine.endpoints)
         let all = ["a", "b", "c", "caller"].enumerated().map { place, name in
             NodeSettings(
                 name: name, port: ports[place], ports: ports, store: store, endpoints: endpoints,
@@ -77,7 +77,7 @@ final class Faults: Sendable {
     /// Ends all processes. The logs are kept if there was a violation.
     private func end() {
         for process in processes.withLock({ $0 }) where process.isRunning { kill(process.processIdentifier, SIGKILL) }
-        etcd.end()
+        engine.end()
         guard tally.withLock({ $0.violations }) == 0 else { return EtcdProgram.say("the logs are in \(folder.path)") }
         try? FileManager.default.removeItem(at: folder)
     }
@@ -89,7 +89,7 @@ final class Faults: Sendable {
         try await caller.node.run { [self] in
             let started = caller.start(Hub.writers, options: .init(existing: .keep))
             EtcdProgram.say("\(try await started.result.ids.count) writers run")
-            if network == nil { EtcdProgram.say("no splits: they need a network namespace, see dev/etcd.sh") }
+            if network == nil { EtcdProgram.say("no splits: they need a network namespace, see dev/engine.sh") }
             try await withThrowingTaskGroup(of: Void.self) { group in
                 defer { isOver.store(true, ordering: .relaxed) }
                 for number in 0..<8 { group.addTask { await self.call(number) } }
@@ -146,9 +146,9 @@ final class Faults: Sendable {
     // MARK: - Faults
 
     private func suffer(_ fault: Fault) async throws {
-        let (node, some) = (next(3), next(3))
+        let (node, some) = (next(3), next(engine.endpoints.count))
         let member =
-            [.stopLeader, .killLeader, .killTarget, .killAll, .split].contains(fault) ? etcd.leader ?? some : some
+            [.stopLeader, .killLeader, .killTarget, .killAll, .split].contains(fault) ? engine.leader ?? some : some
         let lease = Duration.seconds(Self.leaseSeconds)
         EtcdProgram.log("\(fault) (node \(nodes[node].name), member \(member)): \(fault.rawValue)")
         switch fault {
@@ -167,23 +167,25 @@ final class Faults: Sendable {
         case .killAll:
             try await interruptMoves(to: node, killing: [node, (node + 1) % 3, (node + 2) % 3], leader: member)
         case .stopMember, .stopLeader:
-            etcd.send(SIGSTOP, to: member)
+            engine.send(SIGSTOP, to: member)
             await rest(.seconds(6))
-            etcd.send(SIGCONT, to: member)
+            engine.send(SIGCONT, to: member)
         case .killMember, .killLeader:
-            etcd.send(SIGKILL, to: member)
+            engine.send(SIGKILL, to: member)
             await rest(.seconds(3))
-            try etcd.start(member)
+            try await engine.start(member)
         case .stopMajority:
-            for one in 0..<3 where one != member { etcd.send(SIGSTOP, to: one) }
+            let majority = engine.endpoints.indices.filter { $0 != member || engine.endpoints.count == 1 }
+            for one in majority { engine.send(SIGSTOP, to: one) }
             await rest(lease + .seconds(2))
-            for one in 0..<3 where one != member { etcd.send(SIGCONT, to: one) }
+            for one in majority { engine.send(SIGCONT, to: one) }
         case .revoke:
-            etcd.revokeLeases()
+            try engine.revokeLeases()
             await rest(lease / 2)
         case .cutFromNodes, .cutFromEtcd, .split:
             try cut(fault, node, member)
             await rest(lease + .seconds(5 + next(10)))
+            EtcdProgram.log("\(await answering()) of \(children.count) answer during the cut")
             try network?.heal()
         }
         await recover(from: fault)
@@ -193,7 +195,7 @@ final class Faults: Sendable {
     private func interruptMoves(to node: Int, killing victims: [Int], leader: Int) async throws {
         let counters = children.filter { $0.rawValue.hasPrefix("c") }
         await shutDown(node)
-        etcd.send(SIGKILL, to: leader)
+        engine.send(SIGKILL, to: leader)
         await rest(.seconds(2))
         try start(node)
         let end = ContinuousClock.now + .seconds(8)
@@ -206,7 +208,7 @@ final class Faults: Sendable {
             await rest(.milliseconds(next(12)))
             for victim in victims { signal(SIGKILL, victim) }
         }
-        try etcd.start(leader)
+        try await engine.start(leader)
         for victim in victims { try start(victim) }
     }
 
@@ -219,9 +221,18 @@ final class Faults: Sendable {
         var others = nodes[0].ports.enumerated().map { place, port in
             Network.Party(group: place < nodes.count ? Network.group(ofNode: place) : 0, ports: [port])
         }
-        var members = (0..<3).map { Network.Party(group: Network.group(ofMember: $0), ports: etcd.ports(of: $0)) }
+        var members = engine.endpoints.indices.map {
+            Network.Party(group: Network.group(ofMember: $0), ports: engine.ports(of: $0))
+        }
         let side = [others.remove(at: node)] + (fault == .split ? [members.remove(at: member)] : [])
         try network?.cut(side, from: (fault == .cutFromEtcd ? [] : others) + (fault == .cutFromNodes ? [] : members))
+    }
+
+    private func answering() async -> Int {
+        await withTaskGroup(of: Bool.self) { group in
+            for child in children { group.addTask { await self.write(to: child) } }
+            return await group.reduce(0) { $0 + ($1 ? 1 : 0) }
+        }
     }
 
     private func recover(from fault: Fault) async {

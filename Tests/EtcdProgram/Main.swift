@@ -2,13 +2,13 @@
 
 internal import Foundation
 internal import HubEtcd
+internal import HubPostgres
 internal import Logging
 internal import ProcessHub
-internal import TestEtcd
 
-/// What dev/etcd.sh runs: fault injection and timings for nodes that use etcd.
+/// What dev/etcd.sh runs: fault injection and timings for nodes that use etcd or PostgreSQL.
 ///
-/// `etcd-program faults MINUTES [SEED] [FAULT…]` and `etcd-program costs [CHILDREN]` start etcd and the nodes. Each node
+/// `etcd-program faults MINUTES [SEED] [FAULT…]` and `etcd-program costs [CHILDREN]` start the engine and the nodes. Each node
 /// is a separate process, `etcd-program node …`.
 @main
 struct EtcdProgram {
@@ -19,7 +19,7 @@ struct EtcdProgram {
             guard let settings = NodeSettings(Array(arguments.dropFirst())) else { return say("wrong arguments") }
             try await run(settings)
         case "faults":
-            guard EtcdServer.isInstalled else { return say("there is no etcd in PATH") }
+            guard Engine.isInstalled else { return say("the engine is not installed") }
             let numbers = arguments.dropFirst().compactMap { Double($0) }
             let names = arguments.dropFirst().filter { Double($0) == nil }
             let faults = Faults.Fault.allCases.filter { names.isEmpty || names.contains("\($0)") }
@@ -30,9 +30,12 @@ struct EtcdProgram {
             let trial = try await Faults(seed: UInt64(numbers.dropFirst().first ?? 1))
             exit(try await trial.run(faults, minutes: numbers.first ?? 5) ? 0 : 1)
         case "costs":
-            guard EtcdServer.isInstalled else { return say("there is no etcd in PATH") }
+            guard Engine.isInstalled else { return say("the engine is not installed") }
             try await Costs(children: arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000).run()
-        default: say("usage: etcd-program faults MINUTES [SEED] [FAULT…] | costs [CHILDREN]")
+        #if Postgres
+            case "rate": try await Rate.run()
+        #endif
+        default: say("usage: etcd-program faults MINUTES [SEED] [FAULT…] | costs [CHILDREN] | rate")
         }
     }
 
@@ -71,7 +74,7 @@ struct NodeSettings {
     /// Empty for a hub without an authority.
     var endpoints: [String]
     var leaseSeconds: Int
-    /// Whether etcd is also the store.
+    /// Whether the engine is also the store.
     var isStored: Bool
 
     var arguments: [String] {
@@ -104,6 +107,13 @@ struct NodeSettings {
             traits: NodeTraits(weight: hosts ? 1 : 0), logger: logger)
         return try Hub("writers", on: node) {
             $0.processes = hosts ? [Writer.self, CountingWriter.self] : []
+            #if Postgres
+                if Engine.isPostgres, let address = endpoints.first {
+                    $0.authority = .postgres(address, leaseTime: .seconds(leaseSeconds))
+                    if isStored { $0.store = .postgres(address) }
+                    return
+                }
+            #endif
             if !endpoints.isEmpty { $0.authority = .etcd(endpoints, leaseTime: .seconds(leaseSeconds)) }
             if isStored { $0.store = .etcd(endpoints) }
         }

@@ -54,6 +54,7 @@ struct RepositoryTests {
                 ["HubCore", "Dispatch", "Foundation", "Synchronization", "Glibc", "Musl", "Darwin"]
             ),
             ("HubSQLite", ["HubCore", "HubStores", "Foundation", "GRDB"]),
+            ("HubPostgres", ["HubCore", "HubStores", "CPostgres", "Foundation", "Synchronization"]),
             ("phub-sim", ["HubSimulator", "ArgumentParser", "Glibc", "Musl", "Darwin"]),
             (
                 "HubTransport",

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+
+/// Sends statements to PostgreSQL. `LibpqDriver` is one; implement this to use a connection pool that you already have.
+public protocol PostgresDriver: Sendable {
+    /// Checks the settings before the first statement. Does nothing by default.
+    ///
+    /// - Throws: ``HubError``, which fails the hub's initializer.
+    func validate() throws(HubError)
+
+    /// Runs one statement on the primary server, as a transaction of its own, and returns once that is committed.
+    ///
+    /// Statements keep nothing in the session, and are safe to send again. Return early if the task is cancelled.
+    ///
+    /// - Parameters:
+    ///   - statement: SQL that refers to the parameters as `$1`, `$2` and so on.
+    ///   - parameters: the values to bind.
+    /// - Returns: the rows. Every column is a `bytea` that is not null.
+    func rows(of statement: String, _ parameters: [PostgresParameter]) async throws -> [[[UInt8]]]
+}
+
+extension PostgresDriver {
+    public func validate() throws(HubError) {}
+}
+
+/// A value that is bound to a statement.
+public enum PostgresParameter: Hashable, Sendable {
+    /// A `bytea`.
+    case bytes([UInt8])
+    /// A `bytea[]` with one dimension.
+    case list([[UInt8]])
+    /// A `bigint`.
+    case number(Int64)
+
+    /// Names are bytes too, so that neither the database's encoding nor its collation has a say in them.
+    static func name(_ name: some TextName) -> PostgresParameter { .bytes(name.bytes) }
+}
+
+extension TextName {
+    var bytes: [UInt8] { Array(rawValue.utf8) }
+    init(bytes: [UInt8]) { self.init(String(decoding: bytes, as: UTF8.self)) }
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+
+#if Postgres
+    internal import CPostgres
+    internal import Foundation
+
+    /// A connection of libpq. Its functions block, and one thread uses it.
+    final class Connection {
+        private let handle: OpaquePointer
+        /// Whether another statement may follow.
+        private(set) var isUsable = true
+
+        init(to address: ConnectionString) throws(PostgresFailure) {
+            // The connection string overrides the settings before it. A standby would answer with old states.
+            let settings = [
+                ("connect_timeout", "\(PostgresLimits.connectSeconds)"), ("fallback_application_name", "process-hub"),
+                ("target_session_attrs", "read-write"), ("dbname", address.text),
+            ]
+            let (keys, values) = (settings.map { strdup($0.0) }, settings.map { strdup($0.1) })
+            defer { for text in keys + values { free(text) } }
+            let constant = { (texts: [UnsafeMutablePointer<CChar>?]) in texts.map { UnsafePointer($0) } + [nil] }
+            guard let handle = PQconnectdbParams(constant(keys), constant(values), 1) else {
+                throw PostgresFailure("there is no memory for a connection")
+            }
+            self.handle = handle
+            guard PQstatus(handle) == CONNECTION_OK, PQsetnonblocking(handle, 1) == 0 else { throw broken() }
+            // By default, notices go to standard error.
+            PQsetNoticeProcessor(handle, { _, _ in }, nil)
+        }
+
+        deinit { PQfinish(handle) }
+
+        /// Whether libpq has found the connection closed.
+        var isClosed: Bool { PQstatus(handle) != CONNECTION_OK }
+
+        /// Uses the unnamed statement, which a pooler in transaction mode supports.
+        func rows(of request: Request, timeLimit: Duration) throws(PostgresFailure) -> [[[UInt8]]] {
+            isUsable = false
+            try send(request)
+            while case let unsent = PQflush(handle), unsent != 0 {
+                if unsent < 0 { throw broken() }
+                try wait(for: POLLIN | POLLOUT, request, timeLimit)
+            }
+            var outcome = Result<[[[UInt8]]], PostgresFailure>.success([])
+            // The commit follows the rows, and can still fail.
+            while true {
+                while PQisBusy(handle) != 0 { try wait(for: POLLIN, request, timeLimit) }
+                guard let result = PQgetResult(handle) else { break }
+                defer { PQclear(result) }
+                if case .success = outcome { outcome = read(result) }
+            }
+            isUsable = !isClosed && PQtransactionStatus(handle) == PQTRANS_IDLE
+            let rows = try outcome.get()
+            guard isUsable else { throw broken() }
+            return rows
+        }
+
+        private func send(_ request: Request) throws(PostgresFailure) {
+            let values = request.parameters.map(\.binary)
+            guard values.allSatisfy({ $0.count < 1 << 30 }) else {
+                throw PostgresFailure("a value has a gigabyte or more")
+            }
+            // The last byte gives even empty values an address. Without one, they would be null.
+            var bytes: [UInt8] = []
+            bytes.reserveCapacity(values.reduce(1) { $0 + $1.count })
+            let starts = values.map { value in
+                defer { bytes += value }
+                return bytes.count
+            }
+            bytes.append(0)
+            let isSent = bytes.withUnsafeBytes { bytes in
+                let base = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
+                return PQsendQueryParams(
+                    handle, request.statement, Int32(clamping: values.count), request.parameters.map(\.type),
+                    starts.map { base?.advanced(by: $0) }, values.map { Int32($0.count) }, values.map { _ in 1 }, 1)
+            }
+            guard isSent == 1 else { throw broken() }
+        }
+
+        private func wait(for events: Int32, _ request: Request, _ timeLimit: Duration) throws(PostgresFailure) {
+            let start = ContinuousClock.now
+            var socket = pollfd(fd: PQsocket(handle), events: Int16(events), revents: 0)
+            guard socket.fd >= 0 else { throw broken() }
+            while poll(&socket, 1, PostgresLimits.cancelMilliseconds) <= 0 {
+                if request.isOver { throw PostgresFailure("the statement was cancelled") }
+                if .now - start > timeLimit { throw PostgresFailure("the server was silent for \(timeLimit)") }
+            }
+            guard PQconsumeInput(handle) == 1 else { throw broken() }
+        }
+
+        private func read(_ result: OpaquePointer) -> Result<[[[UInt8]]], PostgresFailure> {
+            guard [PGRES_TUPLES_OK, PGRES_COMMAND_OK].contains(PQresultStatus(result)) else {
+                // Only the primary message: the detail may quote a state.
+                let (message, code) = (field("M", of: result), field("C", of: result))
+                return .failure(message.map { PostgresFailure($0, code: code) } ?? broken())
+            }
+            return .success(
+                (0..<PQntuples(result)).map { row in
+                    (0..<PQnfields(result)).map { column in
+                        let count = Int(PQgetlength(result, row, column))
+                        return Array(UnsafeRawBufferPointer(start: PQgetvalue(result, row, column), count: count))
+                    }
+                })
+        }
+
+        private func field(_ letter: Unicode.Scalar, of result: OpaquePointer) -> String? {
+            PQresultErrorField(result, Int32(letter.value)).map { String(cString: $0) }
+        }
+
+        private func broken() -> PostgresFailure {
+            let words = String(cString: PQerrorMessage(handle)).split(whereSeparator: \.isWhitespace)
+            return PostgresFailure(words.isEmpty ? "the connection was lost" : words.joined(separator: " "))
+        }
+    }
+#endif

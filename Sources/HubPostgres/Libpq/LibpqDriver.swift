@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+#if Postgres
+    public import HubCore
+
+    /// A pool of connections of libpq, PostgreSQL's C library. It needs the trait `Postgres` of this package.
+    ///
+    /// Each connection has a thread of its own, so no thread of Swift's pool ever waits. Connections open on demand,
+    /// are replaced when they break, and close after a minute without use.
+    public final class LibpqDriver: PostgresDriver {
+        private let pool: Result<ConnectionPool, HubError>
+
+        /// - Parameters:
+        ///   - address: a connection string of libpq, such as `postgresql://shop@db/shop?sslmode=verify-full`. What
+        ///     it leaves out comes from libpq's environment variables and password file.
+        ///   - connections: how many may be open at once.
+        ///   - timeLimit: how long a statement may wait for a connection, and how long the server may be silent.
+        public init(_ address: String, connections: Int = 4, timeLimit: Duration = .seconds(30)) {
+            pool = Result { () throws(HubError) in
+                guard connections > 0, timeLimit > .zero else {
+                    throw HubError(
+                        .invalidConfiguration,
+                        "PostgreSQL's connections and timeLimit must be positive, not \(connections) and \(timeLimit)",
+                        outcome: .notExecuted)
+                }
+                return ConnectionPool(try ConnectionString(address), size: connections, timeLimit: timeLimit)
+            }
+        }
+
+        deinit { try? pool.get().close() }
+
+        public func validate() throws(HubError) { _ = try pool.get() }
+
+        /// - Throws: ``PostgresFailure``, after which the statement may or may not have been committed.
+        public func rows(of statement: String, _ parameters: [PostgresParameter]) async throws -> [[[UInt8]]] {
+            let (pool, request) = (try pool.get(), Request(statement, parameters))
+            return try await request.rows { pool.add(request) }
+        }
+    }
+#endif

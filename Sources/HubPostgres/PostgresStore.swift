@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+public import HubStores
+
+/// A store in PostgreSQL, which all nodes share.
+///
+/// ```swift
+/// $0.store = .postgres("postgresql://shop@db/shop")
+/// ```
+///
+/// It creates its tables when it is first used. A write is rejected if a later version is stored. A state is also
+/// rejected if a ``PostgresAuthority`` in the same database has granted the child to a later instance.
+///
+/// All functions throw the driver's errors. The hub logs them and retries.
+public struct PostgresStore: HubStore {
+    private let database: Database
+    private var cluster: ClusterName = ""
+
+    /// A store that sends its statements through `driver`.
+    public init(_ driver: any PostgresDriver) { database = Database(driver) }
+
+    /// Returns a store whose rows include the cluster name, so clusters share no records.
+    public func store(for cluster: ClusterName) throws(HubError) -> any HubStore {
+        try database.driver.validate()
+        var store = self
+        store.cluster = cluster
+        return store
+    }
+
+    public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
+        var refused: Set<StoredRecord.Key> = []
+        for batch in WriteBatches.of(records) {
+            let rows = try await database.rows(
+                of: "select * from process_hub_write($1, $2, $3, $4, $5, $6)",
+                parameters(for: batch.map(\.key)) + [.list(batch.map(\.version)), .list(batch.map(\.value))], columns: 3
+            )
+            refused.formUnion(try rows.map(key))
+        }
+        return refused
+    }
+
+    public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
+        if keys.isEmpty { return [] }
+        // The limit makes each key a lookup in the index, whatever the table's statistics say.
+        let statement = """
+            select wanted.*, found.* from unnest($2, $3, $4) wanted (hub, part, child), lateral (
+                select version, value from process_hub_records
+                where (cluster, hub, part, child) = ($1, wanted.hub, wanted.part, wanted.child) limit 1) found
+            """
+        return try await database.rows(of: statement, parameters(for: Array(Set(keys))), columns: 5)
+            .map { StoredRecord(key: try key(in: $0), version: $0[3], value: $0[4]) }
+    }
+
+    public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        try await list(.child, of: hub, after: last, limit: limit)
+    }
+
+    public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
+        try await list(.state, of: hub, after: last, limit: limit)
+    }
+
+    private func list(
+        _ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int
+    ) async throws -> [StoredRecord] {
+        let statement = """
+            select child, version, value from (
+                select *, sum(length(value)) over (order by child rows unbounded preceding) - length(value) as earlier
+                from (
+                    select child, version, value from process_hub_records
+                    where (cluster, hub, part) = ($1, $2, $3) and child > $4 order by child limit $5) page
+            ) counted where earlier < $6 order by child
+            """
+        let parameters: [PostgresParameter] = [
+            .name(cluster), .name(hub), .bytes(Array(part.rawValue.utf8)), .name(last ?? ""),
+            .number(Int64(max(0, limit))), .number(Int64(Limits.storeBatchBytes)),
+        ]
+        return try await database.rows(of: statement, parameters, columns: 3).map { row in
+            StoredRecord(
+                key: .init(hub: hub, part: part, child: ChildID(bytes: row[0])), version: row[1], value: row[2])
+        }
+    }
+
+    private func parameters(for keys: [StoredRecord.Key]) -> [PostgresParameter] {
+        [
+            .name(cluster), .list(keys.map(\.hub.bytes)), .list(keys.map { Array($0.part.rawValue.utf8) }),
+            .list(keys.map(\.child.bytes)),
+        ]
+    }
+
+    private func key(in row: [[UInt8]]) throws -> StoredRecord.Key {
+        guard let part = StoredRecord.Part(rawValue: String(decoding: row[1], as: UTF8.self)) else {
+            throw PostgresFailure("the driver returned a key that was not asked for")
+        }
+        return StoredRecord.Key(hub: HubID(bytes: row[0]), part: part, child: ChildID(bytes: row[2]))
+    }
+}
+
+extension HubStore where Self == PostgresStore {
+    /// A store in PostgreSQL, through a driver of your choice.
+    public static func postgres(_ driver: any PostgresDriver) -> PostgresStore { PostgresStore(driver) }
+
+    #if Postgres
+        /// A store in PostgreSQL, through libpq. See ``LibpqDriver/init(_:connections:timeLimit:)``.
+        public static func postgres(_ address: String) -> PostgresStore { PostgresStore(LibpqDriver(address)) }
+    #else
+        @available(*, unavailable, message: "add traits: [\"Postgres\"] to the dependency on swift-process-hub")
+        public static func postgres(_ address: String) -> PostgresStore { preconditionFailure() }
+    #endif
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Synchronization
+
+/// A driver whose database has the tables. They are created or upgraded before the first statement.
+final class Database: Sendable {
+    let driver: any PostgresDriver
+    private let isPrepared = Atomic(false)
+
+    init(_ driver: any PostgresDriver) { self.driver = driver }
+
+    /// - Parameter columns: how many each row must have.
+    @discardableResult
+    func rows(of statement: String, _ parameters: [PostgresParameter], columns: Int = 1) async throws -> [[[UInt8]]] {
+        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        do {
+            let rows = try await driver.rows(of: statement, parameters)
+            guard rows.allSatisfy({ $0.count == columns }) else {
+                throw PostgresFailure("the driver returned a row without its \(columns) columns")
+            }
+            return rows
+        } catch {
+            // The address may lead to another database by now.
+            if !(error is CancellationError) { isPrepared.store(false, ordering: .relaxed) }
+            throw error
+        }
+    }
+
+    /// Looks before it creates, so a role that may not create tables can use existing ones.
+    private func prepare() async throws {
+        var version = 0
+        if try await !driver.rows(of: Schema.exists, []).isEmpty {
+            let text = try await driver.rows(of: Schema.version, []).first?.first ?? []
+            version = Int(String(decoding: text, as: UTF8.self)) ?? 0
+        }
+        guard version <= Schema.steps.count else {
+            throw PostgresFailure(
+                "the hub's tables have version \(version), and this release knows only \(Schema.steps.count)")
+        }
+        if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
+        isPrepared.store(true, ordering: .relaxed)
+    }
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The tables, and the functions that change them.
+///
+/// Each change is one call of a function. A node that is paused therefore never holds a lock, and a pooler may give
+/// each statement another session.
+///
+/// A hub has one advisory lock. Grants take it exclusively and state writes share it, so a write is either committed
+/// before a grant, and read by the new owner, or sees the grant and is refused.
+enum Schema {
+    /// Step `n` leads from version `n` to the next. A step that was released never changes.
+    static let steps = [[tables, helpers, write, leases, claim, release].joined(separator: "\n")]
+
+    static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
+    static let version = "select convert_to(max(version)::text, 'UTF8') from process_hub_schema having count(*) > 0"
+
+    /// Applies the missing steps. Nodes that start together take turns.
+    static var upgrade: String {
+        let changes = steps.enumerated().map { version, step in
+            """
+            if not exists (select from process_hub_schema where version > \(version)) then
+            \(step)
+            insert into process_hub_schema values (\(version + 1));
+            end if;
+            """
+        }
+        return """
+            do $upgrade$ begin
+            perform pg_advisory_xact_lock(hashtextextended('process_hub_schema', 0));
+            create table if not exists process_hub_schema (version integer primary key);
+            \(changes.joined(separator: "\n"))
+            end $upgrade$
+            """
+    }
+
+    private static let tables = """
+        create table process_hub_records (
+            cluster bytea, hub bytea, part bytea, child bytea, version bytea not null, value bytea not null,
+            removed timestamptz, primary key (cluster, hub, part, child)) with (fillfactor = 70);
+        create index process_hub_records_removed on process_hub_records (removed) where removed is not null;
+        create table process_hub_leases (
+            cluster bytea, hub bytea, lease bytea, node bytea not null, expires timestamptz not null,
+            note bytea not null default '', primary key (cluster, hub, lease));
+        create table process_hub_owners (
+            cluster bytea, hub bytea, child bytea, epoch bytea not null, lease bytea not null,
+            primary key (cluster, hub, child));
+        create table process_hub_floors (cluster bytea, hub bytea, epoch bytea not null, primary key (cluster, hub));
+        """
+
+    /// A stricter isolation level would hide what was committed while a function waited for the hub's lock.
+    private static let helpers = """
+        create function process_hub_begin() returns void language plpgsql as $$ begin
+            if current_setting('transaction_isolation') not in ('read committed', 'read uncommitted') then
+                raise exception 'the hub needs default_transaction_isolation = ''read committed'' for its role';
+            end if;
+            if current_setting('synchronous_commit') = 'off' then
+                perform set_config('synchronous_commit', 'on', true);
+            end if;
+            perform set_config('lock_timeout', '10s', true);
+        end $$;
+        create function process_hub_lock(_cluster bytea, _hub bytea) returns bigint language sql immutable as $$
+            select hashtextextended(encode(_cluster, 'hex') || '/' || encode(_hub, 'hex'), 0)
+        $$;
+        """
+
+    /// Returns the keys that were refused. Rows are locked in key order, so writers cannot deadlock. Whoever adds
+    /// tombstones deletes twice as many old ones. A session keeps its plans, so they must suit tables that have grown.
+    private static let write = """
+        create function process_hub_write(
+            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[])
+        returns table (refused_hub bytea, refused_part bytea, refused_child bytea) language plpgsql
+        set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
+            perform process_hub_begin();
+            perform pg_advisory_xact_lock_shared(process_hub_lock(_cluster, hub)) from (
+                select distinct hub from unnest(_hubs, _parts) given (hub, part) where part = 'state' order by hub) hubs;
+            return query with written as (
+                insert into process_hub_records as stored
+                select _cluster, given.*, case when given.value = '' then now() end
+                from unnest(_hubs, _parts, _children, _versions, _values) given (hub, part, child, version, value)
+                where given.part <> 'state' or given.value = '' or length(given.version) < 16 or (
+                    select epoch > substring(given.version for 16) from process_hub_owners granted
+                    where (granted.cluster, granted.hub, granted.child) = (_cluster, given.hub, given.child)
+                ) is not true
+                order by given.hub, given.part, given.child
+                on conflict (cluster, hub, part, child) do update
+                set version = excluded.version, value = excluded.value, removed = excluded.removed
+                where excluded.version >= stored.version
+                returning hub, part, child)
+            select * from unnest(_hubs, _parts, _children) except select * from written;
+            if ''::bytea = any (_values) then
+                delete from process_hub_records where ctid = any (array (
+                    select ctid from process_hub_records where removed < now() - interval '31 days'
+                    limit 2 * cardinality(_values) for update skip locked));
+            end if;
+        end $$;
+        """
+
+    private static let leases = """
+        create function process_hub_lease(_cluster bytea, _hub bytea, _lease bytea, _node bytea, _milliseconds bigint)
+        returns setof bytea language plpgsql as $$ begin
+            perform process_hub_begin();
+            insert into process_hub_leases
+            values (_cluster, _hub, _lease, _node, clock_timestamp() + _milliseconds * interval '1 millisecond')
+            on conflict do nothing;
+        end $$;
+        create function process_hub_renew(_cluster bytea, _hub bytea, _lease bytea, _milliseconds bigint)
+        returns setof bytea language plpgsql as $$ begin
+            perform process_hub_begin();
+            return query update process_hub_leases
+            set expires = greatest(expires, clock_timestamp() + _milliseconds * interval '1 millisecond')
+            where (cluster, hub, lease) = (_cluster, _hub, _lease) and expires > clock_timestamp() returning lease;
+        end $$;
+        """
+
+    /// A lease has ended once its row is gone. Deleting it waits for a renewal that is under way, which a look at its
+    /// time would miss.
+    private static let claim = """
+        create function process_hub_claim(
+            _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[], _predecessors bytea[])
+        returns table (verdict bytea, detail bytea) language plpgsql set enable_seqscan = off as $$
+        declare
+            _floor bytea; _claim record; _last record; _expires timestamptz;
+        begin
+            perform process_hub_begin();
+            perform pg_advisory_xact_lock(process_hub_lock(_cluster, _hub));
+            delete from process_hub_leases where (cluster, hub) = (_cluster, _hub) and expires <= clock_timestamp();
+            if not exists (select from process_hub_leases where (cluster, hub, lease) = (_cluster, _hub, _lease)) then
+                raise exception 'the lease has ended';
+            end if;
+            select epoch into _floor from process_hub_floors where (cluster, hub) = (_cluster, _hub);
+            for _claim in select * from unnest(_children, _epochs, _predecessors) given (child, epoch, predecessor) loop
+                select epoch, lease into _last from process_hub_owners
+                where (cluster, hub, child) = (_cluster, _hub, _claim.child);
+                _expires := null;
+                if _last.lease <> _lease and _last.epoch <> _claim.predecessor then
+                    select expires into _expires from process_hub_leases
+                    where (cluster, hub, lease) = (_cluster, _hub, _last.lease);
+                end if;
+                verdict := 'granted'; detail := '';
+                if _last.epoch = _claim.epoch then
+                    null;
+                elsif _last.epoch > _claim.epoch then
+                    verdict := 'outdated'; detail := _last.epoch;
+                elsif _expires is not null then
+                    verdict := 'taken';
+                    detail := int8send(greatest(1, ceil(1000 * extract(epoch from _expires - clock_timestamp())))::bigint);
+                elsif _floor >= _claim.epoch then
+                    verdict := 'outdated'; detail := _floor;
+                end if;
+                if verdict = 'granted' then
+                    insert into process_hub_owners values (_cluster, _hub, _claim.child, _claim.epoch, _lease)
+                    on conflict (cluster, hub, child) do update set epoch = excluded.epoch, lease = excluded.lease;
+                end if;
+                return next;
+            end loop;
+        end $$;
+        """
+
+    /// The floor is the highest epoch that was released. It stands in for the rows that are deleted.
+    private static let release = """
+        create function process_hub_release(_cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[])
+        returns setof bytea language plpgsql set enable_seqscan = off as $$
+        declare
+            _claim record;
+        begin
+            perform process_hub_begin();
+            perform pg_advisory_xact_lock(process_hub_lock(_cluster, _hub));
+            for _claim in select * from unnest(_children, _epochs) given (child, epoch) loop
+                delete from process_hub_owners
+                where (cluster, hub, child) = (_cluster, _hub, _claim.child) and lease = _lease and epoch <= _claim.epoch;
+            end loop;
+            insert into process_hub_floors as stored
+            select _cluster, _hub, epoch from unnest(_epochs) epoch order by epoch desc limit 1
+            on conflict (cluster, hub) do update set epoch = excluded.epoch where excluded.epoch > stored.epoch;
+        end $$;
+        """
+}

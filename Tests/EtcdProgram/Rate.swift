@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+#if Postgres
+    internal import Distributed
+    internal import Foundation
+    internal import HubPostgres
+    internal import Logging
+    internal import ProcessHub
+    internal import TestPostgres
+
+    /// Compares synchronous calls with one-row updates by pgbench: 64 clients, 1,000 counters, the same server.
+    enum Rate {
+        private static let (clients, counters, seconds) = (64, 1_000, 5)
+
+        distributed actor Count: Handover {
+            static var saving: CopyPace { .synchronous }
+            private var count = 0
+            init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+            distributed func increment() { count += 1 }
+            func prepareHandoverState() -> Int { count }
+            func alterHandoverState(_ received: Int) { count = received }
+        }
+
+        static func run() async throws {
+            let server = try await PostgresServer(fast: false)
+            defer { server.end() }
+            try server.execute(
+                "create table counters (id int primary key, n int); insert into counters select generate_series(1, \(counters)), 0"
+            )
+            let hub = try Hub("counters", on: Node(name: "a", logger: EtcdProgram.logger(.error))) {
+                $0.processes = [Count.self]
+                $0.store = .postgres(server.address())
+                $0.authority = .postgres(server.address())
+            }
+            try await hub.node.run {
+                _ = try await hub.start((0..<counters).map { Child(Count.self, id: "c-\($0)") }).result.get()
+                let all = try (0..<counters).map { try hub.process("c-\($0)", as: Count.self) }
+                for _ in 0..<3 {
+                    EtcdProgram.say("per second: \(try await calls(to: all)) calls, \(try updates(server)) by pgbench")
+                }
+            }
+        }
+
+        private static func calls(to all: [Count]) async throws -> Int {
+            let end = ContinuousClock.now + .seconds(seconds)
+            return try await withThrowingTaskGroup(of: Int.self) { group in
+                for _ in 0..<clients {
+                    group.addTask {
+                        var count = 0
+                        while .now < end {
+                            try await all[.random(in: all.indices)].increment()
+                            count += 1
+                        }
+                        return count
+                    }
+                }
+                return try await group.reduce(0, +) / seconds
+            }
+        }
+
+        private static func updates(_ server: PostgresServer) throws -> Substring {
+            let script = server.folder.appending(path: "update.sql")
+            try Data("\\set id random(1, \(counters))\nupdate counters set n = n + 1 where id = :id;\n".utf8).write(
+                to: script)
+            let options = [
+                "-n", "-M", "prepared", "-c", "\(clients)", "-j", "2", "-T", "\(seconds)", "-f", script.path,
+            ]
+            let report = try server.output(of: [server.program("pgbench")] + options + [server.address()])
+            return report.firstMatch(of: #/tps = (\d+)/#)?.1 ?? report[...]
+        }
+    }
+#endif

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import HubCore
+import TestPostgres
+import Testing
+
+/// Gives the tests of a suite one server. Each makes a database of its own in it.
+struct WithPostgres: SuiteTrait, TestScoping {
+    @TaskLocal static var server: PostgresServer?
+
+    static let certificates = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+        .appending(path: "HubTransportTests/Certificates")
+
+    func provideScope(
+        for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void
+    ) async throws {
+        let server = try await PostgresServer(
+            tls: (Self.certificates.appending(path: "a.pem"), Self.certificates.appending(path: "a.key")))
+        defer { server.end() }
+        try await Self.$server.withValue(server, operation: function)
+    }
+}
+
+extension Trait where Self == ConditionTrait {
+    static var postgresIsInstalled: Self {
+        .enabled(if: PostgresServer.isInstalled, "there is no initdb: install Debian's postgresql, say")
+    }
+}
+
+struct TestDatabase {
+    let server: PostgresServer
+    let name = "d\(UInt64.random(in: 0 ... .max))"
+
+    init(_ options: String = "") throws {
+        server = try #require(WithPostgres.server)
+        try server.execute("create database \(name) \(options)")
+    }
+
+    var address: String { server.address(of: name) }
+
+    @discardableResult
+    func execute(_ sql: String) throws -> String { try server.execute(sql, in: name) }
+}
+
+func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 7))) }
+
+func until(sourceLocation: SourceLocation = #_sourceLocation, _ condition: () async throws -> Bool) async throws {
+    let end = ContinuousClock.now + .seconds(60)
+    while try await !condition() {
+        try #require(ContinuousClock.now < end, "the condition never held", sourceLocation: sourceLocation)
+        try await Task.sleep(for: .milliseconds(50))
+    }
+}
+
+/// The text of the error that `body` throws.
+func failure(_ body: () async throws -> Any) async -> String {
+    do { return "no error, but \(try await body())" } catch { return "\(error)" }
+}

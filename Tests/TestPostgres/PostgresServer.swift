@@ -1,0 +1,200 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Foundation
+internal import Synchronization
+internal import TestEtcd
+
+/// A PostgreSQL of a test's own: on a free port of 127.0.0.1, with its data in a temporary folder, gone with this object.
+public final class PostgresServer: Sendable {
+    /// The folder of its programs, if it is installed.
+    public static let programs: String? = {
+        let debian = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
+        return folder(of: "initdb", also: debian.sorted().reversed().map { "/usr/lib/postgresql/\($0)/bin" })
+    }()
+    public static var isInstalled: Bool { programs != nil }
+    public static let pooler = folder(of: "pgbouncer", also: ["/usr/sbin"]).map { "\($0)/pgbouncer" }
+
+    public struct Fault: Error, CustomStringConvertible {
+        public let description: String
+    }
+
+    /// The password of every role. The role `hub` owns the server.
+    public static let password = "open-sesame"
+    public let port: Int
+    public let folder: URL
+    private let options: [String]
+    private let server = Mutex<Process?>(nil)
+    private let poolers = Mutex<[Process]>([])
+
+    /// Returns once the server accepts connections.
+    ///
+    /// - Parameters:
+    ///   - fast: a server that may lose what it has in a power cut.
+    ///   - tls: the files of its certificate and key.
+    public init(fast: Bool = true, tls: (certificate: URL, key: URL)? = nil) async throws {
+        port = Int(try EtcdServer.freePorts(1)[0])
+        folder = URL(filePath: "/tmp/postgres-\(UUID().uuidString)")
+        let settings =
+            [
+                "listen_addresses=127.0.0.1", "port=\(port)", "unix_socket_directories=",
+                "dynamic_shared_memory_type=mmap",
+            ]
+            + (fast ? ["fsync=off"] : []) + (tls == nil ? [] : ["ssl=on"])
+        options = settings.flatMap { ["-c", $0] }
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        try give(folder)
+        try write(Self.password, to: "password")
+        try await run(
+            "initdb", "-D", "data", "-U", "hub", "-A", "scram-sha-256", "--pwfile=password", "-N", "--no-locale")
+        if let tls {
+            try write(String(contentsOf: tls.certificate, encoding: .utf8), to: "data/server.crt")
+            try write(String(contentsOf: tls.key, encoding: .utf8), to: "data/server.key")
+        }
+        try await start()
+    }
+
+    deinit { end() }
+
+    public func address(of database: String = "postgres", user: String = "hub", port: Int? = nil) -> String {
+        "postgresql://\(user):\(Self.password)@127.0.0.1:\(port ?? self.port)/\(database)"
+    }
+
+    /// Ends the server and deletes its data, for who leaves the program without letting go of this object.
+    public func end() {
+        for pooler in poolers.withLock({ $0 }) where pooler.isRunning {
+            kill(pooler.processIdentifier, SIGKILL)
+            pooler.waitUntilExit()
+        }
+        if let process = server.withLock({ $0 }), process.isRunning {
+            send(SIGCONT)
+            // The immediate shutdown, which frees the shared memory.
+            kill(process.processIdentifier, SIGQUIT)
+            process.waitUntilExit()
+        }
+        try? FileManager.default.removeItem(at: folder)
+    }
+
+    /// Starts the server, or starts it again with the data it has.
+    public func start() async throws {
+        try await untilServing(on: port) {
+            // It refuses to start while processes of a killed server remain.
+            guard server.withLock({ $0?.isRunning != true }) else { return }
+            let process = try launch([program("postgres"), "-D", "data"] + options)
+            server.withLock { $0 = process }
+        }
+    }
+
+    /// Sends all of the server's processes a signal: SIGKILL, SIGSTOP or SIGCONT.
+    public func send(_ signal: Int32) {
+        guard let process = server.withLock({ $0 }), process.isRunning else { return }
+        let parent = process.processIdentifier
+        // So that it starts no more.
+        kill(parent, SIGSTOP)
+        let children = (try? output(of: ["pgrep", "-P", "\(parent)"])) ?? ""
+        for child in children.split(separator: "\n").compactMap({ Int32($0) }) { kill(child, signal) }
+        kill(parent, signal)
+        if signal == SIGKILL { process.waitUntilExit() }
+    }
+
+    /// Starts a PgBouncer in transaction mode, with two connections to the server.
+    ///
+    /// - Returns: its port.
+    public func startPooler() async throws -> Int {
+        let own = Int(try EtcdServer.freePorts(1)[0])
+        try write("\"hub\" \"\(Self.password)\"\n", to: "users")
+        let settings = [
+            "[databases]", "* = host=127.0.0.1 port=\(port)", "[pgbouncer]", "listen_addr = 127.0.0.1",
+            "listen_port = \(own)", "unix_socket_dir =", "auth_type = scram-sha-256", "auth_file = users",
+            "pool_mode = transaction", "default_pool_size = 2", "server_round_robin = 1",
+            "server_reset_query_always = 1",
+        ]
+        try write(settings.joined(separator: "\n") + "\n", to: "pooler.ini")
+        let process = try launch([Self.pooler ?? "pgbouncer", "pooler.ini"])
+        poolers.withLock { $0.append(process) }
+        try await untilServing(on: own) {}
+        return own
+    }
+
+    /// Runs SQL as an operator would.
+    @discardableResult
+    public func execute(_ sql: String, in database: String = "postgres") throws -> String {
+        try output(of: [program("psql"), "-XAtq", "-c", sql, address(of: database)])
+    }
+
+    public func program(_ name: String) -> String { "\(Self.programs ?? "")/\(name)" }
+
+    /// Runs a command, and returns what it prints.
+    public func output(of command: [String]) throws -> String {
+        let (process, pipe) = (Process(), Pipe())
+        process.executableURL = URL(filePath: "/usr/bin/env")
+        process.arguments = command
+        (process.standardOutput, process.standardError) = (pipe, pipe)
+        try process.run()
+        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+        process.waitUntilExit()
+        guard process.terminationStatus == 0 else { throw Fault(description: "\(command[0]): \(text)") }
+        return text.trimmingCharacters(in: .newlines)
+    }
+}
+
+// MARK: - Its processes and files
+
+extension PostgresServer {
+    /// The server refuses to run as root.
+    private static let user = getuid() == 0 ? "nobody" : nil
+
+    private static func folder(of program: String, also others: [String]) -> String? {
+        let path = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
+        return (others + path).first { FileManager.default.isExecutableFile(atPath: "\($0)/\(program)") }
+    }
+
+    private var log: URL { folder.appending(path: "log") }
+    private var failure: Fault {
+        Fault(description: "PostgreSQL does not serve: \((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
+    }
+
+    private func write(_ text: String, to name: String) throws {
+        try Data(text.utf8).write(to: folder.appending(path: name))
+        chmod(folder.appending(path: name).path, 0o600)
+        try give(folder.appending(path: name))
+    }
+
+    private func give(_ file: URL) throws {
+        if let user = Self.user {
+            try FileManager.default.setAttributes([.ownerAccountName: user], ofItemAtPath: file.path)
+        }
+    }
+
+    private func launch(_ command: [String]) throws -> Process {
+        let process = Process()
+        process.executableURL = URL(filePath: "/bin/sh")
+        let change = Self.user.map { ["setpriv", "--reuid=\($0)", "--regid=65534", "--clear-groups"] } ?? []
+        process.arguments = ["-c", #"cd "$0" && exec "$@" >> log 2>&1"#, folder.path] + change + command
+        try process.run()
+        return process
+    }
+
+    @discardableResult
+    private func status(of command: [String]) async throws -> Int32 {
+        let process = try launch(command)
+        while process.isRunning { try await Task.sleep(for: .milliseconds(5)) }
+        return process.terminationStatus
+    }
+
+    private func run(_ name: String, _ arguments: String...) async throws {
+        guard try await status(of: [program(name)] + arguments) == 0 else { throw failure }
+    }
+
+    private func untilServing(on port: Int, _ launch: () throws -> Void) async throws {
+        let end = ContinuousClock.now + .seconds(60)
+        while ContinuousClock.now < end {
+            try launch()
+            try await Task.sleep(for: .milliseconds(50))
+            let question = [
+                program("pg_isready"), "-q", "-h", "127.0.0.1", "-p", "\(port)", "-U", "hub", "-d", "postgres",
+            ]
+            if try await status(of: question) == 0 { return }
+        }
+        throw failure
+    }
+}
