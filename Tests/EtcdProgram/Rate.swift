@@ -62,8 +62,9 @@
             let script = server.folder.appending(path: "update.sql")
             try Data("\\set id random(1, \(counters))\nupdate counters set n = n + 1 where id = :id;\n".utf8).write(
                 to: script)
+            // A count, because a time needs a signal that pgbench inherits blocked.
             let options = [
-                "-n", "-M", "prepared", "-c", "\(clients)", "-j", "2", "-T", "\(seconds)", "-f", script.path,
+                "-n", "-M", "prepared", "-c", "\(clients)", "-j", "2", "-t", "500", "-f", script.path,
             ]
             let report = try server.output(of: [server.program("pgbench")] + options + [server.address()])
             return report.firstMatch(of: #/tps = (\d+)/#)?.1 ?? report[...]
