@@ -145,7 +145,9 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            resources: ["index.html", "dashboard.css", "dashboard.js"].map { .embedInCode("Dashboard/\($0)") },
+            resources: ["index.html", "dashboard.css", "dashboard.js", "aside.html", "aside.css", "aside.js"].map {
+                .embedInCode("Dashboard/\($0)")
+            },
             swiftSettings: settings),
         .target(
             name: "HubCommand",
@@ -276,7 +278,7 @@ let package = Package(
             dependencies: [
                 "Handoff", "ProcessHub", "HubAdmin", "HubCommand", "HubEtcd", "HubMetrics", "HubPostgres", "HubTesting",
                 "TestEtcd",
-                "TestSupport",
+                "TestPostgres", "TestSupport",
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),

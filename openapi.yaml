@@ -11,8 +11,8 @@ info:
 
         curl -H "Authorization: Bearer $(cat /tmp/phub-$(id -u)/token)" http://127.0.0.1:PORT/v1/nodes
 
-    The token in the file `read-token` beside it is for those who only look: every GET takes it, and any other method answers
-    403 to it.
+    The token in the file `read-token` beside it is for those who only look: every GET that shows no state takes it, and
+    anything else answers 403 to it.
 
     Any node knows what runs on all of them, and can start, stop, call and move it. `/v1/node` and `/v1/events` are about
     the node that is asked.
@@ -28,6 +28,7 @@ security:
 tags:
   - name: node
   - name: processes
+  - name: state
   - name: events
 paths:
   /live:
@@ -136,7 +137,7 @@ paths:
         - {name: node, in: query, description: Where they run, schema: {type: string}}
         - {name: tag, in: query, schema: {type: string}}
         - {name: search, in: query, description: "What stands in their id, tags or metadata", schema: {type: string}}
-        - {name: state, in: query, description: Any state if it is empty, schema: {enum: [running, waiting, failing, ""]}}
+        - {name: state, in: query, description: Any but `asleep` if it is empty, schema: {enum: [running, waiting, failing, asleep, ""]}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: after, in: query, description: "`next` of the page before", schema: {type: string}}
       responses:
@@ -150,7 +151,7 @@ paths:
                 properties:
                   processes: {type: array, items: {$ref: "#/components/schemas/Process"}}
                   next: {type: [string, "null"], description: "Goes into `after` for the next page; null on the last"}
-                  total: {type: integer, description: How many match on all pages}
+                  total: {type: integer, description: "How many match on all pages; for `asleep`, on this one, which may be empty before the last"}
         default: {$ref: "#/components/responses/Fault"}
     post:
       tags: [processes]
@@ -221,7 +222,7 @@ paths:
                   hub: {type: string}
                   node: {type: [string, "null"]}
                   state: {$ref: "#/components/schemas/State"}
-                  reason: {enum: [hashed, placed, moving, staying, failing, waiting, partitioned]}
+                  reason: {enum: [hashed, placed, moving, staying, failing, waiting, partitioned, asleep]}
                   place: {type: [string, "null"], description: Where the rules have it run now}
                   recorded: {type: array, items: {type: string}, description: "Nodes named for it by a move, its start or a strategy"}
                   failures: {type: integer}
@@ -314,6 +315,177 @@ paths:
             text/event-stream:
               schema: {type: string}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/processes/{id}/state:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/idInQuery"}
+      - {$ref: "#/components/parameters/hub"}
+    get:
+      tags: [state]
+      summary: The state of a process, without waking it; needs the full token
+      operationId: state
+      responses:
+        "200": {$ref: "#/components/responses/HeldState"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/set-aside:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    get:
+      tags: [state]
+      summary: The states that lost when a history forked
+      operationId: statesSetAside
+      responses:
+        "200":
+          description: All of them
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [states]
+                properties:
+                  states:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, hub, process, kind, epoch, turns]
+                      properties:
+                        id: {type: string}
+                        hub: {type: string}
+                        process: {type: string}
+                        kind: {type: string}
+                        epoch: {type: string}
+                        turns: {type: integer, description: The calls in its history}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/set-aside/{id}:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/hub"}
+    get:
+      tags: [state]
+      summary: A state that was set aside; needs the full token
+      operationId: stateSetAside
+      responses:
+        "200": {$ref: "#/components/responses/HeldState"}
+        default: {$ref: "#/components/responses/Fault"}
+    delete:
+      tags: [state]
+      summary: Discards a state that was set aside
+      operationId: discard
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/set-aside/{id}/keep:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Restarts the process from this state, and sets its current one aside
+      operationId: keep
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup:
+    get:
+      tags: [state]
+      summary: The hubs that have a store
+      operationId: backupHubs
+      responses:
+        "200":
+          description: Their ids
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hubs]
+                properties:
+                  hubs: {type: array, items: {type: string}}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/page:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: The next processes with their states, as `phub backup` writes them
+      operationId: backupPage
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                after: {type: [string, "null"]}
+      responses:
+        "200":
+          description: A page, which may be empty before the last
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [batches, next]
+                properties:
+                  batches: {type: array, items: {type: string, contentEncoding: base64}}
+                  next: {type: [string, "null"], description: "Goes into `after` for the next page; null on the last"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/existing:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Which of these ids have a process, awake or asleep
+      operationId: existing
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [ids]
+              properties:
+                ids: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}}
+              additionalProperties: false
+      responses:
+        "200":
+          description: Those ids
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ids]
+                properties:
+                  ids: {type: array, maxItems: 1000, items: {$ref: "#/components/schemas/ID"}}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/restore:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Restores one batch of a backup; this body may have 96 MiB
+      operationId: restore
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [batch, existing]
+              properties:
+                batch: {type: string, contentEncoding: base64}
+                existing: {enum: [refuse, keep, overwrite]}
+      responses:
+        "200":
+          description: It was done
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [outcome, restored]
+                properties:
+                  outcome: {$ref: "#/components/schemas/Outcome"}
+                  restored: {type: integer}
+        default: {$ref: "#/components/responses/Fault"}
 components:
   securitySchemes:
     token: {type: http, scheme: bearer}
@@ -342,6 +514,21 @@ components:
       content:
         text/plain:
           schema: {type: string}
+    HeldState:
+      description: A state
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [id, hub, kind, source, version, turns, state]
+            properties:
+              id: {type: string}
+              hub: {type: string}
+              kind: {type: string}
+              source: {enum: [instance, store, setAside]}
+              version: {type: integer, description: The kind's state version when it was taken}
+              turns: {type: integer, description: The calls in its history}
+              state: {description: "As the kind's type encodes it, or as it is stored if this node cannot decode that"}
     Change:
       description: It was done
       content:
@@ -401,8 +588,8 @@ components:
       description: At most 64 bytes of UTF-8 without control characters; a longer one is answered with 413
     Outcome: {enum: [executed, notExecuted, unknown]}
     State:
-      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again"
-      enum: [running, waiting, failing]
+      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again. `asleep`: it is only in the store"
+      enum: [running, waiting, failing, asleep]
     Node:
       type: object
       required: [name, zone, version, weight, service, processes, kinds, isSelf]

@@ -25,6 +25,9 @@ struct Phub: AsyncParsableCommand {
                     ProcessesCommand.self, StartCommand.self, StopCommand.self, CallCommand.self, LookupCommand.self,
                     WhyCommand.self, MoveCommand.self, RestartCommand.self,
                 ]),
+            CommandGroup(
+                name: "State",
+                subcommands: [StateCommand.self, BackupCommand.self, RestoreCommand.self, SetAsideCommand.self]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])
 }

@@ -65,6 +65,8 @@ package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
     case waiting
     /// Not running because it failed; it will be retried.
     case failing
+    /// Only in the store, until a call wakes it.
+    case asleep
 }
 
 /// The result of a mutating request.

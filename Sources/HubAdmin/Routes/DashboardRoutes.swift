@@ -10,6 +10,9 @@ enum DashboardRoutes {
         page("/", PackageResources.index_html, "text/html"),
         page("/dashboard.css", PackageResources.dashboard_css, "text/css"),
         page("/dashboard.js", PackageResources.dashboard_js, "text/javascript"),
+        page("/aside.html", PackageResources.aside_html, "text/html"),
+        page("/aside.css", PackageResources.aside_css, "text/css"),
+        page("/aside.js", PackageResources.aside_js, "text/javascript"),
     ]
 
     /// The content security policy: allows only these files and the API, and forbids framing.

@@ -76,7 +76,7 @@ struct ProcessQuery: Hashable, Sendable {
 
 extension MetadataValue {
     /// The text that searches match against.
-    fileprivate var words: String {
+    var words: String {
         switch self {
         case .string(let value): value
         case .integer(let value): "\(value)"

@@ -12,13 +12,16 @@ struct ProcessRoutes: Sendable {
     var all: [AdminRoute] {
         let (one, names) = ("/v1/processes/{id}", ["hub", "id"])
         return [
-            .get("/v1/processes", query: ProcessQuery.names) { .json(try ProcessQuery($0).answer(from: hubs)) },
+            .get("/v1/processes", query: ProcessQuery.names) {
+                let query = try ProcessQuery($0)
+                return .json(query.state == .asleep ? try await query.sleepers(in: hubs) : try query.answer(from: hubs))
+            },
             .get(one, query: names) {
-                let (_, entry) = try hubs.find($0.id(), in: $0.hub())
+                let (_, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
                 return .json(entry)
             },
             .get("\(one)/why", query: names) {
-                let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
+                let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
                 return .json(Whereabouts(of: entry, in: hub))
             },
             .post("/v1/processes", query: ["hub"]) { try await start($0) },
@@ -33,7 +36,7 @@ struct ProcessRoutes: Sendable {
             .post("\(one)/move", query: names) { try await move($0) },
             .post("\(one)/restart", query: names) {
                 _ = try await $0.body(NoBody.self)
-                let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
+                let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
                 try await hub.restart(ChildID(entry.id))
                 var answer = hubs.changed(ChildID(entry.id), in: hub)
                 answer.startsOver = hub.startsOver(ChildID(entry.id))
@@ -59,7 +62,7 @@ struct ProcessRoutes: Sendable {
     }
 
     private func move(_ request: AdminRequest) async throws -> Response {
-        let (hub, entry) = try hubs.find(request.id(), in: request.hub())
+        let (hub, entry) = try await hubs.findAwakeOrAsleep(request.id(), in: request.hub())
         let target = NodeName(try await request.body(Move.self).to)
         guard let member = hub.members.first(where: { $0.name == target }) else {
             let members = hub.members.map(\.name.rawValue).joined(separator: ", ")

@@ -32,6 +32,8 @@ package struct Whereabouts: Codable, Hashable, Sendable {
         case waiting
         /// This side of a partition is not allowed to run processes.
         case partitioned
+        /// Only in the store, until a call wakes it.
+        case asleep
     }
 }
 
@@ -42,7 +44,7 @@ extension Whereabouts {
             id: process.id, node: process.node, place: hub.home(of: id)?.rawValue,
             recorded: hub.specification(of: id)?.nodes.map(\.rawValue) ?? [], failures: process.failures,
             takers: hub.members.filter { $0.service == .inService && $0.traits.weight > 0 }.map(\.name.rawValue),
-            isHashed: hub.isHashed, isPartitioned: hub.isPartitioned)
+            isHashed: hub.isHashed, isPartitioned: hub.isPartitioned, isAsleep: process.state == .asleep)
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
@@ -57,11 +59,13 @@ extension Whereabouts {
         var takers: [String] = []
         var isHashed = true
         var isPartitioned = false
+        var isAsleep = false
     }
 }
 
 extension Whereabouts.Facts {
     var reason: Whereabouts.Reason {
+        if isAsleep { return .asleep }
         guard let node else { return isPartitioned ? .partitioned : failures > 0 ? .failing : .waiting }
         guard let place else { return .staying }
         if place != node { return .moving }
@@ -86,6 +90,7 @@ extension Whereabouts.Facts {
                 + "grows with its failures, or at once by a restart."
         case .waiting where takers.isEmpty: "\(id) is not running: no member takes processes."
         case .waiting: "\(id) is not running at the moment: it is being started, moved or restarted\(target)."
+        case .asleep: "\(id) is asleep: it is only in the store, and the next call wakes it."
         case .partitioned: "\(id) is not running here: this side of the split cluster may not run processes."
         }
     }

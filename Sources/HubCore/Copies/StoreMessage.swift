@@ -10,6 +10,8 @@ package enum StoreMessage: Hashable, Sendable {
     case states(request: UInt64, [UInt8])
     /// The reply to both requests: the children whose states the sender's store still lacks.
     case missing(request: UInt64, [ChildID])
+    /// An operator's question about states, or its answer. The runtime handles it, outside the machine.
+    case inquiry(request: UInt64, [UInt8])
 }
 
 /// The record of a child's state, as it goes from one store to another.

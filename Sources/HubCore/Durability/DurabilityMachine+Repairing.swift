@@ -216,7 +216,7 @@ extension DurabilityMachine {
         hasSleepers = true
         guard settings.store == .local else { return }
         switch message {
-        case .hasSleepers: break
+        case .hasSleepers, .inquiry: break
         case .offer(let request, let states):
             effects.append(.store(.offered(states, by: peer, request: request), .loadVersions(states.map(\.child))))
         case .states(let request, let bytes): effects.append(.store(.sent(by: peer, request: request), .compare(bytes)))

@@ -19,6 +19,10 @@ extension StoreMessage {
             writer.varint(request)
             try writer.rowCount(children.count)
             try writer.names(children)
+        case .inquiry(let request, let bytes):
+            writer.u8(4)
+            writer.varint(request)
+            writer.prefixed(bytes)
         }
     }
 
@@ -29,6 +33,7 @@ extension StoreMessage {
         case 1: self = .offer(request: try reader.varint(), try reader.storedStates())
         case 2: self = .states(request: try reader.varint(), Array(try reader.prefixed()))
         case 3: self = .missing(request: try reader.varint(), try reader.names(try reader.rowCount()))
+        case 4: self = .inquiry(request: try reader.varint(), Array(try reader.prefixed()))
         default: return nil
         }
     }

@@ -84,7 +84,7 @@ extension Hub {
         }
     }
 
-    private func copy(of state: SetAsideState) async throws(HubError) -> FoundCopy {
+    func copy(of state: SetAsideState) async throws(HubError) -> FoundCopy {
         try await runtime.whenReady()
         switch await runtime.durability.find({ .asideAsked($0, state.id) }) {
         case .found(let copy?): return copy

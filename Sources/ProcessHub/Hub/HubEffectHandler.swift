@@ -11,7 +11,7 @@ final class HubEffectHandler: Sendable {
     private let hub: HubID
     private let instances: Instances
     private let logger: Logger
-    private let owner: InstanceOwner
+    let owner: InstanceOwner
     private let state: Outbox
     let sender: HubSender
     /// Opens when the initial sync is visible to readers, or when the hub ends.

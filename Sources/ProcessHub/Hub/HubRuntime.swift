@@ -47,6 +47,7 @@ final class HubRuntime: NodeComponent {
     /// Whether replicas may be active too, so that lookups must list them.
     let mayHaveSeveralActive: Bool
     let state = Mutex(State())
+    let inquiries = Inquiries()
     /// Children that are being started on demand.
     let waking = Mutex(Wakes())
 
@@ -317,6 +318,9 @@ extension HubRuntime {
         let peer = connection.peer
         var message = message
         switch message {
+        case .copy(.store(.inquiry(let number, let bytes))):
+            heard(inquiry: bytes, number, from: peer)
+            return (true, false)
         case .copy(let message): return (true, durability.add(message, from: peer))
         case .record(let message):
             handler.records.received(message, from: peer)

@@ -200,6 +200,9 @@ extension CopyMessage {
         case .store(.states(let request, var bytes)):
             change(&bytes)
             return .store(.states(request: request, bytes))
+        case .store(.inquiry(let request, var bytes)):
+            change(&bytes)
+            return .store(.inquiry(request: request, bytes))
         default: return nil
         }
     }
@@ -210,7 +213,7 @@ extension CopyMessage {
         case .state(_, let copy), .found(_, let copy), .stray(_, let copy), .candidate(_, let copy),
             .restore(let copy, _), .aside(let copy):
             copy.state.content
-        case .store(.states(_, let bytes)): bytes
+        case .store(.states(_, let bytes)), .store(.inquiry(_, let bytes)): bytes
         default: nil
         }
     }

@@ -14,7 +14,7 @@ struct ProcessesCommand: AsyncParsableCommand {
     @Option(help: "Only those of this kind.") var kind: String?
     @Option(help: "Only those on this node.") var node: String?
     @Option(help: "Only those with this tag.") var tag: String?
-    @Option(help: "running, waiting or failing.") var state: String?
+    @Option(help: "running, waiting, failing or asleep. Those asleep are listed only if you ask.") var state: String?
     @Option(help: "Only those of this hub.") var hub: String?
     @Option(help: "How many to show, 1 to 1000.") var limit = AdminLimits.pageLength
     @Option(help: "Only those after this id.") var after: String?
@@ -30,13 +30,15 @@ struct ProcessesCommand: AsyncParsableCommand {
         if admin.json { return Screen.print(data) }
         let answer = try AdminClient.decode(ProcessesAnswer.self, from: data)
         guard !answer.processes.isEmpty else {
+            if let next = answer.next { return print("none so far; continue with --after \(next.escaped)") }
             let isWhole = [kind, node, tag, state, hub, after, search].allSatisfy { $0 == nil }
             return print(isWhole ? "no processes; start one with `phub start`" : "no matching processes")
         }
         var screen = Screen()
         screen.say(ProcessTable(answer.processes, screen.style).lines.joined(separator: "\n"))
         if let next = answer.next {
-            print("\(answer.processes.count) of \(answer.total); continue with --after \(next.escaped)")
+            let total = state == ProcessState.asleep.rawValue ? "so far" : "of \(answer.total)"
+            print("\(answer.processes.count) \(total); continue with --after \(next.escaped)")
         }
     }
 }

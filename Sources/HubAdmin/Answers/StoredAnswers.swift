@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Foundation
+
+// Bodies of the routes for states and backups, shared by the server and `phub`.
+
+/// A state of a process. The state itself is in the field `state`, which only the server encodes.
+struct StateAnswer: Encodable {
+    let id: String
+    let hub: String
+    let kind: String
+    /// `instance`, `store` or `setAside`.
+    let source: String
+    let version: Int
+    let turns: UInt64
+    let state: Value
+
+    struct Value: Encodable {
+        let value: any Encodable
+        func encode(to encoder: any Encoder) throws {
+            var container = encoder.singleValueContainer()
+            try container.encode(value)
+        }
+    }
+}
+
+package struct AsidesAnswer: Codable, Sendable {
+    package var states: [Entry]
+
+    package struct Entry: Codable, Sendable {
+        package var id: String
+        package var hub: String
+        package var process: String
+        package var kind: String
+        package var epoch: String
+        package var turns: Int
+    }
+}
+
+package struct StoresAnswer: Codable, Sendable {
+    /// The hubs that have a store.
+    package var hubs: [String]
+}
+
+package struct BackupPageAnswer: Codable, Sendable {
+    package var batches: [Data]
+    @Nullable package var next: String?
+}
+
+package struct ExistingAnswer: Codable, Sendable {
+    package var ids: [String]
+}
+
+package struct RestoreAnswer: Codable, Sendable {
+    package var outcome = "executed"
+    package var restored: Int
+}

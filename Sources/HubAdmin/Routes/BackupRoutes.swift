@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import NIOCore
+internal import NIOFoundationCompat
+internal import ProcessHub
+
+/// The steps of `phub backup` and `phub restore`, which keep the file on their own machine.
+struct BackupRoutes: Sendable {
+    /// The largest state, in base64.
+    private static let restoreBytes = 96 << 20
+
+    let hubs: KnownHubs
+
+    private struct Page: AdminBody {
+        var after: String?
+        static let keys = ["after"]
+    }
+
+    private struct Existing: AdminBody {
+        var ids: [String]
+        static let keys = ["ids"]
+    }
+
+    private struct Restore: Decodable {
+        var batch: Data
+        var existing: String
+    }
+
+    var all: [AdminRoute] {
+        [
+            .get("/v1/backup") { _ in
+                .json(StoresAnswer(hubs: try hubs.named(nil).filter(\.hasStore).map(\.id.rawValue)))
+            },
+            .post("/v1/backup/page", query: ["hub"]) { request in
+                let (hub, last) = (try hub(of: request), try await request.body(Page.self).after.map { ChildID($0) })
+                try last?.validate()
+                let page = try await hub.backupSite.page(of: hub.id, after: last)
+                return .json(BackupPageAnswer(batches: page.batches.map { Data($0) }, next: page.next?.rawValue))
+            },
+            .post("/v1/backup/existing", query: ["hub"]) { request in
+                let (hub, ids) = (try hub(of: request), try await request.body(Existing.self).ids.map { ChildID($0) })
+                guard ids.count <= AdminLimits.longestPage else {
+                    throw AdminFault.bad("\"ids\" has more than \(AdminLimits.longestPage)")
+                }
+                for id in ids { try id.validate() }
+                return .json(
+                    ExistingAnswer(ids: try await hub.backupSite.existing(among: ids, in: hub.id).map(\.rawValue)))
+            },
+            .post("/v1/backup/restore", query: ["hub"]) { request in
+                let hub = try hub(of: request)
+                let bytes: ByteBuffer
+                do {
+                    bytes = try await request.request.body.collect(upTo: Self.restoreBytes)
+                } catch is NIOTooManyBytesError {
+                    throw AdminFault(
+                        .contentTooLarge, "tooLarge", "the request body exceeds \(Self.restoreBytes) bytes")
+                }
+                let body = try JSONDecoder.admin.decode(Restore.self, from: Data(buffer: bytes))
+                guard let existing = RestoreOptions.Existing(rawValue: body.existing) else {
+                    throw AdminFault.bad("\"existing\" must be one of refuse, keep, overwrite")
+                }
+                return .json(
+                    RestoreAnswer(restored: try await hub.backupSite.restore(Array(body.batch), into: hub.id, existing))
+                )
+            },
+        ]
+    }
+
+    private func hub(of request: AdminRequest) throws -> Hub {
+        let all = try hubs.named(request.hub())
+        guard all.count == 1, let hub = all.first else {
+            throw AdminFault(
+                .conflict, "severalHubs", "set ?hub= to one of \(all.map(\.id.rawValue).joined(separator: ", "))")
+        }
+        return hub
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HTTPTypes
+internal import ProcessHub
+
+// Processes that exist only in a store. Nothing here wakes one.
+
+extension KnownHubs {
+    func findAwakeOrAsleep(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
+        let hubs = try named(name)
+        guard hubs.allSatisfy({ $0.lookup(id) == nil }) else { return try find(id, in: name) }
+        var found: [(Hub, ShownProcess)] = []
+        for hub in hubs where hub.hasStore {
+            if let sleeper = try await hub.sleeper(id) { found.append((hub, ShownProcess(sleeper, in: hub.id))) }
+        }
+        guard found.count < 2 else {
+            let names = found.map(\.1.hub).joined(separator: ", ")
+            throw AdminFault(.conflict, "severalHubs", "several hubs store \(id): set ?hub= to one of \(names)")
+        }
+        return try found.first ?? find(id, in: name)
+    }
+}
+
+extension ShownProcess {
+    init(_ sleeper: StoredProcess, in hub: HubID) {
+        self.init(
+            id: sleeper.id.rawValue, kind: sleeper.child.kind.rawValue, hub: hub.rawValue, node: nil,
+            epoch: sleeper.epoch.map { "\($0)" }, state: .asleep, failures: 0, tags: sleeper.child.tags.sorted(),
+            metadata: sleeper.child.metadata.mapValues(JSONValue.init))
+    }
+}
+
+extension ProcessQuery {
+    /// How long one request reads the stores. A page may therefore be short, or even empty, before the end.
+    private static let searchTime = Duration.seconds(10)
+
+    /// Nobody counts the processes that sleep, so the total is that of this page.
+    func sleepers(in hubs: KnownHubs) async throws -> ProcessesAnswer {
+        let (stored, end) = (try hubs.named(hub).filter(\.hasStore), ContinuousClock.now + Self.searchTime)
+        guard node == nil else { return ProcessesAnswer(processes: [], next: nil, total: 0) }
+        var (found, last) = ([ShownProcess](), after)
+        repeat {
+            var (page, horizon): ([(process: StoredProcess, hub: HubID)], ChildID?) = ([], nil)
+            for hub in stored {
+                let (all, next) = try await hub.storedPage(after: last)
+                page += all.filter { $0.isAsleep && matches($0.child) }.map { ($0, hub.id) }
+                if let next { horizon = min(horizon ?? next, next) }
+            }
+            found += page.filter { $0.process.id <= horizon ?? "" }.sorted {
+                ($0.process.id, $0.hub) < ($1.process.id, $1.hub)
+            }
+            .map { ShownProcess($0.process, in: $0.hub) }
+            last = horizon
+        } while last != nil && found.count <= limit && .now < end
+        if found.count > limit {
+            let cut = ChildID(found[limit - 1].id)
+            found.removeAll { ChildID($0.id) > cut }
+            last = cut
+        }
+        return ProcessesAnswer(processes: found, next: last?.rawValue, total: found.count)
+    }
+
+    private func matches(_ child: Child) -> Bool {
+        if let kind, child.kind.rawValue.lowercased() != kind.lowercased() { return false }
+        if let tag, !child.tags.contains(tag) { return false }
+        guard let search else { return true }
+        let texts = [child.id.rawValue] + child.tags + child.metadata.map { "\($0.key)=\($0.value.words)" }
+        return texts.contains { $0.lowercased().contains(search) }
+    }
+}

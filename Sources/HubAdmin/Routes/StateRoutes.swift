@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import ProcessHub
+
+/// Routes that show states, and decide about those that were set aside.
+struct StateRoutes: Sendable {
+    let hubs: KnownHubs
+
+    var all: [AdminRoute] {
+        let one = "/v1/set-aside/{id}"
+        return [
+            .get("/v1/processes/{id}/state", query: ["hub", "id"]) { request in
+                try request.checkFullAccess()
+                let (hub, process) = try await hubs.findAwakeOrAsleep(request.id(), in: request.hub())
+                let state = try await hub.inspect(ChildID(process.id), of: ProcessKind(process.kind))
+                return try show(
+                    state, of: (process.id, process.kind), in: hub, from: state.isLive ? "instance" : "store")
+            },
+            .get("/v1/set-aside", query: ["hub"]) { request in
+                let states = try hubs.named(request.hub()).flatMap { hub in
+                    hub.statesSetAside().map { state in
+                        AsidesAnswer.Entry(
+                            id: state.id, hub: hub.id.rawValue, process: state.child.rawValue,
+                            kind: state.kind.rawValue,
+                            epoch: "\(state.epoch)", turns: state.turns)
+                    }
+                }
+                return .json(AsidesAnswer(states: states))
+            },
+            .get(one, query: ["hub"]) { request in
+                try request.checkFullAccess()
+                let (hub, state) = try aside(request)
+                return try show(
+                    await hub.inspect(state), of: (state.child.rawValue, state.kind.rawValue), in: hub, from: "setAside"
+                )
+            },
+            .post("\(one)/keep", query: ["hub"]) { request in
+                _ = try await request.body(NoBody.self)
+                let (hub, state) = try aside(request)
+                try await hub.restore(state)
+                try await hub.discard(state)
+                return .json(hubs.changed(state.child, in: hub))
+            },
+            .delete(one, query: ["hub"]) { request in
+                let (hub, state) = try aside(request)
+                try await hub.discard(state)
+                return .json(ChangeAnswer())
+            },
+        ]
+    }
+
+    private func aside(_ request: AdminRequest) throws -> (Hub, SetAsideState) {
+        let id = try request.id()
+        for hub in try hubs.named(request.hub()) {
+            if let state = hub.statesSetAside().first(where: { $0.id == id.rawValue }) { return (hub, state) }
+        }
+        throw AdminFault(.notFound, "unknownState", "no state \(id) is set aside; `phub set-aside` lists them")
+    }
+
+    private func show(
+        _ state: InspectedState, of process: (id: String, kind: String), in hub: Hub, from source: String
+    ) throws -> Response {
+        func encoded(_ value: any Encodable) throws -> Data {
+            try JSONEncoder.admin.encode(
+                StateAnswer(
+                    id: process.id, hub: hub.id.rawValue, kind: process.kind, source: source, version: state.version,
+                    turns: state.turns, state: .init(value: value)))
+        }
+        return .json(try state.value.flatMap { try? encoded($0) } ?? encoded(state.plain))
+    }
+}
+
+extension AdminRequest {
+    /// States are the users' data, which the read-only token does not show.
+    func checkFullAccess() throws {
+        guard access == .all else {
+            throw AdminFault(.forbidden, "readOnly", "a state needs the full-access token; `phub token` prints it")
+        }
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+/// A process in a backup. It is encoded like the record of a sleeping process, which later releases can read.
+struct BackupEntry: Sendable {
+    /// The size of a frame, unless one process is larger.
+    private static let batchBytes = 512 << 10
+
+    let child: Child
+    /// Without a state if none was saved.
+    let copy: FoundCopy
+
+    init(_ child: Child, _ saved: FoundCopy?) {
+        let none = HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none))
+        var copy = saved ?? FoundCopy(state: none, number: 0)
+        // Replies and lines mean nothing to the cluster that restores it.
+        (copy.state.gate.replies, copy.state.gate.watermarks, copy.state.line) = ([], [], nil)
+        (copy.child, copy.number) = (child, 1)
+        self.child = child
+        self.copy = copy
+    }
+
+    /// The state to store: the first of a new line, which replaces whatever is left of the id.
+    func renewed(under epoch: Epoch, copies: Int, replacing earlier: [FoundCopy]) -> FoundCopy {
+        var copy = copy
+        copy.state.gate = GateCopy(epoch: epoch, version: copy.turns, since: epoch)
+        let marks = Array(Set(earlier.map(\.mark))).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLines)
+        copy.state.line = StateLine(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
+        copy.child = child.idle == nil ? nil : child
+        return copy
+    }
+
+    static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
+        try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
+            var writer = ByteWriter()
+            try writer.storedStates(states)
+            return writer.bytes
+        }
+    }
+
+    static func entries(in batch: [UInt8]) throws -> [BackupEntry] {
+        try StoredForm.states(in: batch).map { state in
+            guard let copy = try state.copy(), let child = copy.child, child.id == state.child else {
+                throw WireFault(.invalidField, at: 0)
+            }
+            return BackupEntry(child, copy)
+        }
+    }
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+
+/// How to restore a backup.
+public struct RestoreOptions: Hashable, Sendable {
+    /// What to do about processes of the backup that exist in the hub, awake or asleep.
+    public enum Existing: String, Hashable, Sendable {
+        /// Fail before anything is written.
+        case refuse
+        /// Leave them as they are, and restore the others.
+        case keep
+        /// Stop them, which discards their state, and restore them.
+        case overwrite
+    }
+
+    public var existing: Existing
+    /// The only process to restore; `nil` for all.
+    public var only: ChildID?
+
+    public init(existing: Existing = .refuse, only: ChildID? = nil) {
+        self.existing = existing
+        self.only = only
+    }
+}
+
+/// How far a backup or a restore has come.
+public struct BackupProgress: Hashable, Sendable {
+    /// The processes that were written so far.
+    public let processes: Int
+    /// From 0 to 1, including the checks before a restore; `nil` during a backup, whose size is not known ahead.
+    public let fraction: Double?
+}
+
+/// A backup file cannot be written or used.
+public struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
+    public let path: String
+    /// What is wrong, such as "it is cut off".
+    public let reason: String
+
+    public var description: String { "\(path): \(reason)".escaped }
+}
+
+extension HubError {
+    init(existing child: ChildID, in hub: HubID) {
+        self.init(
+            .alreadyStarted, "\(child) exists in hub \(hub), and the restore may not overwrite it",
+            outcome: .notExecuted)
+    }
+}

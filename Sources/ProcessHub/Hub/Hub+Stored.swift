@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+internal import HubWire
+
+/// A process of a hub, awake or asleep.
+public struct StoredProcess: Hashable, Sendable {
+    /// Its id, kind, metadata, tags and other settings.
+    public let child: Child
+    /// Whether it exists only in the store.
+    public let isAsleep: Bool
+    /// The epoch of its last saved state; `nil` if there is none.
+    public let epoch: Epoch?
+
+    public var id: ChildID { child.id }
+}
+
+extension Hub {
+    /// Lists processes by id, including those that sleep, without waking any.
+    ///
+    /// It reads the store, or with directories those of all members. A `kind` is found by reading past the others.
+    ///
+    /// - Parameters:
+    ///   - kind: only processes of this kind.
+    ///   - last: the last id of the previous page; `nil` for the first page.
+    ///   - limit: the size of a page. A shorter page is the last.
+    /// - Throws: ``HubError``: ``HubError/Code/invalidConfiguration`` if the store lacks
+    ///   ``HubStore/states(of:after:limit:)``, and ``HubError/Code/notStored`` if it cannot be read or members that may
+    ///   have states are missing.
+    public func stored(
+        kind: ProcessKind? = nil, after last: ChildID? = nil, limit: Int = 1_000
+    ) async throws(HubError) -> [StoredProcess] {
+        guard limit > 0 else {
+            throw HubError(.invalidConfiguration, "the limit must be positive, not \(limit)", outcome: .notExecuted)
+        }
+        var (found, last) = ([StoredProcess](), last)
+        repeat {
+            if Task.isCancelled { throw HubError(.cancelled, "the listing was cancelled", outcome: .notExecuted) }
+            let page = try await storedPage(after: last)
+            found += page.all.filter { kind == nil || $0.child.kind == kind }
+            last = page.next
+        } while last != nil && found.count < limit
+        return Array(found.prefix(limit))
+    }
+
+    /// A page may be empty before the end, where `next` is `nil`.
+    package func storedPage(after last: ChildID?) async throws(HubError) -> (all: [StoredProcess], next: ChildID?) {
+        let last = last == "" ? nil : last
+        try last?.validate()
+        let page = try await runtime.listing(after: last, withStates: false)
+        return (
+            page.all.map { StoredProcess(child: $0.child, isAsleep: $0.isAsleep, epoch: $0.copy?.epoch) }, page.next
+        )
+    }
+
+    package var hasStore: Bool { runtime.storage != nil }
+
+    /// - Returns: `nil` unless the process is asleep.
+    package func sleeper(_ id: ChildID) async throws(HubError) -> StoredProcess? {
+        guard !runtime.isKnown(id), let copy = try await runtime.storedCopy(of: id), let child = copy.child else {
+            return nil
+        }
+        return StoredProcess(child: child, isAsleep: true, epoch: copy.epoch)
+    }
+}
+
+// MARK: - States for operators
+
+/// A process's state, for a reader that does not know its type.
+package struct InspectedState {
+    package let version: Int
+    package let turns: UInt64
+    /// Whether it comes from the running instance rather than from a store.
+    package let isLive: Bool
+    /// As the kind's type; `nil` if this node cannot decode that.
+    package let value: (any Encodable)?
+    /// As it is encoded.
+    package let plain: any Encodable
+}
+
+extension Hub {
+    /// Asks the running instance, or reads the last saved state of a process that has none or is too busy.
+    package func inspect(_ id: ChildID, of kind: ProcessKind) async throws(HubError) -> InspectedState {
+        if let plan = node.calls.kinds.plan(of: kind), plan.handover == nil {
+            throw HubError(
+                .wrongKind, "\(id) has no state: \(kind) does not conform to Handover", outcome: .notExecuted)
+        }
+        let child = runtime.child(id) ?? Child(id: id, kind: kind)
+        if let host = lookup(id)?.host?.node,
+            let copy = try runtime.copies(in: await runtime.ask([(host, Inquiry(.live, about: [id]))]).flatMap(\.self))
+                .first
+        {
+            return try await inspect(copy, of: child, isLive: true)
+        }
+        guard let copy = try await runtime.storedCopy(of: id) else {
+            throw HubError(.notStored, "\(id) is busy or not running, and has no saved state", outcome: .notExecuted)
+        }
+        return try await inspect(copy, of: child, isLive: false)
+    }
+
+    package func inspect(_ state: SetAsideState) async throws(HubError) -> InspectedState {
+        try await inspect(try await copy(of: state), of: Child(id: state.child, kind: state.kind), isLive: false)
+    }
+
+    private func inspect(_ copy: FoundCopy, of child: Child, isLive: Bool) async throws(HubError) -> InspectedState {
+        guard let state = try? await runtime.instances.flattened(copy.state, of: copy.child ?? child, in: id),
+            let contents = try? RecordContents(state), contents.changes.isEmpty, let own = contents.state
+        else {
+            let why = "this node cannot apply its journal: ask one that runs \(child.kind)"
+            throw HubError(.undecodableResult, "\(child.id): \(why)", outcome: .notExecuted)
+        }
+        func decode<Process: Handover>(_: Process.Type) -> (any Encodable)? {
+            try? Process.decode(state, with: runtime.calls.stateCodec)
+        }
+        return InspectedState(
+            version: Int(clamping: own.version), turns: copy.turns, isLive: isLive,
+            value: (type(of: child.kind) as? any Handover.Type).flatMap { decode($0) },
+            plain: PlainValue((try? ValueTree(decoding: own.bytes)) ?? .bytes(own.bytes)))
+    }
+}

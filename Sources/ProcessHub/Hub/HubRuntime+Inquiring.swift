@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Questions to members about their stores and instances, for lists, backups and restores.
+
+extension HubRuntime {
+    /// The members that have stores of their own; only this node if the store is shared.
+    var keepers: [NodeName] { storage?.isShared == false ? members.map(\.name) : [calls.name] }
+
+    /// Asks members at once, and returns their answers in any order.
+    @discardableResult
+    func ask(_ questions: [(NodeName, Inquiry)]) async throws(HubError) -> [[StoredState]] {
+        do {
+            return try await withThrowingTaskGroup(of: [StoredState].self) { group in
+                for (node, question) in questions { group.addTask { try await self.ask(node, question) } }
+                return try await group.reduce(into: []) { $0.append($1) }
+            }
+        } catch {
+            throw error as? HubError ?? HubError(.notStored, "\(error)", outcome: .unknown)
+        }
+    }
+
+    private func ask(_ node: NodeName, _ question: Inquiry) async throws -> [StoredState] {
+        if node == calls.name { return try await answer(question) }
+        let bytes = try question.bytes()
+        let answer = await inquiries.ask(node) { handler.sender.send(.store(.inquiry(request: $0, bytes)), to: node) }
+        guard let answer else { throw HubError(.notStored, "node \(node) did not answer", outcome: .unknown) }
+        if answer.topic == .answer { return answer.states }
+        let why = String(decoding: answer.states.first?.value ?? [], as: UTF8.self)
+        throw HubError(.notStored, "node \(node): \(why)", outcome: .unknown)
+    }
+
+    func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
+        // Decoding a page is too much work for an event loop.
+        inquiries.answer { [self] in
+            let inquiry = Inquiry(bytes)
+            if let inquiry, inquiry.isAnswer { return inquiries.heard(inquiry, to: number, from: peer) }
+            var reply = Inquiry(failure: "its release does not know the request")
+            do {
+                if let inquiry { reply = Inquiry(.answer, try await answer(inquiry)) }
+            } catch {
+                reply = Inquiry(failure: ((error as? HubError)?.message ?? "\(error)").capped(bytes: Limits.shownBytes))
+            }
+            if let bytes = try? reply.bytes() {
+                handler.sender.send(.store(.inquiry(request: number, bytes)), to: peer)
+            }
+        }
+    }
+
+    private func answer(_ question: Inquiry) async throws -> [StoredState] {
+        let ids = question.states.map(\.child)
+        switch question.topic {
+        case .page:
+            // A large state after many small ones would exceed what one transfer carries.
+            return try await ownStorage.states(after: ids.first).batches(bytes: 2 * Limits.storeBatchBytes).first ?? []
+        case .heads:
+            return try await ownStorage.states(after: ids.first).map { state in
+                guard let copy = try? state.copy() else { return state }
+                return try StoredState(state.child, copy.head)
+            }
+        case .find:
+            let (heads, faults) = try await ownStorage.heads(of: ids)
+            if let why = faults.values.first { throw HubError(.notStored, why, outcome: .notExecuted) }
+            return try heads.map { try StoredState($0.key, $0.value.copy.head) }
+        case .live: if let id = ids.first { return try await liveState(of: id) }
+        case .save:
+            for state in question.states {
+                if let copy = try state.copy() { try ownStorage.perform(.saveState(state.child, copy), for: .none) }
+            }
+        case .desire:
+            var records = DesiredRecords()
+            records.desiredEntries = try question.states.map { try StoredForm.desiredEntry(from: $0.value) }
+            try ownStorage.record(records) { _ in true }
+            try await untilWritten(ids)
+            driver.post(.recalled(records, members: []))
+        case .sleepers:
+            try ownStorage.noteSleepers()
+            durability.recorded()
+        case .answer, .failure: return []
+        }
+        try await untilWritten(ids)
+        return []
+    }
+
+    var ownStorage: HubStorage {
+        get throws(HubError) {
+            guard let storage else {
+                throw HubError(.invalidConfiguration, "hub \(id) has no store", outcome: .notExecuted)
+            }
+            return storage
+        }
+    }
+
+    private func untilWritten(_ children: [ChildID]) async throws {
+        let (storage, fault, isOver) = (try ownStorage, Promise<String?>(), Latch())
+        storage.afterWrites(of: children) {
+            fault.fulfill($0)
+            isOver.open()
+        }
+        let why =
+            await isOver.wait(atMost: Limits.storeAnswer) ? await fault.value() : "no answer in \(Limits.storeAnswer)"
+        if let why { throw HubError(.notStored, why, outcome: .unknown) }
+    }
+
+    /// Takes an instance's state between two of its turns. Returns none if it does not run here, or is busy.
+    private func liveState(of child: ChildID) async throws -> [StoredState] {
+        guard let epoch = calls.table[ProcessID(hub: id, child: child)]?.route?.epoch,
+            let instance = instances.instance(InstanceID(child: child, epoch: epoch), of: handler.owner)
+        else { return [] }
+        do throws(SealFault) {
+            guard let state = try await instances.snapshot(of: instance, during: nil) else { return [] }
+            return (try? [StoredState(child, FoundCopy(state: state, number: 0))]) ?? []
+        } catch {
+            throw HubError(.notStored, "\(child): \(error.text)", outcome: .notExecuted)
+        }
+    }
+}
+
+extension FoundCopy {
+    /// Enough to choose among states, and to describe their process.
+    fileprivate var head: FoundCopy {
+        var copy = self
+        (copy.state.content, copy.state.continues) = ([], nil)
+        (copy.state.gate.replies, copy.state.gate.watermarks) = ([], [])
+        return copy
+    }
+}

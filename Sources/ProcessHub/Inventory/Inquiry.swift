@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+/// An operator's question to one member about states, or its answer. Every question is safe to repeat.
+struct Inquiry: Sendable {
+    enum Topic: UInt8 {
+        /// The next page of the member's store, after the given id if there is one.
+        case page
+        /// The same without the processes' own bytes.
+        case heads
+        /// The heads and tombstones of the given ids.
+        case find
+        /// The state of the given instance on the member.
+        case live
+        /// Store these states.
+        case save
+        /// Record these children as desired.
+        case desire
+        /// The hub has children that sleep.
+        case sleepers
+        case answer = 128
+        /// The value of the only state is the reason.
+        case failure
+    }
+
+    let topic: Topic
+    var states: [StoredState] = []
+
+    init(_ topic: Topic, _ states: [StoredState] = []) {
+        self.topic = topic
+        self.states = states
+    }
+
+    init(_ topic: Topic, about children: some Sequence<ChildID>) {
+        self.init(topic, children.map { StoredState(child: $0, version: []) })
+    }
+
+    init(failure why: String) { self.init(.failure, [StoredState(child: "why", version: [], value: Array(why.utf8))]) }
+
+    /// - Returns: `nil` for a question of a later release.
+    init?(_ bytes: [UInt8]) {
+        guard let topic = bytes.first.flatMap(Topic.init),
+            let states = try? StoredForm.states(in: Array(bytes.dropFirst()))
+        else { return nil }
+        self.init(topic, states)
+    }
+
+    var isAnswer: Bool { topic == .answer || topic == .failure }
+
+    func bytes() throws(WireFault) -> [UInt8] {
+        var writer = ByteWriter()
+        writer.u8(topic.rawValue)
+        try writer.storedStates(states)
+        return writer.bytes
+    }
+}
+
+extension StoredState {
+    init(_ child: ChildID, _ copy: FoundCopy) throws(WireFault) {
+        let value = copy.isErased ? [] : try StoredForm.bytes(of: copy, at: Clock.wallMilliseconds())
+        self.init(child: child, version: copy.version, value: value)
+    }
+
+    func copy() throws(WireFault) -> FoundCopy? {
+        try StoredForm.copy(from: value, version: version, at: Clock.wallMilliseconds())
+    }
+}
+
+extension [StoredState] {
+    /// Splits states into runs of at most so many bytes. A larger state is alone in its run.
+    func batches(bytes limit: Int) -> [[StoredState]] {
+        var (batches, bytes) = ([[StoredState]](), 0)
+        for state in self {
+            bytes += state.value.count
+            if batches.isEmpty || bytes > limit || batches[batches.count - 1].count == Limits.storePage {
+                batches.append([])
+                bytes = state.value.count
+            }
+            batches[batches.count - 1].append(state)
+        }
+        return batches
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// One page from each store of a hub, merged as far as all of them reach.
+struct StatePages {
+    /// The last id that every page covers; `nil` if all have ended.
+    private(set) var horizon: ChildID?
+    private var states: [ChildID: [StoredState]] = [:]
+    private var listed: Set<ChildID> = []
+
+    /// - Parameter page: sorted by id; empty if its store has no more.
+    mutating func add(_ page: [StoredState]) {
+        for state in page { states[state.child, default: []].append(state) }
+        add(ids: page.map(\.child))
+    }
+
+    /// Adds a page of processes that may have no state.
+    mutating func add(ids: [ChildID]) {
+        listed.formUnion(ids)
+        if let last = ids.last { horizon = min(horizon ?? last, last) }
+    }
+
+    /// Sorted by id.
+    var merged: [(id: ChildID, states: [StoredState])] {
+        guard let horizon else { return [] }
+        return listed.filter { $0 <= horizon }.sorted().map { ($0, states[$0] ?? []) }
+    }
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import DemoProcesses
+import Foundation
+import HubAdmin
+import Logging
+import NIOHTTP1
+import ProcessHub
+import TestSupport
+import Testing
+
+@testable import phub
+
+@Suite("Commands for what is stored", .live)
+final class StoredCommandsTests: Sendable {
+    private let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+    private var status: StatusDirectory { StatusDirectory("\(folder)/status") }
+
+    init() throws { try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true) }
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private func hub(_ name: NodeName, servesAdmin: Bool = true) throws -> Hub {
+        let node = Node(name: name, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        let hub = try Hub("demo", on: node) {
+            $0.processes = DemoKinds.all
+            $0.store = .directory("\(folder)/\(name)")
+        }
+        if servesAdmin { try node.serveAdmin(AdminConfiguration(directory: status)) }
+        return hub
+    }
+
+    private func phub(_ words: String..., ends code: Int32 = 0) async throws -> String {
+        try await until("the API listens") { !AdminAddress.all(in: status).isEmpty }
+        let result = try await Program.run(words + ["--status", status.path])
+        #expect(result.status == code, "\(words): \(result.output)")
+        return result.output
+    }
+
+    @Test("phub lists, explains, shows, backs up and restores processes that sleep")
+    func sleepers() async throws {
+        let (old, new, file, odd) = (try hub("old"), try hub("new"), "\(folder)/backup", "a'; 🦀")
+        try await old.node.run { [self] in
+            for id in [odd, "b", "c"] {
+                _ = try await old.process(ChildID(id), as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(
+                    41)
+            }
+            try await old.start(Counter.self, id: "up", .init(start: 7))
+            try await until("they sleep") { old.children().count == 1 }
+            let page = try await phub("ps", "--state", "asleep", "--limit", "2")
+            #expect(page.contains(odd) && page.contains("continue with --after b") && !page.contains("up "))
+            #expect(try await phub("lookup", "c").contains("asleep"))
+            #expect(try await phub("why", "c").contains("the next call wakes it"))
+            #expect(try await phub("state", odd).contains(#/"sum" ?: 41/#))
+            #expect(try await phub("state", "up", "--json").contains(#""source":"instance""#))
+            let reader = try AdminOptions.parse(["--status", status.path]).client(access: .read)
+            await #expect(throws: AdminTarget.Fault.self) {
+                try await reader.ask(.GET, ["v1", "processes", "c", "state"])
+            }
+            #expect(try await phub("backup", file).contains("4 processes written"))
+            #expect(try await phub("restore", file, ends: 1).contains("--overwrite"))
+            #expect(old.children().count == 1)
+            #expect(try await phub("restart", "b").contains("runs again"))
+            #expect(try await phub("move", "c", "old").contains("c runs"))
+        }
+        try await new.node.run { [self] in
+            #expect(try await phub("restore", file, "--id", "b").contains("1 process restored"))
+            #expect(try await phub("restore", file, "--keep-existing").contains("3 processes restored"))
+            #expect(try await new.process(ChildID(odd), as: Counter.self).value() == 41)
+            #expect(try await new.process("up", as: Counter.self).value() == 7)
+        }
+    }
+
+    @Test("phub lists, shows, keeps and discards a state that was set aside")
+    func setAside() async throws {
+        let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))
+        try await a.node.run { [self] in
+            try await b.node.run { [self] in
+                let counter = try await a.start(Counter.self, id: "c", .init())
+                for _ in 0..<5 { _ = try await counter.add(1) }
+                _ = try await b.start(Counter.self, id: "c", .init()).add(100)
+                try b.node.connect(to: try await a.node.whenListening())
+                try await until("a state is set aside") { a.statesSetAside().count == 1 }
+                let lost = try #require(a.statesSetAside().first).id
+                #expect(try await phub("set-aside").contains(lost))
+                let isHundred = try await phub("set-aside", "show", lost).contains(#/"sum" ?: 100/#)
+                #expect(try await phub("set-aside", "keep", lost).contains("runs from that state"))
+                #expect(try await counter.value() == (isHundred ? 100 : 5))
+                try await until("the other one is set aside") { a.statesSetAside().map { $0.id == lost } == [false] }
+                _ = try await phub("set-aside", "discard", try #require(a.statesSetAside().first).id)
+                #expect(try await phub("set-aside", "list").contains("no states"))
+                #expect(try await phub("set-aside", "show", lost, ends: 1).contains("unknownState"))
+            }
+        }
+    }
+}
