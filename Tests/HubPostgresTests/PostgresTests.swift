@@ -223,6 +223,18 @@
             #expect(try await b.claim(Self.claims(1, 20)) == [.granted])
         }
 
+        @Test(
+            "a lease that an operator deletes is not renewed, and frees nothing while its node may still serve", .live)
+        func revoked() async throws {
+            let database = try TestDatabase()
+            let a = try await Self.lease("a", at: database.address)
+            #expect(try await a.claim(Self.claims(1, 10)) == [.granted])
+            try database.execute("delete from process_hub_leases")
+            #expect(try await Self.lease("b", at: database.address).claim(Self.claims(1, 20)) != [.granted])
+            #expect(try await a.renew() == nil)
+            #expect(try await Self.lease("a", at: database.address).claim(Self.claims(1, 10)) == [.granted])
+        }
+
         @Test("a state is either read by the next owner or refused, however the write races the grant", .live)
         func fence() async throws {
             let address = try TestDatabase().address

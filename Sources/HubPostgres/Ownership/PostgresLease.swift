@@ -36,7 +36,8 @@ final class PostgresLease: OwnershipLease {
 
     func end() async {
         _ = try? await database.rows(
-            of: "delete from process_hub_leases where (cluster, hub, lease) = ($1, $2, $3)", scope + [id])
+            of: "update process_hub_leases set expires = 'epoch' where (cluster, hub, lease) = ($1, $2, $3)",
+            scope + [id])
     }
 
     func claim(_ claims: [OwnershipClaim]) async throws -> [OwnershipAnswer] {

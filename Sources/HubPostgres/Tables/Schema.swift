@@ -40,7 +40,8 @@ enum Schema {
         create index process_hub_records_removed on process_hub_records (removed) where removed is not null;
         create table process_hub_leases (
             cluster bytea, hub bytea, lease bytea, node bytea not null, expires timestamptz not null,
-            note bytea not null default '', primary key (cluster, hub, lease));
+            note bytea not null default '', revoked boolean not null default false,
+            primary key (cluster, hub, lease));
         create table process_hub_owners (
             cluster bytea, hub bytea, child bytea, epoch bytea not null, lease bytea not null,
             primary key (cluster, hub, child));
@@ -95,10 +96,20 @@ enum Schema {
         end $$;
         """
 
+    /// A node serves until its lease expires. If an operator deletes the row before that, it is only not renewed.
     private static let leases = """
+        create function process_hub_revoke() returns trigger language plpgsql set search_path from current as $$ begin
+            update process_hub_leases set revoked = true where (cluster, hub, lease) = (old.cluster, old.hub, old.lease);
+            return null;
+        end $$;
+        create trigger process_hub_revoke before delete on process_hub_leases
+        for each row when (old.expires > clock_timestamp()) execute function process_hub_revoke();
         create function process_hub_lease(_cluster bytea, _hub bytea, _lease bytea, _node bytea, _milliseconds bigint)
         returns setof bytea language plpgsql as $$ begin
             perform process_hub_begin();
+            delete from process_hub_leases where ctid = any (array (
+                select ctid from process_hub_leases
+                where (cluster, hub) = (_cluster, _hub) and expires <= clock_timestamp() for update skip locked));
             insert into process_hub_leases
             values (_cluster, _hub, _lease, _node, clock_timestamp() + _milliseconds * interval '1 millisecond')
             on conflict do nothing;
@@ -108,7 +119,8 @@ enum Schema {
             perform process_hub_begin();
             return query update process_hub_leases
             set expires = greatest(expires, clock_timestamp() + _milliseconds * interval '1 millisecond')
-            where (cluster, hub, lease) = (_cluster, _hub, _lease) and expires > clock_timestamp() returning lease;
+            where (cluster, hub, lease) = (_cluster, _hub, _lease) and expires > clock_timestamp() and not revoked
+            returning lease;
         end $$;
         """
 
