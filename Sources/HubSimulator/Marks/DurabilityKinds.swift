@@ -33,6 +33,7 @@ extension CopyMessage {
         case .store(.offer): .offer
         case .store(.states): .states
         case .store(.missing): .missing
+        case .store(.inquiry): nil
         // No simulated node runs a release without fences, and no operator restores a state.
         case .wanted, .found, .restore, .restored: nil
         }

@@ -2,6 +2,7 @@
 
 internal import HubCore
 internal import HubWire
+internal import Synchronization
 
 // Questions to members about their stores and instances, for lists, backups and restores.
 
@@ -69,6 +70,9 @@ extension HubRuntime {
             for state in question.states {
                 if let copy = try state.copy() { try ownStorage.perform(.saveState(state.child, copy), for: .none) }
             }
+            try await untilWritten(ids)
+            // Timers may be long overdue, and only a whole sweep finds those.
+            state.withLock { $0.index = TimerIndex() }
         case .desire:
             var records = DesiredRecords()
             records.desiredEntries = try question.states.map { try StoredForm.desiredEntry(from: $0.value) }
@@ -78,9 +82,9 @@ extension HubRuntime {
         case .sleepers:
             try ownStorage.noteSleepers()
             durability.recorded()
-        case .answer, .failure: return []
+            try await untilWritten([])
+        case .answer, .failure: break
         }
-        try await untilWritten(ids)
         return []
     }
 

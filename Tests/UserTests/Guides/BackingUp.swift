@@ -60,6 +60,20 @@ final class BackupTests: Sendable {
         distributed func say() -> String { word }
     }
 
+    distributed actor Diary: Journaled {
+        static var saving: CopyPace { .synchronous }
+        private var lines: [String] = []
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        distributed var count: Int { lines.count }
+        distributed func write(_ line: String) throws { try record(line) }
+        distributed func remind() async throws {
+            try await schedule("later", after: .seconds(3_600)) { try await $0.write("reminded") }
+        }
+        func apply(_ change: String) { lines.append(change) }
+        func prepareHandoverState() -> [String] { lines }
+        func alterHandoverState(_ received: [String]) { lines = received }
+    }
+
     private let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
     private let awake: [ChildID] = ["a'; --", "b\"", "🦀"]
     private let asleep = (0..<20).map { ChildID("s-\($0)") }
@@ -148,6 +162,28 @@ final class BackupTests: Sendable {
             #expect(try await hub.restore(from: file, options: .init(existing: .overwrite)) == 24)
             try await expectFilled(hub)
             #expect(hub.statesSetAside().isEmpty)
+        }
+    }
+
+    @Test("a restored process has its journal, and its timer wakes it", arguments: [TestStore.shared, .perNode])
+    func records(store: TestStore) async throws {
+        try await withTestCluster(nodes: 2, store: store) {
+            $0.processes = [Diary.self]
+        } body: { cluster in
+            let diary = try cluster.hub.process("d", as: Diary.self, orStart: .init(), idle: .seconds(60))
+            for _ in 0..<40 { try await diary.write(String(repeating: "x", count: 10_000)) }
+            try await diary.remind()
+            try await cluster.hub.backup(to: file)
+        }
+        try await withTestCluster(nodes: 2, store: store) {
+            $0.processes = [Diary.self]
+        } body: { cluster in
+            try await cluster.hub.restore(from: file)
+            let restored = try await cluster.hub.stored()
+            #expect(restored.map(\.isAsleep) == [true])
+            try await cluster.advance(by: .seconds(3_700))
+            #expect(try await cluster.hub.stored().map(\.epoch) != restored.map(\.epoch))
+            #expect(try await cluster.hub.process("d", as: Diary.self).count == 41)
         }
     }
 
