@@ -44,6 +44,7 @@ let package = Package(
         // Fetched with the trait SQLite alone.
         .package(url: "https://github.com/groue/GRDB.swift", from: "7.10.0"),
         .package(url: "https://github.com/swift-server/async-http-client", from: "1.37.0"),
+        .package(url: "https://github.com/apple/swift-configuration", from: "1.4.0", traits: []),
         // For `phub certs`. No library target may depend on these three.
         .package(url: "https://github.com/apple/swift-certificates", from: "1.21.1"),
         .package(url: "https://github.com/apple/swift-asn1", from: "1.7.4"),
@@ -138,12 +139,14 @@ let package = Package(
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
-            resources: ["index.html", "dashboard.css", "dashboard.js"].map { .embedInCode("Dashboard/\($0)") },
+            resources: ["index.html", "dashboard.css", "dashboard.js", "elements.js", "graphs.js"]
+                .map { .embedInCode("Dashboard/\($0)") },
             swiftSettings: settings),
         .target(
             name: "HubCommand",
             dependencies: [
                 "ProcessHub", "HubAdmin", "HubMetrics",
+                .product(name: "Configuration", package: "swift-configuration"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
@@ -154,6 +157,7 @@ let package = Package(
             dependencies: [
                 "ProcessHub", "HubAdmin", "HubCommand", "DemoProcesses",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                .product(name: "AsyncHTTPClient", package: "async-http-client"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),

@@ -12,7 +12,10 @@ info:
         curl -H "Authorization: Bearer $(cat /tmp/phub-$(id -u)/token)" http://127.0.0.1:PORT/v1/nodes
 
     The token in the file `read-token` beside it is for those who only look: every GET takes it, and any other method answers
-    403 to it.
+    403 to it. Only the events of a process are closed to it.
+
+    `phub token NAME --call KIND.METHOD` makes a scoped token, which may only call, subscribe and list its kinds. Anything else
+    answers 403 with the code `missingRight`.
 
     Any node knows what runs on all of them, and can start, stop, call and move it. `/v1/node` and `/v1/events` are about
     the node that is asked.
@@ -72,42 +75,151 @@ paths:
                 properties:
                   nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
                   access: {enum: [read, all], description: What the token of the request allows}
+                  dead: {type: array, items: {$ref: "#/components/schemas/DeadNode"}, description: Those that this node saw die}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/overview:
+    get:
+      tags: [node]
+      summary: What is wrong in the cluster, gathered from all members
+      operationId: overview
+      responses:
+        "200":
+          description: Members that do not answer within two seconds are marked
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [cluster, time, access, nodes, dead, failing, failingCount, quarantines, busiest, queues, events]
+                properties:
+                  cluster: {type: string}
+                  time: {$ref: "#/components/schemas/Time"}
+                  access: {enum: [read, all]}
+                  nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
+                  dead: {type: array, items: {$ref: "#/components/schemas/DeadNode"}}
+                  failing:
+                    description: Up to 20 processes that are quarantined, are down after a failure, or failed in the last minute
+                    type: array
+                    items: {$ref: "#/components/schemas/Process"}
+                  failingCount: {type: integer}
+                  quarantines:
+                    type: array
+                    items:
+                      type: object
+                      required: [hub, kind, id, why]
+                      properties:
+                        hub: {type: string}
+                        kind: {type: string}
+                        id: {type: [string, "null"], description: Null if the whole kind is quarantined}
+                        why: {type: string}
+                  busiest: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
+                  queues: {type: array, maxItems: 10, items: {$ref: "#/components/schemas/Load"}}
+                  events: {$ref: "#/components/schemas/PastEvents"}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/graphs:
+    get:
+      tags: [node]
+      summary: The measurements of the last hour, of all nodes
+      operationId: graphs
+      parameters:
+        - {name: since, in: query, description: The time of the first point that is wanted, schema: {type: string, pattern: '^(20[0-9]{2}-(0[1-9]|1[0-2])-(0[1-9]|[12][0-9]|3[01])T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9](\.[0-9]{1,3})?Z)?$'}}
+      responses:
+        "200":
+          description: Oldest first
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [stepSeconds, points]
+                properties:
+                  stepSeconds: {type: integer}
+                  points:
+                    type: array
+                    items:
+                      type: object
+                      required: [time, moves, nodes, kinds]
+                      properties:
+                        time: {$ref: "#/components/schemas/Time"}
+                        moves: {type: integer, description: Processes that moved or were taken over in this step}
+                        nodes:
+                          type: object
+                          additionalProperties:
+                            type: object
+                            required: [cores, memoryBytes]
+                            properties: {cores: {type: number}, memoryBytes: {type: integer}, storeLag: {type: number}}
+                        kinds:
+                          type: object
+                          additionalProperties:
+                            type: object
+                            required: [callsPerSecond, errorsPerSecond]
+                            properties:
+                              callsPerSecond: {type: number}
+                              errorsPerSecond: {type: number}
+                              mean: {type: number, description: Seconds in methods}
+                              p99: {type: number, description: The highest 99th percentile of any node}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/kinds:
+    get:
+      tags: [processes]
+      summary: The kinds that the node knows and their methods; for a scoped token, those that it may use
+      operationId: kinds
+      parameters:
+        - {$ref: "#/components/parameters/hub"}
+      responses:
+        "200":
+          description: Types have their Swift names
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [kinds]
+                properties:
+                  kinds:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, hub, methods, errors]
+                      properties:
+                        name: {type: string}
+                        hub: {type: string}
+                        errors: {type: array, items: {type: string}, description: The errors that arrive with their values}
+                        methods:
+                          type: array
+                          items:
+                            type: object
+                            required: [name, parameters, result, isIdempotent]
+                            properties:
+                              name: {type: string}
+                              parameters:
+                                type: array
+                                items:
+                                  type: object
+                                  required: [label, type]
+                                  properties: {label: {type: string}, type: {type: string}}
+                              result: {type: [string, "null"]}
+                              isIdempotent: {type: boolean}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/nodes/{name}:
+    parameters:
+      - {$ref: "#/components/parameters/node"}
+    delete:
+      tags: [node]
+      summary: Makes all members forget a dead node
+      operationId: dismiss
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/node/drain:
     post:
       tags: [node]
       summary: Moves every process off this node, which takes none until it is uncordoned
       operationId: drain
-      requestBody:
-        content:
-          application/json:
-            schema:
-              type: object
-              additionalProperties: false
-              properties:
-                seconds: {type: [number, "null"], exclusiveMinimum: 0, maximum: 3600, default: 25, description: How long it may take}
+      requestBody: {$ref: "#/components/requestBodies/Drain"}
       responses:
-        "200":
-          description: What became of them
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [outcome, moved, left, failed]
-                properties:
-                  outcome: {$ref: "#/components/schemas/Outcome"}
-                  moved: {type: integer}
-                  left: {type: integer, description: How many go on here}
-                  failed:
-                    type: array
-                    description: Some of those, and why
-                    items:
-                      type: object
-                      required: [hub, id, why]
-                      properties:
-                        hub: {type: string}
-                        id: {type: string}
-                        why: {type: string}
+        "200": {$ref: "#/components/responses/Drained"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/node/cordon:
     post:
@@ -122,6 +234,37 @@ paths:
       tags: [node]
       summary: Lets this node take processes again
       operationId: uncordon
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/nodes/{name}/drain:
+    parameters:
+      - {$ref: "#/components/parameters/node"}
+    post:
+      tags: [node]
+      summary: Moves every process off a member, which takes none until it is uncordoned
+      operationId: drainMember
+      requestBody: {$ref: "#/components/requestBodies/Drain"}
+      responses:
+        "200": {$ref: "#/components/responses/Drained"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/nodes/{name}/cordon:
+    parameters:
+      - {$ref: "#/components/parameters/node"}
+    post:
+      tags: [node]
+      summary: Keeps what runs on a member, and lets it take nothing new until it is uncordoned
+      operationId: cordonMember
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/nodes/{name}/uncordon:
+    parameters:
+      - {$ref: "#/components/parameters/node"}
+    post:
+      tags: [node]
+      summary: Lets a member take processes again
+      operationId: uncordonMember
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
@@ -226,6 +369,30 @@ paths:
                   recorded: {type: array, items: {type: string}, description: "Nodes named for it by a move, its start or a strategy"}
                   failures: {type: integer}
                   why: {type: string}
+                  placement: {type: string, description: "`why` without the last failure"}
+                  failure: {$ref: "#/components/schemas/Failure"}
+                  held: {type: string}
+        default: {$ref: "#/components/responses/Fault"}
+
+  /v1/processes/{id}/history:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/idInQuery"}
+      - {$ref: "#/components/parameters/hub"}
+    get:
+      tags: [processes]
+      summary: What the members remember of a process, also of one that is stopped or asleep
+      operationId: history
+      responses:
+        "200":
+          description: Its starts, moves, failures and ends
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [events]
+                properties:
+                  events: {$ref: "#/components/schemas/PastEvents"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}/call:
     parameters:
@@ -246,7 +413,20 @@ paths:
               additionalProperties: false
               properties:
                 method: {type: string, minLength: 1, examples: [value], description: "`increment(by:)`, or `increment` where that is clear"}
-                arguments: {type: [array, "null"], description: In order; each as the method's type reads it}
+                arguments:
+                  type: [array, object, "null"]
+                  description: In order, or by the labels that `/v1/kinds` lists; each as the method's type reads it
+                start:
+                  description: What to start if no process has this id, awake or asleep
+                  type: [object, "null"]
+                  required: [kind]
+                  additionalProperties: false
+                  properties:
+                    kind: {type: string, minLength: 1, examples: [counter]}
+                    arguments: {description: "What the kind's initializer takes"}
+                    idleSeconds: {type: [number, "null"], minimum: 0.001, maximum: 31536000, description: It sleeps after so long without a call}
+                    metadata: {type: [object, "null"], additionalProperties: {$ref: "#/components/schemas/MetadataValue"}}
+                    tags: {type: [array, "null"], maxItems: 16, items: {$ref: "#/components/schemas/Tag"}}
       responses:
         "200":
           description: What it returned
@@ -324,6 +504,11 @@ components:
       required: true
       description: Percent-encoded, with `%2F` for a slash
       schema: {$ref: "#/components/schemas/ID"}
+    node:
+      name: name
+      in: path
+      required: true
+      schema: {type: string, minLength: 1, examples: [b]}
     idInQuery:
       name: id
       in: query
@@ -336,7 +521,38 @@ components:
       in: query
       description: Needed only where several hubs may be meant
       schema: {type: string}
+  requestBodies:
+    Drain:
+      content:
+        application/json:
+          schema:
+            type: object
+            additionalProperties: false
+            properties:
+              seconds: {type: [number, "null"], exclusiveMinimum: 0, maximum: 3600, default: 25, description: How long it may take}
+
   responses:
+    Drained:
+      description: What became of them
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [outcome, moved, left, failed]
+            properties:
+              outcome: {$ref: "#/components/schemas/Outcome"}
+              moved: {type: integer}
+              left: {type: integer, description: How many go on here}
+              failed:
+                type: array
+                description: Some of those, and why
+                items:
+                  type: object
+                  required: [hub, id, why]
+                  properties:
+                    hub: {type: string}
+                    id: {type: string}
+                    why: {type: string}
     Text:
       description: A text
       content:
@@ -377,6 +593,8 @@ components:
             code: {type: string}
             message: {type: string}
             outcome: {$ref: "#/components/schemas/Outcome"}
+            type: {type: string, description: "With the code `thrown`: the type of the method's error"}
+            value: {description: "That error, if its kind has registered its type"}
     Mismatch:
       description: Codes for a kind, method or node that the cluster does not have, and for arguments of another type
       enum: [unknownKind, unknownMethod, unknownNode, undecodableArguments]
@@ -420,6 +638,63 @@ components:
         kinds: {type: object, additionalProperties: {type: integer}, description: How many of each kind}
         address: {type: string}
         isSelf: {type: boolean}
+        isAnswering: {type: boolean, description: Only in an overview}
+        health:
+          description: Only in an overview, if the node answered
+          type: object
+          required: [cores, memoryBytes, isPartitioned]
+          properties:
+            cores: {type: number}
+            memoryBytes: {type: integer}
+            storeLag: {type: number, description: The seconds that records wait for the store}
+            storeFault: {type: string}
+            isPartitioned: {type: boolean}
+    Time: {type: string, format: date-time}
+    DeadNode:
+      type: object
+      required: [name, time, why]
+      properties:
+        name: {type: string}
+        time: {$ref: "#/components/schemas/Time"}
+        why: {type: string}
+    Failure:
+      description: The last failure, also while the process runs again
+      type: object
+      required: [error, node, time, count, retry]
+      properties:
+        error: {type: string}
+        node: {type: string}
+        time: {$ref: "#/components/schemas/Time"}
+        count: {type: integer, description: How often in a row it had failed by then}
+        retry: {type: [string, "null"], format: date-time, description: "When it is started again, if it waits for that"}
+    Load:
+      description: Over the last 10 to 20 seconds
+      type: object
+      required: [hub, id, kind, node, callsPerSecond, busy, waiting]
+      properties:
+        hub: {type: string}
+        id: {type: string}
+        kind: {type: string}
+        node: {type: string}
+        callsPerSecond: {type: number}
+        busy: {type: number, description: The seconds that its methods run in each second}
+        waiting: {type: integer, description: The calls in its queue now}
+    PastEvents:
+      description: Newest first
+      type: array
+      maxItems: 100
+      items:
+        type: object
+        required: [event, time, node, count, text, isBad]
+        properties:
+          event: {type: string, examples: [died, started, moved, failed]}
+          time: {$ref: "#/components/schemas/Time"}
+          node: {type: string}
+          hub: {type: string}
+          id: {type: string, description: "The process, or the last of several"}
+          count: {type: integer, description: How many like events it stands for}
+          text: {type: string}
+          isBad: {type: boolean}
     Process:
       type: object
       required: [id, kind, hub, node, epoch, state, failures, tags, metadata]
@@ -433,3 +708,12 @@ components:
         failures: {type: integer, description: How often in a row it failed}
         tags: {type: array, items: {type: string}}
         metadata: {type: object}
+        failure: {$ref: "#/components/schemas/Failure"}
+        held: {type: string, description: "Why a trap keeps it from running. Listings leave out `failure`, this and what follows"}
+        isQuarantined: {type: boolean}
+        replicas:
+          type: array
+          items:
+            type: object
+            required: [node, role]
+            properties: {node: {type: string}, role: {type: string, examples: [active, passive]}}

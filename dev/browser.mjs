@@ -3,7 +3,7 @@
 // commands go through a pipe.
 
 import { spawn } from "node:child_process";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 
@@ -32,6 +32,10 @@ export class Browser {
         const { sessionId } = await browser.#send("Target.attachToTarget", { targetId: page.targetId, flatten: true });
         browser.session = sessionId;
         for (const domain of ["Page", "Runtime", "Log"]) await browser.send(`${domain}.enable`);
+        if (process.env.DASHBOARD_FILES) {
+            const patterns = ["Document", "Script", "Stylesheet"].map((resourceType) => ({ resourceType, requestStage: "Response" }));
+            await browser.send("Fetch.enable", { patterns });
+        }
         return browser;
     }
 
@@ -48,9 +52,18 @@ export class Browser {
     #take({ id, result, error, method, params }) {
         if (method === "Runtime.exceptionThrown") this.errors.push(params.exceptionDetails.exception?.description ?? "exception");
         if (method === "Log.entryAdded" && params.entry.level === "error") this.errors.push(`${params.entry.text} ${params.entry.url ?? ""}`);
+        if (method === "Fetch.requestPaused") this.#replace(params);
         const answer = this.#waiting.get(id);
         this.#waiting.delete(id);
         if (answer) error ? answer.reject(new Error(error.message)) : answer.resolve(result);
+    }
+
+    /** With DASHBOARD_FILES set to their folder, changes to the page are tried without a build. */
+    #replace({ requestId, request, responseHeaders }) {
+        const name = new URL(request.url).pathname.slice(1) || "index.html";
+        const body = readFileSync(join(process.env.DASHBOARD_FILES, name)).toString("base64");
+        const headers = responseHeaders.filter((header) => header.name.toLowerCase() !== "content-length");
+        this.send("Fetch.fulfillRequest", { requestId, responseCode: 200, responseHeaders: headers, body }).catch(() => {});
     }
 
     #send(method, params = {}, sessionId) {

@@ -86,7 +86,7 @@ const steps = {
         if (nodes.length < 2) return console.log("  (only one node: nothing can move)");
         await tabTo(browser, "Move");
         await press(browser, "Enter");
-        await browser.until("the move in its history", () => /went from/.test(document.querySelector("#history").textContent));
+        await browser.until("the move in its history", () => /moved from/.test(document.querySelector("#history").textContent));
         await browser.until("the answer", () => /moved to/.test(document.querySelector("#process-notice").textContent));
     },
 
@@ -119,6 +119,18 @@ const steps = {
         for (const id of [".", ".."]) await ask("DELETE", `v1/processes/-?id=${id}`);
     },
 
+    async "the address says what is shown, and the back button works"(browser) {
+        await browser.goto(`${page.href}?view=processes&kind=counter&search=${plain}-none`);
+        await browser.until("the search", () => document.querySelector("#found").textContent === "0 processes");
+        assert.equal(await browser.run(() => document.querySelector("#filter").kind.value), "counter");
+        await tabTo(browser, "Overview");
+        await press(browser, "Enter");
+        await browser.until("the overview", () => !document.querySelector("#overview").hidden && location.search === "");
+        await browser.run(() => history.back());
+        await browser.until("the search again", () => !document.querySelector("#find").hidden);
+        await browser.run(() => history.forward());
+    },
+
     async "the link that only reads shows all and has nothing to press"(browser) {
         if (!readingLink) return console.log("  (there is no such link)");
         const reading = decodeURIComponent(new URL(readingLink).hash.slice(1));
@@ -134,10 +146,8 @@ const steps = {
     },
 
     async "it fits each screen, in the dark too"(browser) {
-        await browser.run(() => {
-            document.querySelector("#filter").reset();
-            document.querySelector("#search").dispatchEvent(new Event("input", { bubbles: true }));
-        });
+        await browser.goto(page.href);
+        await browser.until("the graphs", () => document.querySelectorAll("#graphs figure").length > 0);
         for (const [name, width, height, phone] of [["desktop", 1280, 900, false], ["tablet", 800, 1000, false], ["phone", 360, 780, true]]) {
             for (const dark of [false, true]) {
                 await browser.look({ width, height, phone, dark });

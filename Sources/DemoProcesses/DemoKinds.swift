@@ -6,7 +6,7 @@ public import ProcessHub
 public enum DemoKinds {
     public static let hub: HubID = "demo"
     public static let all: [any HubProcess.Type] = [
-        Counter.self, Ledger.self, Ticker.self, Crasher.self, Slow.self,
+        Counter.self, Ledger.self, Ticker.self, Crasher.self, Slow.self, Auction.self,
     ]
-    public static let names = [Counter.kind, Ledger.kind, Ticker.kind, Crasher.kind, Slow.kind]
+    public static let names = [Counter.kind, Ledger.kind, Ticker.kind, Crasher.kind, Slow.kind, Auction.kind]
 }

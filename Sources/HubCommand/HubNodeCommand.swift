@@ -10,7 +10,7 @@ public import ProcessHub
 /// await HubNodeCommand.main("visits") { $0.processes = [Counter.self] }
 /// ```
 ///
-/// The program has the same flags, configuration file and exit codes as `phub node`, and works with every `phub`
+/// The program has the same flags, variables, configuration file and exit codes as `phub node`, and works with every `phub`
 /// command; `--help` lists the flags.
 public enum HubNodeCommand {
     /// Runs a node with one hub, configured from the command line, until a signal asks it to leave. Exits the program
@@ -18,7 +18,8 @@ public enum HubNodeCommand {
     ///
     /// - Parameters:
     ///   - hub: the hub's id, the same on all nodes.
-    ///   - configure: configures the hub; it must at least register the kinds.
+    ///   - configure: configures the hub; it must at least register the kinds. A store, replicas or a partition
+    ///     strategy from the command line replace those that it sets.
     public static func main(
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void
     ) async {
@@ -42,7 +43,7 @@ public enum HubNodeCommand {
 private struct ProgramCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: CommandLine.arguments.first?.split(separator: "/").last.map(String.init),
-        abstract: "Runs a node that joins a cluster.", discussion: NodeOptions.discussion)
+        abstract: "Runs a node that joins a cluster.", discussion: NodeOptions.discussion, version: ThisProgram.version)
 
     @OptionGroup var options: NodeOptions
 }

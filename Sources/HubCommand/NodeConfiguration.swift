@@ -5,7 +5,7 @@ internal import HubAdmin
 package import Logging
 package import ProcessHub
 
-/// A node's settings, from a file, from flags, or both.
+/// A node's settings, from a file, the environment or flags.
 package struct NodeConfiguration: Hashable, Sendable, Codable {
     package var name: String?
     /// `host:port`; port 0 takes a free one.
@@ -30,6 +30,12 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
     package var admin: String?
     /// Host names that the admin API accepts besides the node's own.
     package var adminHosts: [String]?
+    /// The directory of the hub's store.
+    package var store: String?
+    /// The number of instances of each process.
+    package var replicas: Int?
+    /// The name of a partition strategy.
+    package var partition: String?
 
     package init(name: String? = nil, listen: String? = nil) {
         self.name = name
@@ -38,7 +44,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
 
     private enum CodingKeys: String, CodingKey, CaseIterable {
         case name, listen, advertise, seeds, dns, cluster, certificate, key, authority, zone, weight, labels, status,
-            logLevel, admin, adminHosts
+            logLevel, admin, adminHosts, store, replicas, partition
     }
 
     /// A configuration error.
@@ -49,7 +55,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
 }
 
 extension NodeConfiguration {
-    /// Reads a file.
+    /// Reads a file. The paths in it are relative to its directory.
     ///
     /// - Throws: ``Fault`` if the file is unreadable, is not JSON, or has an unknown key or an invalid value.
     package static func read(_ path: String) throws(Fault) -> NodeConfiguration {
@@ -57,13 +63,30 @@ extension NodeConfiguration {
             throw Fault(description: "\(path): cannot be read")
         }
         do {
-            return try parse(data)
+            return try parse(data).resolved(beside: path)
         } catch {
             throw Fault(description: "\(path): \(error)")
         }
     }
 
-    package static func parse(_ data: Data) throws(Fault) -> NodeConfiguration {
+    private func resolved(beside file: String) -> NodeConfiguration {
+        let folder = file.lastIndex(of: "/").map { String(file[...$0]) } ?? ""
+        func beside(_ path: String) -> String { path.hasPrefix("/") || path.isEmpty ? path : folder + path }
+        // Earlier releases looked in the working directory, and what is only there is still found.
+        func found(_ path: String) -> String {
+            !FileManager.default.fileExists(atPath: beside(path)) && FileManager.default.fileExists(atPath: path)
+                ? path : beside(path)
+        }
+        var settings = self
+        (settings.certificate, settings.key) = (certificate.map(found), key.map(found))
+        (settings.authority, settings.status, settings.store) = (
+            authority.map(found), status.map(found), store.map(beside)
+        )
+        return settings
+    }
+
+    package static func parse(_ saved: Data) throws(Fault) -> NodeConfiguration {
+        let data = ThisProgram.text(ofSaved: saved).map { Data($0.utf8) } ?? saved
         let value: Any
         do {
             value = try JSONSerialization.jsonObject(with: data, options: .fragmentsAllowed)
@@ -82,6 +105,9 @@ extension NodeConfiguration {
         } catch let DecodingError.typeMismatch(type, context), let DecodingError.valueNotFound(type, context) {
             let place = context.codingPath.map(\.stringValue).joined(separator: ".")
             throw Fault(description: "the value of \"\(place)\" is not of the type \(type)")
+        } catch DecodingError.dataCorrupted(let context) where context.codingPath.isEmpty {
+            // Foundation reports a fraction for an integer in this way.
+            throw Fault(description: "the value of \"replicas\" is not a whole number, or \"weight\" is too large")
         } catch {
             throw Fault(description: "a value is not usable: \(error)")
         }
@@ -99,6 +125,14 @@ extension NodeConfiguration {
         guard let place else { return Fault(description: "line \(line): unexpected end of file") }
         let isComment = ["//", "/*", "#"].contains { text.dropFirst(place).starts(with: $0.utf8) }
         return Fault(description: "line \(line): \(isComment ? "JSON does not allow comments" : "invalid JSON")")
+    }
+
+    /// Merges in the environment: its values and lists replace those of the file.
+    package mutating func replace(with environment: NodeConfiguration) {
+        if environment.seeds != nil { seeds = nil }
+        if environment.dns != nil { dns = nil }
+        if environment.adminHosts != nil { adminHosts = nil }
+        add(environment)
     }
 
     /// Merges in flags: single values replace those of the file, and lists are appended.
@@ -119,6 +153,9 @@ extension NodeConfiguration {
         logLevel = flags.logLevel ?? logLevel
         admin = flags.admin ?? admin
         adminHosts = (adminHosts ?? []) + (flags.adminHosts ?? [])
+        store = flags.store ?? store
+        replicas = flags.replicas ?? replicas
+        partition = flags.partition ?? partition
     }
 }
 
@@ -129,7 +166,7 @@ extension NodeConfiguration {
     ///
     /// - Throws: ``Fault`` if something is missing or contradicts something else.
     package func node(log: @escaping @Sendable (String) -> any LogHandler) throws(Fault) -> Node {
-        guard let name else { throw Fault(description: "the node needs a name") }
+        guard let name else { throw Fault(description: "the node needs a name: set --name or PHUB_NAME") }
         var logger = Logger(label: "phub", factory: log)
         logger.logLevel = try level()
         return Node(

@@ -35,6 +35,12 @@ package struct NodeOptions: ParsableArguments {
     @Option(
         name: .customLong("admin-host"), help: "An additional Host name that the admin API accepts; may be repeated.")
     package var adminHosts: [String] = []
+    @Option(help: "A directory of this node's own, in which processes and their states outlast all nodes.")
+    package var store: String?
+    @Option(help: "On how many nodes each process has an instance, so that a crash loses no state. Default: 1.")
+    package var replicas: Int?
+    @Option(help: "Which side of a partition runs: \(NodeConfiguration.partitions). Default: divergence.")
+    package var partition: String?
 
     package init() {}
 
@@ -43,8 +49,10 @@ package struct NodeOptions: ParsableArguments {
         gracefully. Without certificates every address must be a loopback address; `phub certs` creates them.
 
         The file is a JSON object with the keys name, listen, advertise, seeds, dns, cluster, certificate, key, \
-        authority, zone, weight, labels, status, logLevel, admin and adminHosts; flags replace its values, and add to \
-        its lists.
+        authority, zone, weight, labels, status, logLevel, admin, adminHosts, store, replicas and partition. Its paths \
+        are relative to it. Each key is also a variable, such as PHUB_NAME, PHUB_LOG_LEVEL or PHUB_SEEDS, with commas \
+        in lists; PHUB_CONFIG names the file. Variables replace what the file says. Flags replace single values, and \
+        add to lists.
 
         Exit codes: 0 graceful shutdown; 64 the configuration is wrong; 69 it cannot listen on its address; 70 another \
         failure; 76 another node has its name; 77 its certificates are not usable.
@@ -55,34 +63,30 @@ package struct NodeOptions: ParsableArguments {
             let settings = try settings()
             _ = try settings.node(log: StreamLogHandler.standardError)
             _ = try settings.administration()
+            _ = try settings.hubSettings()
         } catch {
             throw ValidationError(error.description)
         }
     }
 
-    package func settings() throws(NodeConfiguration.Fault) -> NodeConfiguration {
+    package func settings(
+        environment: [String: String] = ProcessInfo.processInfo.environment
+    ) throws(NodeConfiguration.Fault) -> NodeConfiguration {
         var settings = NodeConfiguration()
-        if let config { settings = try NodeConfiguration.read(config) }
+        if let file = config ?? NodeVariables(environment).text("config") {
+            settings = try NodeConfiguration.read(file)
+        }
+        settings.replace(with: try NodeConfiguration(environment: environment))
         var flags = NodeConfiguration()
         (flags.name, flags.listen, flags.seeds, flags.dns, flags.cluster) = (name, listen, seeds, dns, cluster)
         flags.advertise = advertise
         (flags.certificate, flags.key, flags.authority) = (certificate, key, authority)
         (flags.zone, flags.weight, flags.status, flags.logLevel) = (zone, weight, status, logLevel)
         (flags.admin, flags.adminHosts) = (admin, adminHosts)
-        flags.labels = try pairs()
+        (flags.store, flags.replicas, flags.partition) = (store, replicas, partition)
+        flags.labels = try NodeConfiguration.labels(labels, from: "--label")
         settings.add(flags)
         return settings
-    }
-
-    private func pairs() throws(NodeConfiguration.Fault) -> [String: String] {
-        var pairs: [String: String] = [:]
-        for label in labels {
-            guard let sign = label.firstIndex(of: "="), sign > label.startIndex else {
-                throw NodeConfiguration.Fault(description: "--label: \"\(label)\" is not key=value")
-            }
-            pairs[String(label[..<sign])] = String(label[label.index(after: sign)...])
-        }
-        return pairs
     }
 }
 

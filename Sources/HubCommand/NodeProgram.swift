@@ -29,7 +29,11 @@ package struct NodeProgram: Sendable {
             let settings = try options.settings()
             let metrics = NodeMetrics.text()  // Must come first: the node captures the metrics backend.
             let node = try settings.node(log: StreamLogHandler.standardError)
-            let hub = try Hub(hub, on: node, configure)
+            let change = try settings.hubSettings()
+            let hub = try Hub(hub, on: node) { configuration in
+                try configure(&configuration)
+                change(&configuration)
+            }
             if var administration = try settings.administration() {
                 administration.metrics = metrics
                 administration.onListening = { Self.say("admin: \($0)") }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import ProcessHub
 
 @main
 struct Phub: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "phub", abstract: "ProcessHub on the command line.",
         discussion: "`phub --generate-completion-script bash` (or zsh, fish) prints a shell completion script.",
+        version: ThisProgram.version,
         subcommands: [
             FormerIdleCommand.self, DemoNodeCommand.self, FormerStormCommand.self, StormNodeCommand.self,
             SplitNodeCommand.self,
@@ -16,14 +18,15 @@ struct Phub: AsyncParsableCommand {
                 name: "Nodes",
                 subcommands: [
                     NodeCommand.self, NodesCommand.self, TopCommand.self, EventsCommand.self, DrainCommand.self,
-                    CordonCommand.self, UncordonCommand.self, TokenCommand.self, DashboardCommand.self,
+                    CordonCommand.self, UncordonCommand.self, DismissCommand.self, TokenCommand.self,
+                    DashboardCommand.self,
                     CertificatesCommand.self,
                 ]),
             CommandGroup(
                 name: "Processes",
                 subcommands: [
                     ProcessesCommand.self, StartCommand.self, StopCommand.self, CallCommand.self, LookupCommand.self,
-                    WhyCommand.self, MoveCommand.self, RestartCommand.self,
+                    WhyCommand.self, MoveCommand.self, RestartCommand.self, KindsCommand.self,
                 ]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])

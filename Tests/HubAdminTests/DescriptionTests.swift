@@ -29,6 +29,7 @@ struct DescriptionTests {
         }
         let routes = AdminServer.routes(Node(name: "a")) { "" }
         #expect(described == Set(routes.map { "\($0.method) \($0.path)" }))
-        #expect(parameters == ["GET /v1/processes": Set(ProcessQuery.names).subtracting(["hub"])])
+        let own = routes.map { ("\($0.method) \($0.path)", Set($0.query).subtracting(["hub", "id"])) }
+        #expect(parameters == Dictionary(uniqueKeysWithValues: own.filter { !$0.1.isEmpty }))
     }
 }

@@ -289,8 +289,10 @@ struct AdminTests {
             try client.target.token.write(toFile: file, atomically: false, encoding: .utf8)
             chmod(file, 0o600)
             let flags = ["--url", "http://127.0.0.1:\(client.target.port)", "--token-file", file]
-            _ = try await NodeTarget.parse(["a"] + flags).client()
-            await #expect(throws: AdminTarget.Fault.self) { try await NodeTarget.parse(["b"] + flags).client() }
+            #expect(try await NodeTarget.parse(["a"] + flags).route().path == ["v1", "node"])
+            await #expect(throws: AdminTarget.Fault.self) {
+                try await NodeTarget.parse(["b"] + flags).change("cordon", done: "")
+            }
         }
     }
 

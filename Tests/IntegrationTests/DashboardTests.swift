@@ -34,7 +34,9 @@ struct DashboardTests {
                 #expect(known.dashboard == "http://127.0.0.1:\(known.port)/#\(known.token)")
                 var stranger = known
                 stranger.token = "none"
-                for (path, name) in [("/", "index.html"), ("/dashboard.css", "dashboard.css")] {
+                for (path, name) in [
+                    ("/?process=c-1", "index.html"), ("/graphs.js", "graphs.js"), ("/dashboard.css", "dashboard.css"),
+                ] {
                     #expect(try await Self.get(path, stranger) == Repository.text(of: "\(Self.folder)/\(name)"))
                 }
                 #expect(try await Self.get("/metrics", stranger).contains("unauthorized"))
@@ -53,7 +55,8 @@ struct DashboardTests {
     @Test("the page has each element that its script looks for, and never takes text for HTML")
     func page() throws {
         let page = try Repository.text(of: "\(Self.folder)/index.html")
-        let script = try Repository.text(of: "\(Self.folder)/dashboard.js")
+        let script = try ["dashboard", "elements", "graphs"].map { try Repository.text(of: "\(Self.folder)/\($0).js") }
+            .joined()
         let names = Set(script.matches(of: #/\$\("([\w-]+)"\)/#).map { String($0.output.1) })
         #expect(names.count > 20)
         for name in names { #expect(page.contains("id=\"\(name)\""), "\(name)") }

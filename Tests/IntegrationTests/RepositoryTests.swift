@@ -72,7 +72,10 @@ struct RepositoryTests {
             ),
             (
                 "HubCommand",
-                ["HubAdmin", "HubMetrics", "ProcessHub", "ArgumentParser", "CoreMetrics", "Foundation", "Logging"]
+                [
+                    "HubAdmin", "HubMetrics", "ProcessHub", "ArgumentParser", "Configuration", "CoreMetrics",
+                    "Foundation", "Logging",
+                ]
             ),
             ("DemoProcesses", ["ProcessHub", "Distributed", "Foundation"]),
             (

@@ -14,6 +14,9 @@ struct AdminFault: Error {
     var message: String
     var outcome: Outcome
     var headers: HTTPFields = [:]
+    /// The type of the error that a method threw, and the error itself if its kind has registered it.
+    var type: String?
+    var value: (any Error & Encodable)?
 
     init(_ status: HTTPResponse.Status, _ code: String, _ message: String, outcome: Outcome = .notExecuted) {
         self.status = status
@@ -46,8 +49,26 @@ struct AdminFault: Error {
     }
 
     var response: Response {
-        let text = FaultAnswer(error: .init(code: code, message: message, outcome: outcome.word))
-        return Response.json(text, status: status, headers: headers)
+        var plain = self
+        plain.value = nil
+        // A value that has no JSON form must not cost the client the rest.
+        let json = try? JSONEncoder.admin.encode(["error": self])
+        return json.map { .json($0, status: status, headers: headers) }
+            ?? .json(["error": plain], status: status, headers: headers)
+    }
+}
+
+/// Writes a ``FaultAnswer/Fault``. The value is written by its own type, which keeps every digit of its numbers.
+extension AdminFault: Encodable {
+    private enum CodingKeys: String, CodingKey { case code, message, outcome, type, value }
+
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(code, forKey: .code)
+        try container.encode(message, forKey: .message)
+        try container.encode(outcome.word, forKey: .outcome)
+        try container.encodeIfPresent(type, forKey: .type)
+        if let value { try container.encode(value, forKey: .value) }
     }
 }
 
@@ -66,7 +87,7 @@ extension AdminFault {
             self.init(error.status, "badRequest", error.body ?? error.status.reasonPhrase)
         case is CancellationError:
             self.init(.serviceUnavailable, "cancelled", "the node is leaving", outcome: .unknown)
-        default: self.init(.internalServerError, "internalFault", "\(type(of: error))", outcome: .unknown)
+        default: self.init(.internalServerError, "internalFault", "\(Swift.type(of: error))", outcome: .unknown)
         }
     }
 }

@@ -12,6 +12,12 @@ package struct FaultAnswer: Codable, Sendable {
         package var message: String
         /// `executed`, `notExecuted` or `unknown`.
         package var outcome: String
+
+        package init(code: String, message: String, outcome: String) {
+            self.code = code
+            self.message = message
+            self.outcome = outcome
+        }
     }
 }
 
@@ -19,6 +25,8 @@ package struct NodesAnswer: Codable, Sendable {
     package var nodes: [ShownNode]
     /// What the token of the request allows: `read` or `all`.
     package var access: String?
+    /// The nodes that this node saw die, until they return or are dismissed.
+    package var dead: [ShownDeadNode]?
 }
 
 package struct ShownNode: Codable, Hashable, Sendable {
@@ -34,6 +42,9 @@ package struct ShownNode: Codable, Hashable, Sendable {
     package var kinds: [String: Int]
     package var address: String?
     package var isSelf: Bool
+    /// In an overview: whether the node answered, and what it said.
+    package var isAnswering: Bool?
+    package var health: ShownHealth?
 }
 
 package struct ProcessesAnswer: Codable, Sendable {
@@ -56,6 +67,12 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var failures: Int
     package var tags: [String]
     package var metadata: [String: JSONValue]
+    /// The last failure, also while the process runs again. Listings leave out this and what follows.
+    package var failure: ShownFailure?
+    /// Why a trap keeps it from running, and whether that is a quarantine.
+    package var held: String?
+    package var isQuarantined: Bool?
+    package var replicas: [ShownReplica]?
 }
 
 package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {

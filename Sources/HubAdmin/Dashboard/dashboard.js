@@ -1,23 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-// The page asks the API for what there is, and again when an event says that it changed. What users named (ids, tags,
-// metadata) only ever becomes text: nothing here writes HTML.
+// The page asks one node for the state of the cluster, again and again. It keeps nothing that a reload would lose, and its
+// address says what it shows.
+
+import { $, bytes, choices, clock, digits, distance, facts, make, part, percent, plural, seconds, show, showState, write } from "./elements.js";
+import { addPoints, forgetPoints, since } from "./graphs.js";
 
 const pageSize = 100;
-const longestPage = 1000;
-const feedLength = 200;
-const historyLength = 50;
-/** Processes whose history is kept. */
-const historyCount = 5000;
-/** What stops on one node and starts on another within this time has moved. */
-const moveTime = 2000;
-/** The node says something every ten seconds: if nothing comes for so long, the connection is dead. */
-const silenceTime = 30_000;
+const refreshTime = 2000;
+/** A process is hot if it is this many times as busy as the next, and has at least so many calls or milliseconds a second. */
+const hot = { factor: 5, least: 50 };
 
-const $ = (id) => document.getElementById(id);
-const state = { nodes: [], shown: pageSize, open: null };
-/** What happened to a process, newest first, and where it ran last, by its key. */
-const histories = new Map();
-const feed = [];
+/** `skew` is how far the node's clock is ahead of the browser's. */
+const state = { nodes: [], open: null, skew: 0, isRefused: false, members: "" };
+const now = () => Date.now() + state.skew;
 
 // MARK: The API
 
@@ -61,110 +56,161 @@ function processPath(key, rest = "") {
     return `v1/processes/-${rest}?${new URLSearchParams({ id, hub })}`;
 }
 
-// MARK: Elements
+const nodePath = (name) => `v1/nodes/${encodeURIComponent(name)}`;
 
-/** Makes the children of `parent` show `items`. One that stays is kept as it is, and with it the keyboard's focus. */
-function show(parent, items, keyOf, template, fill) {
-    const wanted = new Set(items.map(keyOf));
-    const old = new Map();
-    for (const element of [...parent.children]) {
-        if (wanted.has(element.dataset.key)) old.set(element.dataset.key, element);
-        else element.remove();
+// MARK: Addresses
+
+const filters = ["search", "kind", "node", "state", "tag"];
+const address = () => Object.fromEntries(new URLSearchParams(location.search));
+
+function linkTo(fields) {
+    const query = new URLSearchParams(Object.entries(fields).filter(([, value]) => value));
+    return location.pathname + (String(query) ? `?${query}` : "");
+}
+
+/** Makes an element the link to a process, which opens above the current view. */
+function linkProcess(element, { hub, id }) {
+    element.textContent = id;
+    element.href = linkTo({ ...address(), process: id, hub });
+}
+
+function go(link, replaces = false) {
+    window.history[replaces ? "replaceState" : "pushState"](null, "", link);
+    showAddress();
+}
+
+function showAddress() {
+    const fields = address();
+    const isList = fields.view === "processes";
+    $("overview").hidden = isList;
+    $("find").hidden = !isList;
+    $("to-overview").ariaCurrent = isList ? null : "page";
+    $("to-processes").ariaCurrent = isList ? "page" : null;
+    for (const name of filters) {
+        const [input, value] = [$("filter")[name], fields[name] ?? ""];
+        if (input.options && ![...input.options].some((option) => option.value === value)) input.add(new Option(value, value));
+        if (input.value !== value) input.value = value;
     }
-    let place = parent.firstElementChild;
-    for (const item of items) {
-        const key = keyOf(item);
-        const element = old.get(key) ?? (typeof template === "string"
-            ? $(template).content.firstElementChild.cloneNode(true) : template());
-        element.dataset.key = key;
-        fill(element, item);
-        if (element === place) place = place.nextElementSibling;
-        else parent.insertBefore(element, place);
+    const key = fields.process ? keyOf({ hub: fields.hub ?? "", id: fields.process }) : null;
+    if (key !== state.open) openProcess(key);
+    if (isList) loadProcesses().catch((error) => { $("found").textContent = error.message; });
+    else refreshGraphs();
+}
+
+// MARK: The overview
+
+async function loadOverview() {
+    const overview = await ask("v1/overview").catch((error) => {
+        state.isRefused = error.status === 401 || error.status === 403;  // It goes on once there is another token.
+        if (error.status === 403 && !$("login").open) $("login").showModal();
+        setLink(false);
+        throw error;
+    });
+    state.skew = Date.parse(overview.time) - Date.now();
+    state.nodes = overview.nodes.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    // Who is asked decides which samples there are.
+    const members = state.nodes.map((node) => `${node.name} ${node.isAnswering}`).join();
+    if (members !== state.members) forgetPoints();
+    state.members = members;
+    document.body.classList.toggle("reading", overview.access === "read");
+    setLink(true);
+    const total = state.nodes.reduce((sum, node) => sum + node.processes, 0);
+    $("summary").textContent =
+        `${overview.cluster}: ${plural(state.nodes.length, "node")}, ${plural(total, "process", "processes")} running`;
+    showVerdict(overview);
+    showNodes(overview);
+    showKinds(state.nodes);
+    showFailing(overview);
+    showLoads("busiest", overview.busiest, hottest(overview));
+    showLoads("queues", overview.queues);
+    showEvents("feed", overview.events);
+}
+
+function setLink(isLive) {
+    $("link").textContent = isLive ? "live" : "this node does not answer: what you see is old";
+    $("link").classList.toggle("live", isLive);
+    document.body.classList.toggle("stale", !isLive);
+}
+
+function hottest({ busiest }) {
+    const [first = 0, second = 0] = busiest.map((load) => load.callsPerSecond + 1000 * load.busy);
+    return first >= hot.least && first >= hot.factor * second ? busiest[0] : null;
+}
+
+/** What is wrong with a member, if anything. */
+function troubleOf({ isAnswering, health }) {
+    if (!isAnswering) return "does not answer: it is stalled, or of an older release";
+    if (health.isPartitioned) return "has no quorum and runs no processes";
+    if (health.storeFault) return `cannot write to its store: ${health.storeFault}`;
+    return health.storeLag >= 1 ? `has a store that is ${seconds(health.storeLag)} behind` : null;
+}
+
+/** What is wrong, in a line each. */
+function showVerdict(overview) {
+    const { dead, nodes, failing, failingCount, quarantines, queues } = overview;
+    const lines = [
+        ...dead.map((node) => ({ tone: "bad", text: `Node ${node.name} died ${distance(node.time, now())}: ${node.why}.` })),
+        ...nodes.filter(troubleOf).map((node) => ({ tone: "bad", text: `Node ${node.name} ${troubleOf(node)}.` })),
+        ...quarantines.filter(({ id }) => id === null).map(({ kind, why }) => ({ tone: "bad", text: `The kind ${kind} is quarantined: ${why}.` })),
+    ];
+    if (failing.length > 0) {
+        const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : " fails"];
+        const why = process.held ?? process.failure?.error;
+        lines.push({ tone: "bad", process, text: `${more}${why ? `: ${why}` : ""}.` });
     }
+    const process = hottest(overview);
+    if (process) {
+        const load = `${digits(process.callsPerSecond)} calls a second, busy ${percent(process.busy)} of the time`;
+        lines.push({ tone: "busy", process, text: ` on ${process.node} is by far the busiest process: ${load}.` });
+    }
+    if (queues[0]?.waiting >= 10) {
+        lines.push({ tone: "busy", process: queues[0], text: ` on ${queues[0].node} has ${plural(queues[0].waiting, "call")} waiting.` });
+    }
+    if (lines.length === 0) lines.push({ tone: "good", text: "All nodes answer, and no process fails." });
+    show($("verdict"), lines.map((line, place) => ({ ...line, place })), (line) => String(line.place), "verdict-row", (row, line) => {
+        row.className = line.tone;
+        write(row, { text: line.text });
+        part(row, "id").hidden = !line.process;
+        linkProcess(part(row, "id"), line.process ?? { id: "" });
+    });
 }
 
-function part(element, name) { return element.querySelector(`[data-is="${name}"]`); }
-
-function write(element, texts) {
-    for (const [name, text] of Object.entries(texts)) part(element, name).textContent = text ?? "";
-}
-
-function make(tag, text, attributes = {}) {
-    const element = Object.assign(document.createElement(tag), attributes);
-    element.textContent = text;
-    return element;
-}
-
-function choices(select, names, first) {
-    const values = [...names].sort();
-    const known = [...select.options].filter((option) => option.value).map((option) => option.value);
-    if (values.join("\n") === known.join("\n")) return;
-    const chosen = select.value;
-    select.replaceChildren(...(first ? [new Option(first, "")] : []), ...values.map((name) => new Option(name, name)));
-    if (values.includes(chosen)) select.value = chosen;
-}
-
-const plural = (count, word, words = `${word}s`) => `${count.toLocaleString("en")} ${count === 1 ? word : words}`;
-
-/** Any JSON as lines of text. */
-function plain(value, indent = "") {
-    if (value === null || typeof value !== "object") return String(value);
-    const list = Array.isArray(value);
-    if (list && value.every((item) => item === null || typeof item !== "object")) return value.join(", ");
-    return Object.entries(value).map(([name, item]) => {
-        const text = plain(item, `${indent}  `);
-        return `${indent}${list ? "–" : `${name}:`}${text.includes("\n") ? "\n" : " "}${text}`;
-    }).join("\n");
-}
-
-function facts(list, values) {
-    const shown = Object.entries(values).filter(([, value]) => value != null && value !== "" && plain(value) !== "");
-    list.replaceChildren(...shown.flatMap(([name, value]) => [make("dt", name), make("dd", plain(value))]));
-}
-
-const tones = { running: "good", inService: "good", failing: "bad" };
-
-function showState(element, word, text = word) {
-    element.textContent = text ?? "";
-    element.className = `state ${word ? tones[word] ?? "busy" : ""}`;
-}
-
-// MARK: Nodes
-
-const services = {
-    inService: "yes", draining: "no, it is drained", cordoned: "nothing new, it is cordoned",
-    damped: "nothing new for now, it is flapping",
+const services = { inService: "in service", draining: "drained", cordoned: "cordoned", damped: "flapping: takes nothing new" };
+const offered = {
+    inService: ["cordon", "drain"], cordoned: ["uncordon", "drain"], damped: ["cordon", "drain"], draining: ["uncordon"], dead: ["dismiss"],
 };
 
-async function loadNodes() {
-    const { nodes, access } = await ask("v1/nodes");
-    document.body.classList.toggle("reading", access === "read");
-    state.nodes = nodes.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+function showNodes({ nodes, dead }) {
     // How full a node is for its weight, beside the fullest.
     const load = (node) => node.processes / (node.weight || 1);
     const most = Math.max(1, ...nodes.map(load));
-    show($("nodes"), nodes, (node) => node.name, "node-row", (row, node) => {
-        write(row, { name: node.name, zone: node.zone, version: node.version, processes: node.processes.toLocaleString("en") });
-        part(row, "self").hidden = !node.isSelf;
-        row.querySelector("i").style.width = `${(100 * load(node)) / most}%`;
-        showState(part(row, "service"), node.service, services[node.service] ?? node.service);
-        // Only the node that is asked can be cordoned and drained.
-        const offered = {
-            inService: ["cordon", "drain"], cordoned: ["uncordon", "drain"], damped: ["cordon", "drain"], draining: ["uncordon"],
-        };
-        for (const button of row.querySelectorAll("button")) {
-            button.hidden = !node.isSelf || !offered[node.service]?.includes(button.dataset.do);
-        }
+    const all = [...dead.map((node) => ({ ...node, service: "dead" })), ...nodes];
+    show($("nodes"), all, (node) => node.name, "node-row", (row, node) => {
+        const isDead = node.service === "dead";
+        row.classList.toggle("dead", isDead);
+        row.cells[1].colSpan = isDead ? 4 : 1;
+        write(row, {
+            name: node.name, processes: node.processes?.toLocaleString("en"),
+            cores: node.health && percent(node.health.cores), memory: node.health && bytes(node.health.memoryBytes),
+            marks: [node.isSelf && "this node", node.zone, node.version].filter(Boolean).join(" · "),
+        });
+        part(row, "name").href = linkTo({ view: "processes", node: node.name });
+        row.querySelector("i").style.width = isDead ? "0" : `${(100 * load(node)) / most}%`;
+        const trouble = isDead ? `dead since ${clock(node.time)}: ${node.why}` : troubleOf(node);
+        showState(part(row, "service"), trouble ? "failing" : node.service, trouble ?? services[node.service] ?? node.service);
+        for (const button of row.querySelectorAll("button")) button.hidden = !offered[node.service]?.includes(button.dataset.do);
     });
-    const total = nodes.reduce((sum, node) => sum + node.processes, 0);
-    $("summary").textContent = `${plural(nodes.length, "node")}, ${plural(total, "process", "processes")} running`;
-    choices($("filter").node, nodes.map((node) => node.name), "all");
-    showKinds(nodes);
+    offer("node", nodes.map((node) => node.name));
+}
+
+/** Fills a filter, and keeps what the address asks for. */
+function offer(name, values) {
+    choices($("filter")[name], new Set([...values, address()[name]].filter(Boolean)), "all");
 }
 
 function showKinds(nodes) {
     const kinds = [...new Set(nodes.flatMap((node) => Object.keys(node.kinds)))].sort();
-    choices($("filter").kind, kinds, "all");
+    offer("kind", kinds);
     $("kinds-head").replaceChildren(
         make("th", "Kind", { scope: "col" }), ...nodes.map((node) => make("th", node.name, { scope: "col" })));
     show($("kinds"), kinds, (kind) => kind, () => document.createElement("tr"), (row, kind) => {
@@ -173,152 +219,110 @@ function showKinds(nodes) {
     });
 }
 
+/** Its last failure and what comes next. */
+function failureOf({ failure, failures, held, isQuarantined, state }) {
+    const hold = held && `${isQuarantined ? "Quarantined" : "Held back"}: ${held}.`;
+    if (!failure) return { error: hold ?? (failures > 0 ? `${plural(failures, "failure")} in a row.` : ""), text: "" };
+    const next = failure.retry ? `Next try ${distance(failure.retry, Math.min(now(), Date.parse(failure.retry) - 1))}.`
+        : state === "running" ? "It runs again." : "";
+    const count = failure.count === 1 ? "Once," : `${plural(failure.count, "time")} in a row, last`;
+    return { error: failure.error, text: `${count} ${distance(failure.time, now())} on ${failure.node}. ${hold ?? next}` };
+}
+
+function showFailing({ failing, failingCount }) {
+    show($("failing"), failing, keyOf, "failing-row", (row, process) => {
+        linkProcess(part(row, "id"), process);
+        write(row, { kind: process.kind, ...failureOf(process) });
+    });
+    $("failing-none").hidden = failingCount > 0;
+    $("failing-title").textContent = failingCount > 0 ? `Failing (${failingCount.toLocaleString("en")})` : "Failing";
+}
+
+function showLoads(name, loads, marked) {
+    show($(name), loads, (load) => `${keyOf(load)}\n${load.node}`, "load-row", (row, load) => {
+        linkProcess(part(row, "id"), load);
+        row.classList.toggle("hot", load === marked);
+        write(row, {
+            kind: load.kind, node: load.node, calls: digits(load.callsPerSecond), busy: percent(load.busy),
+            waiting: load.waiting.toLocaleString("en"),
+        });
+    });
+    $(name).closest("table").hidden = loads.length === 0;
+    $(`${name}-none`).hidden = loads.length > 0;
+}
+
+function showEvents(name, events) {
+    show($(name), events.map((event, place) => ({ ...event, place })), (event) => String(event.place), "event-row", (row, event) => {
+        row.className = event.isBad ? "bad" : "";
+        row.querySelector("time").textContent = clock(event.time);
+        write(row, { text: event.text });
+    });
+    $(`${name}-none`).hidden = events.length > 0;
+}
+
 // MARK: Processes
 
 let listCount = 0;
 
 async function loadProcesses() {
     const count = ++listCount;
-    const filter = Object.fromEntries(new FormData($("filter")));
-    const { processes, next, total } = await ask("v1/processes", { ...filter, limit: state.shown });
+    const fields = address();
+    const query = Object.fromEntries([...filters, "after"].map((name) => [name, fields[name]]));
+    const { processes, next, total } = await ask("v1/processes", { ...query, limit: pageSize });
     if (count !== listCount) return;  // Something else was asked for meanwhile.
-    for (const process of processes) remember(keyOf(process)).node ??= process.node;
     show($("processes"), processes, keyOf, "process-row", (row, process) => {
-        write(row, { id: process.id, kind: process.kind, node: process.node, tags: process.tags.join(", ") });
+        linkProcess(part(row, "id"), process);
+        write(row, { kind: process.kind, node: process.node, tags: process.tags.join(", ") });
         showState(part(row, "state"), process.state);
     });
-    const shown = next ? `, the first ${processes.length.toLocaleString("en")} are shown` : "";
+    const shown = processes.length < total ? `, ${processes.length} are shown` : "";
     $("found").textContent = `${plural(total, "process", "processes")}${shown}`;
-    $("more").hidden = !next || state.shown === longestPage;
+    $("more").hidden = !next;
+    $("more").href = linkTo({ view: "processes", ...query, after: next });
 }
 
-function search(shown) {
-    state.shown = Math.min(shown, longestPage);
-    loadProcesses().catch((error) => tell(error.message, "bad"));
-}
-
-async function loadFailing() {
-    const { processes, total } = await ask("v1/processes", { state: "failing", limit: 20 });
-    show($("failing"), processes, keyOf, "failing-row", (row, process) => {
-        const why = remember(keyOf(process)).events.find((event) => event.why)?.why;
-        write(row, { id: process.id, text: `${plural(process.failures, "time")} in a row${why ? `: ${why}` : ""}` });
-    });
-    $("failing-none").hidden = total > 0;
-    $("failing-title").textContent = total > 0 ? `Failing (${total.toLocaleString("en")})` : "Failing";
-}
-
-async function openProcess(key) {
+function openProcess(key) {
     state.open = key;
+    if (key === null) return $("process").close();
     $("process-title").textContent = idOf(key);
     $("process-notice").hidden = true;
-    $("process-facts").replaceChildren();
-    $("process-why").textContent = "";
-    showHistory();
+    showProcess({}, "");
+    showEvents("history", []);
     if (!$("process").open) $("process").showModal();
-    await loadProcess();
+    loadProcess();
 }
 
 async function loadProcess() {
     const key = state.open;
     if (key === null) return;
-    try {
-        const [process, { why }] = await Promise.all([ask(processPath(key)), ask(processPath(key, "/why"))]);
-        if (state.open !== key) return;
-        facts($("process-facts"), { ...process, id: null, failures: process.failures || null });
-        $("process-why").textContent = why;
-        const targets = state.nodes.filter((node) => node.service === "inService" && node.name !== process.node);
-        choices($("target"), targets.map((node) => node.name));
-    } catch (error) {
-        if (state.open !== key) return;
-        facts($("process-facts"), { state: error.status === 404 ? "stopped" : error.message });
-        $("process-why").textContent = "";
-    }
+    const [process, place, past] = await Promise.allSettled(["", "/why", "/history"].map((rest) => ask(processPath(key, rest))));
+    if (state.open !== key) return;
+    const missing = { state: process.reason?.status === 404 ? "stopped, or never started" : process.reason?.message };
+    showProcess(process.value ?? missing, place.value?.placement ?? "");
+    if (past.value) showEvents("history", past.value.events);
 }
 
-// MARK: Events
-
-function remember(key) {
-    const known = histories.get(key) ?? { events: [], node: null };
-    histories.delete(key);  // The last one in is the last to be forgotten.
-    histories.set(key, known);
-    if (histories.size > historyCount) histories.delete(histories.keys().next().value);
-    return known;
+function showProcess(process, placement) {
+    const { kind, hub, node, epoch, tags, metadata, replicas, timers = [], sends = [], pendingFault } = process;
+    facts($("process-facts"), {
+        state: process.state, kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
+    });
+    const failure = failureOf(process);
+    $("process-failure").hidden = !failure.error;
+    write($("process-failure"), failure);
+    $("process-why").textContent = placement;
+    const pending = [...timers.map(timerText), ...sends.map(sendText)];
+    $("pending").replaceChildren(...pending.map((text) => make("li", text)));
+    $("pending-none").textContent = pendingFault ? `Not known: ${pendingFault}` : "None.";
+    $("pending-none").hidden = pending.length > 0;
+    const targets = state.nodes.filter((other) => other.service === "inService" && other.name !== node);
+    choices($("target"), targets.map((other) => other.name));
 }
 
-/** What the events of a node say to people. Others are told in other words by one of these. */
-const readers = {
-    registryInserted(event) {
-        const known = remember(keyOf(event));
-        const from = known.node;
-        known.node = event.on;
-        clearTimeout(known.ending);
-        if (from && from !== event.on) happened(event, { kind: "move", from, to: event.on });
-        else happened(event, { text: `${event.id} runs on ${event.on}` });
-    },
-    registryRemoved(event) {
-        const known = remember(keyOf(event));
-        if (known.node && known.node !== event.on) return;  // It runs elsewhere already: that was told as a move.
-        known.node = event.on;
-        clearTimeout(known.ending);
-        known.ending = setTimeout(() => {
-            known.node = null;
-            happened(event, { text: `${event.id} no longer runs on ${event.on}` });
-        }, moveTime);
-    },
-    registryUpdated: (event) => happened(event, { text: `${event.id} started again on ${event.on}` }),
-    deactivated(event) {
-        const why = event.reason.replace(/^failed: /, "");
-        if (why !== event.reason) happened(event, { kind: "bad", text: `${event.id} failed on ${event.node}: ${why}`, why });
-    },
-    postChildrenStart(event) {
-        for (const { id, why } of event.failed) {
-            happened({ ...event, id }, { kind: "bad", text: `${id} could not start on ${event.node}: ${why}`, why });
-        }
-    },
-    childQuarantined: (event) => happened(event, { kind: "bad", text: `${event.id} failed ${event.failures} times in a row` }),
-    processTrapped: (event) => happened(event, { kind: "bad", text: `${event.id} trapped in ${event.method} on ${event.on}` }),
-    quarantineBegan: (event) => happened(event, { kind: "bad", text: `${event.id} is quarantined: ${event.why}` }),
-    conflictResolved: (event) => happened(event, { text: `${event.id} had two instances, as after a split; one was stopped` }),
-    postClusterJoin: (event) => happened(event, { text: `${event.member} joined` }),
-    postClusterLeave: (event) => happened(event, { kind: "bad", text: `${event.member} left` }),
-    partitionChanged: (event) => happened(event, event.isPartitioned
-        ? { kind: "bad", text: `${event.node} is on a side of a split that may not run processes` }
-        : { text: `${event.node} runs processes again after a split` }),
-};
+const timerText = (timer) => `Timer ${timer.name}`;
+const sendText = (send) => `Send to ${send.to}`;
 
-let eventCount = 0;
-
-/** Adds it to the history of its process and to what is shown as it happens, where many moves become one line. */
-function happened({ id, hub, time }, { kind = "", text, from, to, why }) {
-    const entry = { key: String(++eventCount), time: new Date(time), kind, from, to, why, count: 1 };
-    entry.text = text ?? `${id} went from ${from} to ${to}`;
-    if (id !== undefined) {
-        const known = remember(keyOf({ hub, id }));
-        known.events = [entry, ...known.events].slice(0, historyLength);
-        if (keyOf({ hub, id }) === state.open) refreshProcess();
-    }
-    const top = feed[0];
-    if (kind === "move" && top?.from === from && top.to === to && entry.time - top.time < 5000) {
-        const count = top.count + 1;
-        feed[0] = { ...top, count, text: `${plural(count, "process", "processes")} went from ${from} to ${to}` };
-    } else {
-        feed.unshift(entry);
-        feed.length = Math.min(feed.length, feedLength);
-    }
-    refreshFeed();
-}
-
-const showEvents = (list, events) => show(list, events, (event) => event.key, "event-row", (row, event) => {
-    row.className = event.kind;
-    row.querySelector("time").textContent = event.time.toLocaleTimeString("en-GB");
-    write(row, { text: event.text });
-});
-
-function showHistory() {
-    const events = histories.get(state.open)?.events ?? [];
-    showEvents($("history"), events);
-    $("history-none").hidden = events.length > 0;
-}
+// MARK: Staying current
 
 /**
  * Runs now, and once more later if it was asked for meanwhile: after so many milliseconds, or four times what it took, so that
@@ -339,60 +343,21 @@ function paced(milliseconds, run) {
     };
 }
 
-const refreshLists = paced(1500, () => Promise.allSettled([loadNodes(), loadProcesses(), loadFailing()]));
+const refreshOverview = paced(500, loadOverview);
+const refreshList = paced(2 * refreshTime, loadProcesses);
 const refreshProcess = paced(500, loadProcess);
-const refreshFeed = paced(100, async () => {
-    showEvents($("feed"), feed);
-    $("feed-none").hidden = feed.length > 0;
-    if (state.open !== null) showHistory();
+const refreshGraphs = paced(2 * refreshTime, async () => {
+    const members = state.members;
+    const start = since();
+    const answer = await ask("v1/graphs", { since: start });
+    if (start === undefined || members === state.members) addPoints(answer, now());
 });
 
-/** Server-sent events, read by `fetch` because an EventSource sends no token. */
-async function listen() {
-    const silence = new AbortController();
-    let timer;
-    const heard = () => {
-        clearTimeout(timer);
-        timer = setTimeout(() => silence.abort(), silenceTime);
-    };
-    heard();
-    const response = await request("GET", "v1/events", { signal: silence.signal });
-    setLink(true);
-    for (const known of histories.values()) known.node = null;  // Nobody told what moved meanwhile.
-    refreshLists();
-    const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-    let text = "";
-    for (;;) {
-        const { value, done } = await reader.read();
-        if (done) return;
-        heard();
-        const blocks = (text + value).split(/\r?\n\r?\n/);
-        text = blocks.pop();
-        for (const block of blocks) {
-            const data = block.split(/\r?\n/).filter((line) => line.startsWith("data:"))
-                .map((line) => line.slice(5).replace(/^ /, "")).join("\n");
-            if (!data) continue;
-            const event = JSON.parse(data);
-            if (Object.hasOwn(readers, event.event)) readers[event.event](event);
-            refreshLists();
-        }
-    }
-}
-
-async function stayConnected() {
-    for (let wait = 500; ; wait = Math.min(2 * wait, 10_000)) {
-        const begin = Date.now();
-        const error = await listen().then(() => null, (error) => error);
-        setLink(false);
-        if (error?.status === 401) return;  // It goes on once there is a token.
-        if (Date.now() - begin > 10_000) wait = 500;
-        await new Promise((done) => setTimeout(done, wait));
-    }
-}
-
-function setLink(isLive) {
-    $("link").textContent = isLive ? "live" : "not connected, trying again";
-    $("link").classList.toggle("live", isLive);
+function refresh() {
+    refreshOverview();
+    refreshProcess();
+    if ($("find").hidden) refreshGraphs();
+    else refreshList();
 }
 
 // MARK: What people do
@@ -411,11 +376,12 @@ const deeds = {
     move: (key) => ["POST", processPath(key, "/move"), { to: $("target").value }, `${idOf(key)} moved to ${$("target").value}.`],
     restart: (key) => ["POST", processPath(key, "/restart"), {}, `${idOf(key)} is restarting.`],
     stop: (key) => ["DELETE", processPath(key), null, `${idOf(key)} is stopped.`],
-    drain: (node) => ["POST", "v1/node/drain", {}, (answer) => answer.left
+    drain: (node) => ["POST", `${nodePath(node)}/drain`, {}, (answer) => answer.left
         ? `${plural(answer.moved, "process", "processes")} moved away from ${node}, ${answer.left} did not: ${answer.failed[0]?.why ?? ""}`
         : `${plural(answer.moved, "process", "processes")} moved away from ${node}. It takes nothing new.`],
-    cordon: (node) => ["POST", "v1/node/cordon", {}, `${node} keeps what it runs and takes nothing new.`],
-    uncordon: (node) => ["POST", "v1/node/uncordon", {}, `${node} takes processes again.`],
+    cordon: (node) => ["POST", `${nodePath(node)}/cordon`, {}, `${node} keeps what it runs and takes nothing new.`],
+    uncordon: (node) => ["POST", `${nodePath(node)}/uncordon`, {}, `${node} takes processes again.`],
+    dismiss: (node) => ["DELETE", nodePath(node), null, `${node} is dismissed.`],
 };
 
 /** What became of a change that failed: whether it is safe to try it again. */
@@ -435,8 +401,7 @@ async function perform(button, name, subject) {
         tell(...failure(error));
     }
     button.ariaDisabled = null;
-    refreshLists();
-    refreshProcess();
+    refresh();
 }
 
 /** The first press of a grave button asks, the second one does it. */
@@ -459,48 +424,55 @@ function isSure(button) {
 }
 
 document.addEventListener("click", (event) => {
+    const link = event.target.closest("a[href]");
+    if (link && !link.hash && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
+        event.preventDefault();
+        return go(link.href);
+    }
     const button = event.target.closest("button[data-do]");
     if (!button || button.ariaDisabled) return;
-    const row = button.closest("[data-key]");
-    const subject = row?.dataset.key ?? state.open;
-    if (button.dataset.do === "open") openProcess(subject);
-    else if (isSure(button)) perform(button, button.dataset.do, subject);
+    if (isSure(button)) perform(button, button.dataset.do, button.closest("[data-key]")?.dataset.key ?? state.open);
 });
 
 document.addEventListener("keydown", (event) => {
     const isTyping = event.target.matches("input, select, textarea");
     if (event.key !== "/" || isTyping || document.querySelector("dialog[open]")) return;
     event.preventDefault();
+    if ($("find").hidden) go($("to-processes").href);
     $("search").focus();
 });
 
 let typing;
 $("filter").addEventListener("input", () => {
     clearTimeout(typing);
-    typing = setTimeout(search, 200, pageSize);
+    typing = setTimeout(() => go(linkTo({ view: "processes", ...Object.fromEntries(new FormData($("filter"))) }), true), 200);
 });
 $("filter").addEventListener("submit", (event) => event.preventDefault());
-$("more").addEventListener("click", () => search(state.shown + pageSize));
 // The event comes late: the dialog may already show the next process.
-$("process").addEventListener("close", () => { if (!$("process").open) state.open = null; });
+$("process").addEventListener("close", () => {
+    if (!$("process").open && state.open !== null) go(linkTo({ ...address(), process: null, hub: null }));
+});
 $("login").addEventListener("cancel", (event) => event.preventDefault());
 $("token-form").addEventListener("submit", (event) => {
     event.preventDefault();
     token.value = $("token").value.trim();
     $("token").value = "";
     $("login").close();
-    stayConnected();
+    state.isRefused = false;
+    refresh();
 });
 
 // The token leaves the address bar at once, so that no picture or copied link has it.
 function takeToken() {
-    if (location.hash.length <= 1 || location.hash === "#search") return false;
+    if (location.hash.length <= 1) return false;
     token.value = decodeURIComponent(location.hash.slice(1));
     window.history.replaceState(null, "", location.pathname + location.search);
     return true;
 }
 
 takeToken();
-stayConnected();
+showAddress();
+refreshOverview();
+window.addEventListener("popstate", showAddress);
 window.addEventListener("hashchange", () => { if (takeToken()) location.reload(); });
-setInterval(() => { if (!document.hidden && $("link").classList.contains("live")) refreshLists(); }, 15_000);
+setInterval(() => { if (!document.hidden && !state.isRefused) refresh(); }, refreshTime);

@@ -14,7 +14,10 @@ package struct AdminToken: Sendable {
     /// Reads a token file.
     ///
     /// - Throws: ``HubError`` with ``HubError/Code/invalidConfiguration`` if missing, malformed or readable by others.
-    package init(file path: String) throws(HubError) {
+    package init(file path: String) throws(HubError) { try self.init(try Self.secret(in: path), from: path) }
+
+    /// The text of a file that only this user can read.
+    static func secret(in path: String) throws(HubError) -> String {
         var status = stat()
         guard lstat(path, &status) == 0 else {
             throw Self.fault("\(path): token file not found; start a node to create it")
@@ -27,7 +30,10 @@ package struct AdminToken: Sendable {
                 "\(path): others can read the token. Use `chmod 600`, or remove it and start the node again")
         }
         let data = FileManager.default.contents(atPath: path) ?? Data()
-        let text = String(decoding: data, as: UTF8.self).trimmingCharacters(in: .whitespacesAndNewlines)
+        return (ThisProgram.text(ofSaved: data) ?? "").trimmingCharacters(in: .whitespacesAndNewlines)
+    }
+
+    init(_ text: String, from path: String) throws(HubError) {
         guard text.utf8.count >= 16, text.utf8.count <= 512, text.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             throw Self.fault("\(path): invalid token: expected 16 to 512 visible ASCII characters")
         }
@@ -50,7 +56,7 @@ package struct AdminToken: Sendable {
         return difference == 0
     }
 
-    private static func fresh() -> String {
+    static func fresh() -> String {
         // The system generator is cryptographically secure.
         var system = SystemRandomNumberGenerator()
         return (0..<4).map { _ in

@@ -8,6 +8,10 @@ struct AdminContext: RequestContext {
     var coreContext: CoreRequestContextStorage
     /// The access granted by the request's token; `nil` on routes that need none.
     var access: AdminAccess?
+    /// What a scoped token allows; it has no `access`.
+    var grant: Grant?
+    /// The same at a later time, for a stream; `nil` once the token is revoked.
+    var currentGrant: (@Sendable () -> Grant?)?
 
     init(source: Source) { coreContext = .init(source: source) }
 }
@@ -63,7 +67,15 @@ struct TokenGuard: RouterMiddleware {
     func handle(
         _ request: Request, context: AdminContext, next: (Request, AdminContext) async throws -> Response
     ) async throws -> Response {
-        guard let access = Self.bearer(request).flatMap({ tokens.access(by: $0) }) else {
+        var context = context
+        let text = Self.bearer(request)
+        guard let access = text.flatMap({ tokens.access(by: $0) }) else {
+            if let text, let known = tokens.scoped.find(text) {
+                guard known.throttle.admits() else { throw AdminFault.tooMany }
+                context.grant = known.scoped.grant
+                context.currentGrant = { [tokens] in tokens.scoped.find(text)?.scoped.grant }
+                return try await next(request, context)
+            }
             guard refusals.admits() else { throw AdminFault.tooMany }
             var fault = AdminFault(
                 .unauthorized, "unauthorized",
@@ -76,7 +88,6 @@ struct TokenGuard: RouterMiddleware {
             throw AdminFault(
                 .forbidden, "readOnly", "this token is read-only; `phub token` prints the full-access token")
         }
-        var context = context
         context.access = access
         return try await next(request, context)
     }

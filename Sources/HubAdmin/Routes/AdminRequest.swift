@@ -11,16 +11,19 @@ internal import ProcessHub
 struct AdminRequest: Sendable {
     let request: Request
     let access: AdminAccess?
+    /// Set for a scoped token. See ``AdminContext``.
+    let grant: Grant?
+    let currentGrant: (@Sendable () -> Grant?)?
     private let parameters: Parameters
     private let query: [(name: String, value: String)]
 
     /// - Throws: ``AdminFault`` if the query has a parameter that the route does not accept.
     init(_ request: Request, _ context: AdminContext, of route: AdminRoute) throws {
         self.request = request
-        access = context.access
+        (access, grant, currentGrant) = (context.access, context.grant, context.currentGrant)
         parameters = context.parameters
         query = Self.fields(of: request.uri.query ?? "")
-        for (name, _) in query where !route.query.contains(name) {
+        for (name, _) in query where !route.query.contains(name) && !route.isPage {
             let known = route.query.isEmpty ? "it takes none" : "it takes \(route.query.joined(separator: ", "))"
             throw AdminFault.bad("this path has no parameter \"\(name.prefix(64))\"; \(known)")
         }
@@ -56,6 +59,9 @@ struct AdminRequest: Sendable {
         try ChildID(id).validate()
         return ChildID(id)
     }
+
+    /// The node in the path.
+    func node() -> NodeName? { parameters.get("name").map { NodeName($0.removingPercentEncoding ?? $0) } }
 
     func hub() -> HubID? { self["hub"].map { HubID($0) } }
 
@@ -118,14 +124,16 @@ struct NoBody: AdminBody {
 private struct KeyNames: Decodable {
     let names: [String]
 
-    private struct Name: CodingKey {
-        let stringValue: String
-        var intValue: Int? { nil }
-        init(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
-    }
-
     init(from decoder: any Decoder) throws {
-        names = try decoder.container(keyedBy: Name.self).allKeys.map(\.stringValue)
+        names = try decoder.container(keyedBy: AnyKey.self).allKeys.map(\.stringValue)
     }
+}
+
+/// Any key of a JSON object.
+struct AnyKey: CodingKey {
+    let stringValue: String
+    var intValue: Int? { nil }
+
+    init(stringValue: String) { self.stringValue = stringValue }
+    init?(intValue: Int) { nil }
 }

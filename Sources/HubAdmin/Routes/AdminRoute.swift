@@ -14,6 +14,16 @@ struct AdminRoute: Sendable {
     /// Whether the route needs no token.
     let isOpen: Bool
     let answer: @Sendable (AdminRequest) async throws -> Response
+    /// Whether scoped tokens reach `answer`, which must then check their rights.
+    var takesScopedTokens = false
+    /// Whether the query is for a script in the browser, and not checked.
+    var isPage = false
+
+    var scoped: AdminRoute {
+        var route = self
+        route.takesScopedTokens = true
+        return route
+    }
 
     static func get(
         _ path: String, query: [String] = [], isOpen: Bool = false,
@@ -44,7 +54,14 @@ extension [AdminRoute] {
         let inner = router.group().add(middleware: TokenGuard(tokens))
         for route in self {
             let answer: @Sendable (Request, AdminContext) async throws -> Response = { request, context in
-                try await route.answer(try AdminRequest(request, context, of: route))
+                if let grant = context.grant, !route.takesScopedTokens {
+                    let needed =
+                        route.method == .get ? "the read-only or the full-access token" : "the full-access token"
+                    throw AdminFault(
+                        .forbidden, "missingRight",
+                        "\(route.method) \(route.path) needs \(needed); this one has only `\(grant.options)`")
+                }
+                return try await route.answer(try AdminRequest(request, context, of: route))
             }
             if route.isOpen {
                 router.on(RouterPath(route.path), method: route.method, use: answer)

@@ -10,6 +10,8 @@ enum DashboardRoutes {
         page("/", PackageResources.index_html, "text/html"),
         page("/dashboard.css", PackageResources.dashboard_css, "text/css"),
         page("/dashboard.js", PackageResources.dashboard_js, "text/javascript"),
+        page("/elements.js", PackageResources.elements_js, "text/javascript"),
+        page("/graphs.js", PackageResources.graphs_js, "text/javascript"),
     ]
 
     /// The content security policy: allows only these files and the API, and forbids framing.
@@ -23,8 +25,10 @@ enum DashboardRoutes {
         var headers: HTTPFields = [.contentType: "\(type); charset=utf-8"]
         headers[.contentSecurityPolicy] = policy
         let fields = headers
-        return .get(path, isOpen: true) { _ in
+        var route = AdminRoute.get(path, isOpen: true) { _ in
             Response(status: .ok, headers: fields, body: ResponseBody(byteBuffer: body))
         }
+        route.isPage = true
+        return route
     }
 }

@@ -30,11 +30,14 @@ struct KnownHubs: Sendable {
         return first
     }
 
-    /// Like `find`, but first wakes the child if it is asleep.
-    func wake(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
+    /// Finds the hub and the kind of a child without waking it.
+    func kind(of id: ChildID, in name: HubID?) async throws -> (Hub, ProcessKind) {
         let hubs = try named(name)
-        if hubs.allSatisfy({ $0.lookup(id) == nil }) { for hub in hubs { try await hub.wake(id) } }
-        return try find(id, in: name)
+        if hubs.allSatisfy({ $0.lookup(id) == nil }) {
+            for hub in hubs { if let kind = try await hub.kind(ofSleeping: id) { return (hub, kind) } }
+        }
+        let (hub, process) = try find(id, in: name)
+        return (hub, ProcessKind(process.kind))
     }
 
     /// Finds the hub of a child without waking it.

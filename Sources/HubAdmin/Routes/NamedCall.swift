@@ -5,44 +5,52 @@ internal import Foundation
 internal import HTTPTypes
 internal import ProcessHub
 
-/// A call described in JSON: a method name, with or without labels, and positional arguments.
+/// A call described in JSON: a method name, with or without labels, and arguments in order or by label.
 struct NamedCall: Sendable {
-    private let process: ShownProcess
-    private let hub: Hub
-    private let node: Node
-
     private struct Body: AdminBody {
         var method: String
-        var arguments: [JSONValue]?
-        static let keys = ["method", "arguments"]
+        var arguments: JSONValue?
+        var start: JSONValue?
+
+        static let keys = ["method", "arguments", "start"]
     }
 
-    init(of process: ShownProcess, in hub: Hub, on node: Node) {
-        self.process = process
-        self.hub = hub
-        self.node = node
+    private let request: AdminRequest
+    private let hubs: KnownHubs
+    private let id: ChildID
+    private let data: Data
+    private let body: Body
+
+    init(_ request: AdminRequest, among hubs: KnownHubs) async throws {
+        self.request = request
+        self.hubs = hubs
+        id = try request.id()
+        if let grant = request.grant, grant.call?.isEmpty ?? true {
+            throw AdminFault.lacking("--call KIND.METHOD", to: "make calls")
+        }
+        data = try await request.data()
+        body = try AdminRequest.decode(Body.self, from: data)
     }
 
     /// Makes the call.
     ///
     /// - Returns: JSON.
-    func answer(to data: Data) async throws -> Data {
-        let body = try AdminRequest.decode(Body.self, from: data)
-        let (method, types) = try method(body.method, taking: body.arguments?.count ?? 0)
-        let decoder = JSONDecoder.admin
-        decoder.userInfo[.actorSystemKey] = node.actorSystem
-        decoder.userInfo[TypedArguments.key] = ParameterTypes(all: types)
-        let arguments = try AdminFault.readingArguments {
-            types.isEmpty ? [] : try decoder.decode(TypedArguments.self, from: data).values
+    func answer() async throws -> Data {
+        let (hub, kind, origin) = try await target()
+        let method = try method(of: kind, in: hub)
+        if request.grant?.allows(calling: method.name.rawValue, of: kind.rawValue) == false {
+            throw lacking(method.name.rawValue, of: kind)
         }
+        let arguments = try arguments(of: method)
+        // A wake may take longer than a call may.
+        if origin == nil, hub.lookup(id) == nil { try await hub.wake(id) }
         let result: (any Encodable)?
         do {
-            result = try await hub.call(method, of: ChildID(process.id), arguments)
+            result = try await hub.call(method, of: id, arguments, orStart: origin)
         } catch let error as HubError {
             throw error
         } catch {
-            // The method itself threw: it was executed.
-            throw AdminFault(.unprocessableContent, "thrown", "\(method.name) threw \(error)", outcome: .executed)
+            throw AdminFault(thrown: error, by: method)
         }
         guard let answer = try? JSONEncoder.admin.encode(Returned(value: result)) else {
             throw AdminFault(
@@ -51,32 +59,96 @@ struct NamedCall: Sendable {
         return answer
     }
 
-    /// Resolves a method by name and argument count.
-    private func method(_ name: String, taking count: Int) throws -> (NamedMethod, [any Codable.Type]) {
-        guard let methods = hub.methods(of: ProcessKind(process.kind)) else {
+    /// Finds the process without waking or starting it, which only a permitted call may do.
+    private func target() async throws -> (Hub, ProcessKind, origin: Child?) {
+        guard body.start != nil else {
+            let (hub, kind) = try await hubs.kind(of: id, in: request.hub())
+            if request.grant?.allows(callsOf: kind.rawValue) == false { throw lacking(body.method, of: kind) }
+            return (hub, kind, nil)
+        }
+        let start = try NamedStart(onDemand: id, in: data, on: hubs.node)
+        if request.grant?.allows(starting: start.kind) == false {
+            throw AdminFault.lacking("--start \(start.kind)", to: "start a process of the kind \(start.kind)")
+        }
+        let (hub, kind) = try hubs.hub(running: start.kind, named: request.hub())
+        if let known = hub.lookup(id), known.kind != kind {
+            throw HubError(.wrongKind, "\(id) is a \(known.kind), not a \(kind)", outcome: .notExecuted)
+        }
+        return (hub, kind, try start.child(of: kind, in: hub))
+    }
+
+    private func lacking(_ method: String, of kind: ProcessKind) -> AdminFault {
+        .lacking(
+            "--call \(kind).\(method.prefix(256).prefix { $0 != "(" })", to: "call \(method.prefix(256)) of \(kind)")
+    }
+
+    /// Resolves a method by its name and by the number or the labels of the arguments.
+    private func method(of kind: ProcessKind, in hub: Hub) throws -> NamedMethod {
+        guard let methods = hub.methods(of: kind) else {
+            let host = hub.lookup(id)?.host?.node.rawValue ?? "another"
             throw AdminFault(
-                .badRequest, "unknownKind",
-                "this node does not know the kind \"\(process.kind)\"; send the request to \(process.node ?? "another")"
-            )
+                .badRequest, "unknownKind", "this node does not know the kind \"\(kind)\"; send the request to \(host)")
         }
-        let exact = methods.filter { $0.name.rawValue == name }
-        let short = methods.filter { $0.name.rawValue.prefix { $0 != "(" } == name }
-        let found = exact.isEmpty ? short : exact
-        guard !found.isEmpty else {
-            let known = methods.map(\.name.rawValue).joined(separator: ", ")
-            throw AdminFault(.badRequest, "unknownMethod", "\(process.kind) has no method \"\(name)\"; it has \(known)")
+        func list(_ methods: [NamedMethod]) -> String { methods.map(\.name.rawValue).joined(separator: ", ") }
+        let allowed = methods.filter { request.grant?.allows(calling: $0.name.rawValue, of: kind.rawValue) ?? true }
+        let exact = methods.filter { $0.name.rawValue == body.method }
+        let found = exact.isEmpty ? methods.filter { $0.name.rawValue.prefix { $0 != "(" } == body.method } : exact
+        guard let named = found.first else {
+            throw AdminFault(
+                .badRequest, "unknownMethod", "\(kind) has no method \"\(body.method)\"; it has \(list(allowed))")
         }
-        let fitting = found.compactMap { method in method.parameters.map { (method, $0) } }
-            .filter { $0.1.count == count }
-        guard let first = fitting.first else {
-            let names = found.map(\.name.rawValue).joined(separator: ", ")
-            throw AdminFault.arguments("\(names) does not take \(count) arguments")
+        guard found.contains(where: { one in allowed.contains { $0.name == one.name } }) else {
+            throw lacking(named.name.rawValue, of: kind)
         }
+        let fitting = try found.filter(fits)
+        guard let first = fitting.first else { throw misfit(found) }
         guard fitting.count == 1 else {
-            let names = fitting.map(\.0.name.rawValue).joined(separator: ", ")
-            throw AdminFault(.badRequest, "unknownMethod", "the method name is ambiguous: use one of \(names)")
+            throw AdminFault(.badRequest, "unknownMethod", "the method name is ambiguous: use one of \(list(fitting))")
         }
         return first
+    }
+
+    private func fits(_ method: NamedMethod) throws -> Bool {
+        switch body.arguments {
+        case nil: method.parameters?.isEmpty == true
+        case .array(let values): method.parameters?.count == values.count
+        case .object(let values): method.parameters != nil && Set(method.labels) == Set(values.keys)
+        default: throw AdminFault.bad("\"arguments\" must be a JSON array, or an object with the labels as keys")
+        }
+    }
+
+    private func misfit(_ methods: [NamedMethod]) -> AdminFault {
+        func list(_ labels: some Sequence<String>) -> String {
+            "{\(labels.prefix(AdminLimits.shownIDs).map { "\"\($0.prefix(64))\"" }.joined(separator: ", "))}"
+        }
+        if case .object(let values) = body.arguments {
+            let wanted = methods.map { "\($0.name) takes \(list($0.labels))" }.joined(separator: ", and ")
+            return .arguments("\(wanted), not \(list(values.keys.sorted()))")
+        }
+        let count = if case .array(let values) = body.arguments { values.count } else { 0 }
+        return .arguments("\(methods.map(\.name.rawValue).joined(separator: ", ")) does not take \(count) arguments")
+    }
+
+    private func arguments(of method: NamedMethod) throws -> [any Codable] {
+        guard let types = method.parameters, !types.isEmpty else { return [] }
+        let labels: [String]? = if case .object = body.arguments { method.labels } else { nil }
+        let decoder = JSONDecoder.admin
+        decoder.userInfo[.actorSystemKey] = hubs.node.actorSystem
+        decoder.userInfo[TypedArguments.key] = ParameterTypes(all: types, labels: labels)
+        return try AdminFault.readingArguments { try decoder.decode(TypedArguments.self, from: data).values }
+    }
+}
+
+extension AdminFault {
+    /// The method itself threw, so it was executed. Only a registered error keeps its type, and has a value.
+    fileprivate init(thrown error: any Error, by method: NamedMethod) {
+        self.init(.unprocessableContent, "thrown", "\(method.name) threw \(error)", outcome: .executed)
+        if let remote = error as? RemoteError {
+            type = remote.typeName
+        } else {
+            type = "\(Swift.type(of: error))"
+            value = error as? any Error & Encodable
+        }
     }
 }
 
@@ -90,15 +162,28 @@ private struct TypedArguments: Decodable {
     private enum CodingKeys: String, CodingKey { case arguments }
 
     init(from decoder: any Decoder) throws {
-        let types = (decoder.userInfo[Self.key] as? ParameterTypes)?.all ?? []
-        var list = try decoder.container(keyedBy: CodingKeys.self).nestedUnkeyedContainer(forKey: .arguments)
-        values = try types.map { try list.decode($0) }
+        let parameters = decoder.userInfo[Self.key] as? ParameterTypes
+        let (types, body) = (parameters?.all ?? [], try decoder.container(keyedBy: CodingKeys.self))
+        if let labels = parameters?.labels {
+            let object = try body.nestedContainer(keyedBy: AnyKey.self, forKey: .arguments)
+            func value(_ type: (some Codable).Type, _ label: String) throws -> any Codable {
+                try object.decode(type, forKey: AnyKey(stringValue: label))
+            }
+            var values: [any Codable] = []
+            for (type, label) in zip(types, labels) { values.append(try value(type, label)) }
+            self.values = values
+        } else {
+            var list = try body.nestedUnkeyedContainer(forKey: .arguments)
+            values = try types.map { try list.decode($0) }
+        }
     }
 }
 
 /// Metatypes are immutable, so they are safe to share.
 private struct ParameterTypes: @unchecked Sendable {  // `any Codable.Type` cannot be declared Sendable.
     let all: [any Codable.Type]
+    /// `nil` if the arguments are given in order.
+    let labels: [String]?
 }
 
 /// What a method returned.

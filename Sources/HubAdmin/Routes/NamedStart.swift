@@ -11,7 +11,22 @@ struct NamedStart: Sendable {
         var kind: String
         var metadata: [String: JSONValue]?
         var tags: [String]?
+
         static let keys = ["id", "kind", "arguments", "metadata", "tags"]
+    }
+
+    /// The object `start` in the body of a call.
+    private struct OnDemand: Decodable {
+        var kind: String
+        var metadata: [String: JSONValue]?
+        var tags: [String]?
+        var idleSeconds: Double?
+
+        static let keys = ["kind", "arguments", "metadata", "tags", "idleSeconds"]
+    }
+
+    private struct Call<Start: Decodable>: Decodable {
+        var start: Start
     }
 
     /// The arguments, once their type is known.
@@ -19,35 +34,65 @@ struct NamedStart: Sendable {
         var arguments: Arguments?
     }
 
-    let kind: String
     private let body: Body
     private let data: Data
     private let node: Node
+    private let isInCall: Bool
+    private var idle: Duration?
+
+    var kind: String { body.kind }
 
     init(_ data: Data, on node: Node) throws {
-        self.data = data
-        self.node = node
+        (self.data, self.node, isInCall) = (data, node, false)
         body = try AdminRequest.decode(Body.self, from: data)
-        kind = body.kind
     }
 
-    func child(of type: any HubProcess.Type) throws -> Child { try AdminFault.readingArguments { try typed(type) } }
+    /// - Parameter data: the body of a call, whose depth has been checked.
+    init(onDemand id: ChildID, in data: Data, on node: Node) throws {
+        (self.data, self.node, isInCall) = (data, node, true)
+        let keys = try JSONDecoder.admin.decode(Call<[String: JSONValue]>.self, from: data).start.keys
+        if let stranger = keys.filter({ !OnDemand.keys.contains($0) }).min() {
+            throw AdminFault.bad("unknown key \"start.\(stranger.prefix(64))\"; \(AdminRequest.known(OnDemand.keys))")
+        }
+        let start = try JSONDecoder.admin.decode(Call<OnDemand>.self, from: data).start
+        body = Body(id: id.rawValue, kind: start.kind, metadata: start.metadata, tags: start.tags)
+        guard let seconds = start.idleSeconds else { return }
+        guard (0.001...AdminLimits.longestIdle).contains(seconds) else {
+            throw AdminFault.bad("\"start.idleSeconds\" must be 0.001 to \(Int(AdminLimits.longestIdle))")
+        }
+        idle = .seconds(seconds)
+    }
+
+    func child(of kind: ProcessKind, in hub: Hub) throws -> Child {
+        guard let type = hub.type(of: kind) else {
+            throw HubError(.unknownKind, "this node does not know \(kind)", outcome: .notExecuted)
+        }
+        var child = try AdminFault.readingArguments { try typed(type) }
+        child.idle = idle
+        return child
+    }
 
     private func typed<P: HubProcess>(_ type: P.Type) throws -> Child {
         let decoder = JSONDecoder.admin
         decoder.userInfo[.actorSystemKey] = node.actorSystem
-        let arguments = try decoder.decode(Typed<P.Arguments>.self, from: data).arguments
+        let arguments = try arguments(P.Arguments.self, decoder)
         if let arguments { try expectNoStranger(beside: arguments) }
         return Child(
             type, id: ChildID(body.id), try arguments ?? decoder.decode(P.Arguments.self, from: Data("{}".utf8)),
             metadata: try metadata(), tags: Set(body.tags ?? []))
     }
 
+    private func arguments<Arguments: Decodable>(_ type: Arguments.Type, _ decoder: JSONDecoder) throws -> Arguments? {
+        isInCall
+            ? try decoder.decode(Call<Typed<Arguments>>.self, from: data).start.arguments
+            : try decoder.decode(Typed<Arguments>.self, from: data).arguments
+    }
+
     /// Rejects keys that the argument type does not have, so that a typo is not silently ignored.
-    private func expectNoStranger(beside arguments: some Encodable) throws {
+    private func expectNoStranger(beside typed: some Encodable) throws {
         let decoder = JSONDecoder.admin
-        guard let given = try? decoder.decode(Typed<[String: JSONValue]>.self, from: data).arguments,
-            let read = try? JSONEncoder.admin.encode(arguments),
+        guard let given = try? arguments([String: JSONValue].self, decoder),
+            let read = try? JSONEncoder.admin.encode(typed),
             let known = try? decoder.decode([String: JSONValue].self, from: read)
         else { return }
         // Skip null values: re-encoding omits their keys.

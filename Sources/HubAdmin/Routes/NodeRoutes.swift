@@ -5,7 +5,7 @@ internal import Hummingbird
 internal import HummingbirdCore
 internal import ProcessHub
 
-/// Routes for this node and the member list.
+/// Routes for the members, this node among them.
 struct NodeRoutes: Sendable {
     let node: Node
 
@@ -14,20 +14,15 @@ struct NodeRoutes: Sendable {
             .get("/live", isOpen: true) { _ in .text("live\n") },
             .get("/ready", isOpen: true) { _ in try ready() },
             .get("/v1/nodes") { .json(nodes(for: $0.access)) },
-            .post("/v1/node/drain") { try await drain($0) },
-            .post("/v1/node/cordon") {
-                _ = try await $0.body(NoBody.self)
-                try expectRunning()
-                node.cordon()
-                return .json(ChangeAnswer())
-            },
-            .post("/v1/node/uncordon") {
-                _ = try await $0.body(NoBody.self)
-                try expectRunning()
-                node.uncordon()
-                return .json(ChangeAnswer())
-            },
+            .delete("/v1/nodes/{name}") { try await dismiss($0) },
         ]
+            + ["/v1/node", "/v1/nodes/{name}"].flatMap { path -> [AdminRoute] in
+                [
+                    .post("\(path)/drain") { try await drain($0) },
+                    .post("\(path)/cordon") { try await setCordon(true, $0) },
+                    .post("\(path)/uncordon") { try await setCordon(false, $0) },
+                ]
+            }
     }
 
     private func ready() throws -> Response {
@@ -46,10 +41,8 @@ struct NodeRoutes: Sendable {
     }
 
     private func nodes(for access: AdminAccess?) -> NodesAnswer {
-        let running = node.childCounts.running
-        return NodesAnswer(
-            nodes: node.members.map { ShownNode($0, running[$0.name] ?? [:], isSelf: $0.name == node.name) },
-            access: access?.rawValue)
+        let (living, dead) = node.shownMembers(node.childCounts, dead: node.deadMembers)
+        return NodesAnswer(nodes: living, access: access?.rawValue, dead: dead)
     }
 
     private struct Drain: AdminBody {
@@ -62,17 +55,34 @@ struct NodeRoutes: Sendable {
         guard seconds > 0, seconds <= AdminLimits.longestDrain else {
             throw AdminFault.bad("\"seconds\" must be more than 0 and at most \(Int(AdminLimits.longestDrain))")
         }
-        let receipt = try await node.drain(deadline: .seconds(seconds))
-        let failed = receipt.failed.prefix(AdminLimits.shownIDs).map {
-            DrainAnswer.Failure(hub: $0.hub.rawValue, id: $0.child.rawValue, why: $0.why)
-        }
-        return .json(DrainAnswer(moved: receipt.moved.count, left: receipt.failed.count, failed: failed))
+        let summary = try await node.drain(try member(request), seconds: seconds, listing: AdminLimits.shownIDs)
+        let failed = summary.failed.map { DrainAnswer.Failure(hub: $0.hub, id: $0.id, why: $0.why) }
+        return .json(DrainAnswer(moved: summary.moved, left: summary.left, failed: failed))
     }
 
-    private func expectRunning() throws {
-        if node.view == nil {
-            throw HubError(.nodeNotRunning, "the node is still joining its cluster", outcome: .notExecuted)
+    private func setCordon(_ isOn: Bool, _ request: AdminRequest) async throws -> Response {
+        _ = try await request.body(NoBody.self)
+        try await node.setCordon(isOn, of: try member(request))
+        return .json(ChangeAnswer())
+    }
+
+    /// The member in the path, or else this node.
+    private func member(_ request: AdminRequest) throws -> NodeName {
+        guard let name = request.node(), name != node.name else { return node.name }
+        guard node.members.contains(where: { $0.name == name }) else {
+            let members = node.members.map(\.name.rawValue).joined(separator: ", ")
+            throw AdminFault(.notFound, "unknownNode", "no member is named \"\(name)\"; there are \(members)")
         }
+        return name
+    }
+
+    private func dismiss(_ request: AdminRequest) async throws -> Response {
+        let name = request.node() ?? node.name
+        if (try? name.validate()) != nil, await node.dismiss(name) { return .json(ChangeAnswer()) }
+        guard node.members.contains(where: { $0.name == name }) else {
+            throw AdminFault(.notFound, "unknownNode", "no dead node is named \"\(name)\"")
+        }
+        throw AdminFault(.conflict, "notDead", "\(name) is a member; only a dead node can be dismissed")
     }
 }
 

@@ -40,16 +40,41 @@ struct ProcessQuery: Hashable, Sendable {
         }
     }
 
-    func answer(from hubs: KnownHubs) throws -> ProcessesAnswer {
-        let found = try hubs.named(hub).flatMap { hub in candidates(in: hub).filter(matches).map { ($0, hub.id) } }
-        return page(of: found)
+    /// Holds no more than a part of the processes and two pages at a time.
+    func answer(from hubs: KnownHubs) async throws -> ProcessesAnswer {
+        var (found, total, last) = ([(RegistryEntry, HubID)](), 0, ChildID?.none)
+        for hub in try hubs.named(hub) {
+            for part in 0..<(isIndexed ? 1 : hub.partCount) {
+                for entry in candidates(in: hub, part) where matches(entry) {
+                    total += 1
+                    if after.map({ $0 < entry.id }) ?? true, last.map({ entry.id <= $0 }) ?? true {
+                        found.append((entry, hub.id))
+                    }
+                    if found.count > 2 * (limit + AdminLimits.pageLength) { last = trim(&found) }
+                }
+                try Task.checkCancellation()
+                await Task.yield()
+            }
+        }
+        return page(of: found, total: total)
     }
 
-    /// Uses the hub's lookup by tag or node where possible, to avoid a full scan.
-    private func candidates(in hub: Hub) -> [RegistryEntry] {
+    /// Keeps a page and the id after it, which tells that more follow.
+    ///
+    /// - Returns: that id.
+    private func trim(_ found: inout [(RegistryEntry, HubID)]) -> ChildID? {
+        let ids = Set(found.map(\.0.id)).sorted()
+        guard ids.count > limit else { return nil }
+        found.removeAll { ids[limit] < $0.0.id }
+        return ids[limit]
+    }
+
+    private var isIndexed: Bool { tag != nil || state == .failing }
+
+    /// Uses the hub's lookup by tag or failure where possible, to avoid a full scan.
+    private func candidates(in hub: Hub, _ part: Int) -> [RegistryEntry] {
         if let tag { return hub.tagged(tag) }
-        if let node { return hub.children(on: node) }
-        return hub.children()
+        return isIndexed ? hub.failingChildren(atMost: .max) : hub.children(inPart: part)
     }
 
     func matches(_ entry: RegistryEntry) -> Bool {
@@ -63,14 +88,13 @@ struct ProcessQuery: Hashable, Sendable {
     }
 
     /// Pages by id. Processes of different hubs with the same id stay on one page, which may then exceed the limit.
-    private func page(of found: [(RegistryEntry, HubID)]) -> ProcessesAnswer {
-        let rest = found.filter { entry, _ in after.map { $0 < entry.id } ?? true }
-            .sorted { ($0.0.id, $0.1) < ($1.0.id, $1.1) }
+    private func page(of found: [(RegistryEntry, HubID)], total: Int) -> ProcessesAnswer {
+        let rest = found.sorted { ($0.0.id, $0.1) < ($1.0.id, $1.1) }
         var end = min(limit, rest.count)
         while end > 0, end < rest.count, rest[end].0.id == rest[end - 1].0.id { end += 1 }
         return ProcessesAnswer(
             processes: rest[..<end].map { ShownProcess($0.0, in: $0.1) },
-            next: end < rest.count ? rest[end - 1].0.id.rawValue : nil, total: found.count)
+            next: end < rest.count ? rest[end - 1].0.id.rawValue : nil, total: total)
     }
 }
 

@@ -12,24 +12,21 @@ struct ProcessRoutes: Sendable {
     var all: [AdminRoute] {
         let (one, names) = ("/v1/processes/{id}", ["hub", "id"])
         return [
-            .get("/v1/processes", query: ProcessQuery.names) { .json(try ProcessQuery($0).answer(from: hubs)) },
+            .get("/v1/processes", query: ProcessQuery.names) { .json(try await ProcessQuery($0).answer(from: hubs)) },
             .get(one, query: names) {
-                let (_, entry) = try hubs.find($0.id(), in: $0.hub())
-                return .json(entry)
+                let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
+                return .json(await entry.detailed(in: hub))
             },
             .get("\(one)/why", query: names) {
                 let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
-                return .json(Whereabouts(of: entry, in: hub))
+                return .json(Whereabouts(of: await entry.troubled(in: hub), in: hub))
             },
             .post("/v1/processes", query: ["hub"]) { try await start($0) },
             .delete(one, query: names) {
                 try await hubs.hub(of: $0.id(), in: $0.hub()).stop($0.id())
                 return .json(ChangeAnswer())
             },
-            .post("\(one)/call", query: names) { request in
-                let (hub, entry) = try await hubs.wake(request.id(), in: request.hub())
-                return .json(try await NamedCall(of: entry, in: hub, on: hubs.node).answer(to: request.data()))
-            },
+            .post("\(one)/call", query: names) { .json(try await NamedCall($0, among: hubs).answer()) }.scoped,
             .post("\(one)/move", query: names) { try await move($0) },
             .post("\(one)/restart", query: names) {
                 _ = try await $0.body(NoBody.self)
@@ -45,10 +42,7 @@ struct ProcessRoutes: Sendable {
     private func start(_ request: AdminRequest) async throws -> Response {
         let start = try await NamedStart(request.data(), on: hubs.node)
         let (hub, kind) = try hubs.hub(running: start.kind, named: request.hub())
-        guard let type = hub.type(of: kind) else {
-            throw HubError(.unknownKind, "this node does not know \(kind)", outcome: .notExecuted)
-        }
-        let child = try start.child(of: type)
+        let child = try start.child(of: kind, in: hub)
         try await hub.start([child]).result.get()
         return .json(hubs.changed(child.id, in: hub), status: .created)
     }

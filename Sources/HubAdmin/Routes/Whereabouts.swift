@@ -16,6 +16,11 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     package var failures: Int
     /// The reason in plain words.
     package var why: String
+    /// The same without the last failure.
+    package var placement: String?
+    /// As in ``ShownProcess``.
+    package var failure: ShownFailure?
+    package var held: String?
 
     package enum Reason: String, Codable, Hashable, Sendable, CaseIterable {
         /// The node was chosen by hashing the id over the members that accept processes.
@@ -46,6 +51,9 @@ extension Whereabouts {
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
+        (placement, failure, held) = (facts.why, process.failure, process.held)
+        guard let trouble = process.trouble() else { return }
+        why = reason == .failing ? "\(process.id) is not running. \(trouble)" : "\(why) \(trouble)"
     }
 
     struct Facts: Hashable, Sendable {

@@ -33,7 +33,8 @@ struct AdminServer: Sendable {
     /// All API routes.
     static func routes(_ node: Node, metrics: (@Sendable () -> String)? = nil) -> [AdminRoute] {
         let hubs = KnownHubs(node: node)
-        let routes = NodeRoutes(node: node).all + ProcessRoutes(hubs: hubs).all + EventRoutes(hubs: hubs).all
+        var routes = NodeRoutes(node: node).all + ProcessRoutes(hubs: hubs).all + EventRoutes(hubs: hubs).all
+        routes += OverviewRoutes(hubs: hubs).all + KindRoutes(hubs: hubs).all
         guard let metrics else { return routes }
         let census = Census(of: node)
         return routes + [

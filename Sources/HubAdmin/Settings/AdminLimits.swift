@@ -24,7 +24,12 @@ package enum AdminLimits {
     /// The rate per second and the burst size for authenticated requests.
     static let requestRate = 500.0
     static let requestBurst = 1_000.0
-    /// The same limits for requests with a missing or invalid token.
+    /// The rate per second and the burst size for each scoped token.
+    static let scopedRate = 5_000.0
+    static let scopedTokens = 256
+    /// How long the files of scoped tokens are taken to be unchanged.
+    static let tokenFilesTime: Duration = .seconds(1)
+    /// The rate and the burst size for requests with a missing or invalid token.
     static let refusalRate = 20.0
     static let refusalBurst = 100.0
     /// The default number of processes per page.
@@ -34,4 +39,6 @@ package enum AdminLimits {
     static let shownIDs = 100
     static let drainSeconds = 25.0
     static let longestDrain = 3_600.0
+    /// The longest idle time of a process that a call starts, in seconds.
+    static let longestIdle = 365 * 86_400.0
 }

@@ -83,7 +83,8 @@ extension LinkHandler {
         } catch {
             // A TLS record begins with its type (21 for an alert, 22 for a handshake) and the major version 3.
             let isTLS = tls == nil && phase != .up && (memory.starts(with: [21, 3]) || memory.starts(with: [22, 3]))
-            end(.garbage(isTLS ? "the peer uses TLS, but this node does not" : "\(error)"), telling: .garbage)
+            let loss = phase == .up ? nil : LinkLoss(speakingHTTP: memory)
+            end(loss ?? .garbage(isTLS ? "the peer uses TLS, but this node does not" : "\(error)"), telling: .garbage)
         }
         return offset
     }

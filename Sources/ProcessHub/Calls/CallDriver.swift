@@ -35,6 +35,8 @@ final class CallDriver: Sendable {
     /// The default call timeout.
     let callDeadline: Duration
     let meters = Meters()
+    let observatory: Observatory
+    let wrongPorts = WrongPorts()
     /// Whether any hub of this node has had an interceptor.
     let hasInterceptors = Atomic(false)
     let rigSlot = AtomicLazyReference<TestRig>()
@@ -59,6 +61,7 @@ final class CallDriver: Sendable {
         self.logger = logger
         self.callDeadline = callDeadline
         self.kinds = kinds
+        observatory = Observatory(of: name)
         self.system = system
         let limits = MemoryLimits(available: MachineMemory.available)
         memory = ReplyMemory(limit: limits.replyBytes)

@@ -47,8 +47,15 @@ extension CallDriver {
     func invoke(
         _ method: MethodPlan, on instance: Instance, _ arguments: Arguments, into result: ResultPlace
     ) async throws {
-        guard intercepts else { return try await method.call(on: instance.actor, arguments, into: result) }
-        try await invokeIntercepted(method, on: instance, arguments, into: result)
+        let timing = beginTiming(instance)
+        defer { end(timing, of: instance) }
+        do {
+            guard intercepts else { return try await method.call(on: instance.actor, arguments, into: result) }
+            try await invokeIntercepted(method, on: instance, arguments, into: result)
+        } catch {
+            instance.kind.meter.countError()
+            throw error
+        }
     }
 
     /// Runs the method of a call or a cast from the wire.
@@ -56,15 +63,31 @@ extension CallDriver {
     /// - Returns: its encoded result.
     @inline(__always)
     func invoke(_ call: WireCall) async throws -> [UInt8] {
-        if intercepts { return try await invokeIntercepted(call) }
-        return try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
+        let timing = beginTiming(call.instance)
+        defer { end(timing, of: call.instance) }
+        do {
+            if intercepts { return try await invokeIntercepted(call) }
+            return try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
+        } catch {
+            call.instance.kind.meter.countError()
+            throw error
+        }
     }
 
     /// Runs the method of a local cast.
     func invoke(_ cast: LocalCast, on instance: Instance) async throws {
-        guard intercepts else { return try await cast.method.callForNobody(on: instance.actor, cast.arguments.value) }
-        try await chain(around: cast.method, of: instance, isCast: true).run {
-            try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+        let timing = beginTiming(instance)
+        defer { end(timing, of: instance) }
+        do {
+            guard intercepts else {
+                return try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+            }
+            try await chain(around: cast.method, of: instance, isCast: true).run {
+                try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
+            }
+        } catch {
+            instance.kind.meter.countError()
+            throw error
         }
     }
 

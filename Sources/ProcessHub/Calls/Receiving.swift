@@ -79,7 +79,7 @@ extension CallDriver {
         } else if event.loss?.isAbsence == true {
             // Lost members and unreachable seeds are already reported by other events.
             logger.debug("\(event)")
-        } else if transportLog.admits(at: Clock.elapsed()) {
+        } else if !wrongPorts.explain(event, to: logger), transportLog.admits(at: Clock.elapsed()) {
             logger.warning("\(event)")
         }
         reports.withLock { $0 }?(.reported(event))

@@ -55,7 +55,7 @@ extension Hub {
     /// The members that run this hub, including this node, sorted by name. Empty until this node has a view.
     public var members: [Member] { runtime.members }
 
-    private func withActiveReplicas(_ entries: [RegistryEntry]) -> [RegistryEntry] {
+    func withActiveReplicas(_ entries: [RegistryEntry]) -> [RegistryEntry] {
         runtime.mayHaveSeveralActive ? entries.map(withActiveReplicas) : entries
     }
 

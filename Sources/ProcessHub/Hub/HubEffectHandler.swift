@@ -79,6 +79,7 @@ final class HubEffectHandler: Sendable {
             onStopRequest: { instances.endAsAsked($0) }
         ) { report in
             hooks.note(report)
+            instances.calls.observatory.note(report, in: hub)
             instances.calls.rig?.note(report, in: hub)
             switch report {
             case .started(let activations): state.post(.instancesStarted(activations))
@@ -206,6 +207,7 @@ extension HubEffectHandler {
     private func log(_ note: HubNote) {
         hooks.note(told(note))
         spans?.note(note)
+        calls.observatory.note(note, in: hub)
         emptying.withLock { $0 }?.note(note, in: hub)
         switch note {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break

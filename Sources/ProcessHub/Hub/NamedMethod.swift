@@ -14,6 +14,10 @@ package struct NamedMethod: Sendable {
         let known = types.compactMap { $0 as? any Codable.Type }
         return known.count == types.count ? known : nil
     }
+
+    /// The result type; `nil` if it is not known.
+    package var result: (any Any.Type)? { plan.signature?.result }
+    package var isIdempotent: Bool { plan.isIdempotent }
 }
 
 extension Hub {
@@ -42,11 +46,13 @@ extension Hub {
 
     /// Calls a method, wherever the child runs.
     ///
-    /// - Parameter arguments: of the types that ``NamedMethod/parameters`` names.
+    /// - Parameters:
+    ///   - arguments: of the types that ``NamedMethod/parameters`` names.
+    ///   - origin: what the call starts if the child neither runs nor sleeps.
     /// - Returns: the method's result; `nil` for `Void`.
     /// - Throws: ``HubError``, and what the method throws.
     package func call(
-        _ method: NamedMethod, of id: ChildID, _ arguments: [any Codable]
+        _ method: NamedMethod, of id: ChildID, _ arguments: [any Codable], orStart origin: Child? = nil
     ) async throws -> (any Encodable)? {
         guard let result = method.plan.signature?.result else {
             throw HubError(
@@ -54,7 +60,11 @@ extension Hub {
         }
         var passed = Arguments()
         for argument in arguments { passed.append(argument) }
-        let process = ProcessID(hub: self.id, child: id)
+        var process = ProcessID(hub: self.id, child: id)
+        if let origin {
+            try ChildRules.check(origin)
+            process = ProcessID(process, origin: ChildOrigin(origin))
+        }
         if let result = result as? any Codable.Type {
             return try await call(method.plan, of: process, passed, returning: result)
         }

@@ -12,6 +12,7 @@ final class KindPlan: Sendable {
     let isConcurrent: Bool
     let methods: [MethodName: MethodPlan]
     let errors: ErrorForms
+    let meter = CallMeter()
     /// How state is handed over between instances; `nil` if the kind has no handover.
     let handover: HandoverPlan?
     /// How state is replicated; `nil` if the kind is not replicated.

@@ -54,6 +54,8 @@ final class Kinds: Sendable {
         return known
     }
 
+    var all: [KindPlan] { state.withLock { Array($0.byType.values) } }
+
     func plan(of kind: ProcessKind) -> KindPlan? {
         state.withLock { $0.byName[kind] }
     }

@@ -205,6 +205,13 @@ extension ReadRows {
         }
     }
 
+    func listFailing(_ hub: HubID, into entries: inout [RegistryEntry]) {
+        guard let hub = hubs.number(of: hub) else { return }
+        for (slot, more) in more where more.about.failures > 0 && rows[Int(slot)].hub == hub {
+            if let entry = listing(slot), entry.host == nil { entries.append(entry) }
+        }
+    }
+
     func list(_ hub: HubID, tagged tag: String, into entries: inout [RegistryEntry]) {
         guard !tagged.isEmpty, let hub = hubs.number(of: hub) else { return }
         for slot in tagged[TagKey(hub: hub, tag: tag)] ?? [] {

@@ -81,6 +81,20 @@ extension ReadTable {
         return all
     }
 
+    /// The entries of a hub's children in one part of the table.
+    func listings(of hub: HubID, inPart part: Int) -> [RegistryEntry] {
+        var all: [RegistryEntry] = []
+        shards[part % shards.count].rows.withLock { $0.list(hub, on: nil, into: &all) }
+        return all
+    }
+
+    /// The entries of some children that are down after a failure.
+    func failing(of hub: HubID, atMost count: Int) -> [RegistryEntry] {
+        var all: [RegistryEntry] = []
+        for shard in shards where all.count < count { shard.rows.withLock { $0.listFailing(hub, into: &all) } }
+        return Array(all.prefix(count))
+    }
+
     /// The entries of a hub's children with a tag. The cost is proportional to the number of matches.
     func listings(of hub: HubID, tagged tag: String) -> [RegistryEntry] {
         var all: [RegistryEntry] = []

@@ -14,6 +14,8 @@ final class TurnWatch: Sendable {
         var isOver = false
         /// Per shard: the turns seen in the last scan, and whether each was reported.
         var seen: [[TurnID: Bool]]
+        /// Per shard: the processes with the longest queues in the last scan.
+        var queued: [Int: [ProcessID]] = [:]
         var tell: (@Sendable (_ process: String) -> Void)?
     }
 
@@ -40,6 +42,9 @@ final class TurnWatch: Sendable {
         if isFirst { lookLater(at: 0) }
     }
 
+    /// The processes that had the longest queues when they were last scanned.
+    var queued: [ProcessID] { state.withLock { Array($0.queued.values.joined()) } }
+
     func end() {
         state.withLock { state in
             state.isOver = true
@@ -57,10 +62,12 @@ final class TurnWatch: Sendable {
 
     /// Scans one shard. Scans of the same shard must be at least a call deadline apart.
     func look(at part: Int) {
-        let running = table.instances(inPart: part).flatMap { instance in
-            instance.turnsOfCallers.map { ($0, instance) }
-        }
+        let busy = table.instances(inPart: part).filter(\.isBusy)
+        let running = busy.flatMap { instance in instance.turnsOfCallers.map { ($0, instance) } }
+        let queues = busy.map { (id: $0.id, length: $0.gate.withLock { $0.waitingCount }) }.filter { $0.length > 0 }
+        let queued = queues.sorted { $0.length > $1.length }.prefix(ObservationLimits.ranked).map(\.id)
         let (overdue, tell) = state.withLock { state in
+            state.queued[part] = queued.isEmpty ? nil : queued
             let before = state.seen[part]
             state.seen[part] = Dictionary(running.map { ($0.0, before[$0.0] != nil) }) { first, _ in first }
             return (running.filter { before[$0.0] == false }.map(\.1), state.tell)

@@ -58,6 +58,7 @@ final class FrameRouter: TransportReceiver {
             // The peer may not know yet that the hub has stopped here.
             guard let component = components[hub] else { return calls.meters.count(.droppedMessage) }
             if try component.received(reader.rest(), over: connection) { fed.withLock { $0.append(component) } }
+        case .other(Inquiries.machine): try (calls.home as? Node)?.receivedInquiry(&reader, from: connection.peer)
         case .other: calls.meters.count(.refusedFrame)
         }
     }

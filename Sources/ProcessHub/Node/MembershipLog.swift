@@ -72,7 +72,7 @@ extension MembershipNote: CustomStringConvertible {
 }
 
 extension MembershipNote.DeathCause {
-    fileprivate var words: String {
+    var words: String {
         switch self {
         case .silence: "it stopped responding"
         case .processEnded: "its connection closed and nothing listens at its address"

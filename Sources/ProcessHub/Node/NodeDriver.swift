@@ -109,7 +109,9 @@ final class NodeEffectHandler: Sendable {
             status.withLock { $0 }?.show(roster)
         case .nameTaken(let other): leave(to: other)
         case .left: hasLeft.open()
-        case .note(let note): log.note(note)
+        case .note(let note):
+            log.note(note)
+            calls.observatory.note(note)
         }
     }
 

@@ -63,6 +63,8 @@ extension Node {
         self.membership.withLock { $0 = membership }
         for seed in addedSeeds.withLock({ $0 }) where !settings.seeds.contains(seed) { dial(seed) }
         Watchdog.shared.watch(self)
+        calls.observatory.note(.joined(name, calls.incarnation))
+        sampleFromNowOn()
         let hubs = components.begin { membership.post(.hubStarted($0)) }
         life.begin(listeningAt: bound)
         await withTaskGroup(of: Void.self) { group in

@@ -18,10 +18,11 @@ struct AdminClient: Sendable {
     /// - Throws: ``AdminTarget/Fault`` with the node's error, or the reason why it did not respond.
     func ask(
         _ method: HTTPMethod, _ path: [String], query: [String: String?] = [:], body: JSONValue? = nil,
-        within time: Duration = .seconds(30)
+        headers: [String: String] = [:], within time: Duration = .seconds(30)
     ) async throws -> Data {
         let request = AdminExchange.Request(
-            method: method, path: Self.path(path, query), body: try body.map { try JSONEncoder().encode($0) })
+            method: method, path: Self.path(path, query), body: try body.map { try JSONEncoder().encode($0) },
+            headers: headers)
         let answer: AdminExchange.Answer
         do {
             answer = try await Progress.showing("asking \(target.name)") {
@@ -84,13 +85,16 @@ struct AdminClient: Sendable {
             case "unknown": " The request may have been executed, or may still be."
             default: ""
             }
-        return AdminTarget.Fault(description: "\(fault.message.escaped) (\(fault.code.escaped)).\(fate)")
+        return AdminTarget.Fault(
+            description: "\(fault.message.escaped) (\(fault.code.escaped)).\(fate)", json: answer.body, code: fault.code
+        )
     }
 
     private func fault(_ failure: AdminExchange.Failure, after method: HTTPMethod) -> AdminTarget.Fault {
         let fate = method != .GET && failure.wasSent ? " The outcome of the request is unknown." : ""
         return AdminTarget.Fault(
             description: "node \(target.name) at \(target.host):\(target.port) does not answer: \(failure.why).\(fate) "
-                .escaped + "`phub nodes` lists the running nodes")
+                .escaped + "`phub nodes` lists the running nodes", code: "noAnswer",
+            outcome: fate.isEmpty ? "notExecuted" : "unknown")
     }
 }

@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import AsyncHTTPClient
 internal import Foundation
 internal import NIOCore
 internal import NIOFoundationCompat
 internal import NIOHTTP1
 internal import NIOPosix
 internal import NIOSSL
-internal import Synchronization
 
 /// One request over a connection of its own.
-final class AdminExchange: Sendable {
+struct AdminExchange: Sendable {
     struct Request: Sendable {
         var method: HTTPMethod
         var path: String
         var body: Data?
+        var headers: [String: String] = [:]
     }
 
     struct Answer: Sendable {
@@ -28,10 +29,10 @@ final class AdminExchange: Sendable {
         let wasSent: Bool
     }
 
-    private typealias Connection = NIOAsyncChannel<HTTPClientResponsePart, HTTPClientRequestPart>
+    /// The size of a response, or of one line of a stream.
+    private static let answerBytes = 256 << 20
 
     private let target: AdminTarget
-    private let wasSent = Atomic(false)
 
     init(_ target: AdminTarget) { self.target = target }
 
@@ -39,114 +40,103 @@ final class AdminExchange: Sendable {
     func perform(
         _ request: Request, onLine: (@Sendable (String) async throws -> Void)? = nil
     ) async throws -> Answer {
-        try await exchange(request) { parts in
-            var answer = Answer(status: 0, body: Data())
-            for try await part in parts {
-                switch part {
-                case .head(let head): answer.status = Int(head.status.code)
-                case .body(let bytes):
-                    answer.body.append(Data(buffer: bytes))
-                    guard let onLine, answer.status < 300 else { continue }
-                    while let end = answer.body.firstIndex(of: UInt8(ascii: "\n")) {
-                        try await onLine(String(decoding: answer.body[..<end], as: UTF8.self))
-                        answer.body = Data(answer.body[answer.body.index(after: end)...])
-                    }
-                case .end: return answer
-                }
-            }
-            // A streamed response ends only when the node closes the connection.
-            guard onLine != nil, answer.status > 0 else { throw self.failure("it closed the connection") }
+        let client = HTTPClient(eventLoopGroup: MultiThreadedEventLoopGroup.singleton, configuration: try settings())
+        let result: Result<Answer, any Error>
+        do {
+            result = .success(try await read(client.execute(message(of: request), deadline: .distantFuture), onLine))
+        } catch {
+            result = .failure(error is AdminTarget.Fault ? error : failure(error))
+        }
+        try? await client.shutdown()
+        return try result.get()
+    }
+
+    private func read(
+        _ response: HTTPClientResponse, _ onLine: (@Sendable (String) async throws -> Void)?
+    ) async throws -> Answer {
+        var answer = Answer(status: Int(response.status.code), body: Data())
+        guard let onLine, answer.status < 300 else {
+            answer.body = Data(buffer: try await response.body.collect(upTo: Self.answerBytes))
             return answer
         }
-    }
-
-    private func exchange<Result: Sendable>(
-        _ request: Request,
-        _ read: @escaping @Sendable (NIOAsyncChannelInboundStream<HTTPClientResponsePart>) async throws -> Result
-    ) async throws -> Result {
         do {
-            return try await connect().executeThenClose { parts, writer in
-                self.wasSent.store(true, ordering: .relaxed)
-                var message: [HTTPClientRequestPart] = [.head(self.head(of: request))]
-                if let body = request.body { message.append(.body(.byteBuffer(ByteBuffer(data: body)))) }
-                // The node may respond and close as soon as it has the head. Reading tells whether it responded.
-                try? await writer.write(contentsOf: message + [.end(nil)])
-                return try await read(parts)
-            }
-        } catch let failure as Failure {
-            throw failure
-        } catch let fault as AdminTarget.Fault {
-            throw fault
-        } catch is CancellationError {
-            throw failure("timed out")
-        } catch {
-            throw failure(Self.words(for: error))
-        }
-    }
-
-    private func head(of request: Request) -> HTTPRequestHead {
-        var headers = HTTPHeaders([
-            ("Host", target.host.contains(":") ? "[\(target.host)]:\(target.port)" : "\(target.host):\(target.port)"),
-            ("Authorization", "Bearer \(target.token)"), ("Connection", "close"),
-        ])
-        if let body = request.body {
-            headers.add(name: "Content-Type", value: "application/json")
-            headers.add(name: "Content-Length", value: "\(body.count)")
-        } else if request.method == .POST {
-            headers.add(name: "Content-Length", value: "0")
-        }
-        return HTTPRequestHead(version: .http1_1, method: request.method, uri: request.path, headers: headers)
-    }
-
-    private func connect() async throws -> Connection {
-        let tls = try target.authority.map(Self.tls)
-        let name = target.name
-        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
-            .connectTimeout(.seconds(5))
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    let pipeline = channel.pipeline.syncOperations
-                    if let tls { try pipeline.addHandler(NIOSSLClientHandler(context: tls, serverHostname: name)) }
-                    try pipeline.addHTTPClientHandlers()
+            for try await bytes in response.body {
+                for (place, piece) in bytes.readableBytesView
+                    .split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).enumerated()
+                {
+                    if place > 0 {
+                        try await onLine(String(decoding: answer.body, as: UTF8.self))
+                        answer.body = Data()
+                    }
+                    answer.body.append(contentsOf: piece)
+                }
+                guard answer.body.count <= Self.answerBytes else {
+                    throw NIOTooManyBytesError(maxBytes: Self.answerBytes)
                 }
             }
-        let channel = try await open(bootstrap)
-        // Wrap only after connecting: a connection that races with the timeout would leave its writer unfinished.
-        return try await channel.eventLoop.submit {
-            guard channel.isActive else { throw ChannelError.ioOnClosedChannel }
-            return try Connection(wrappingChannelSynchronously: channel)
-        }.get()
-    }
-
-    /// Connects to an IP address directly, because a name lookup needs a thread that a busy program may lack.
-    private func open(_ bootstrap: ClientBootstrap) async throws -> any Channel {
-        guard let address = try? SocketAddress(ipAddress: target.host, port: target.port) else {
-            return try await bootstrap.connect(host: target.host, port: target.port).get()
+        } catch let error where Self.isClosure(error) {
+            // A stream ends when the node closes the connection.
         }
-        return try await bootstrap.connect(to: address).get()
+        return answer
     }
 
-    /// Requires a certificate for the node's name, signed by this authority.
-    private static func tls(_ authority: String) throws -> NIOSSLContext {
-        var settings = TLSConfiguration.makeClientConfiguration()
+    private func message(of request: Request) -> HTTPClientRequest {
+        let address = "\(target.host.contains(":") ? "[\(target.host)]" : target.host):\(target.port)"
+        // With TLS the URL has the name that the certificate must have, and `dnsOverride` leads it to the address.
+        let origin = target.authority == nil ? "http://\(address)" : "https://\(target.name):\(target.port)"
+        var message = HTTPClientRequest(url: origin + request.path)
+        message.method = request.method
+        message.headers = HTTPHeaders(
+            [("Host", address), ("Authorization", "Bearer \(target.token)")] + request.headers.map { ($0, $1) })
+        if let body = request.body {
+            message.headers.add(name: "Content-Type", value: "application/json")
+            message.body = .bytes(ByteBuffer(data: body))
+        }
+        return message
+    }
+
+    private func settings() throws -> HTTPClient.Configuration {
+        var settings = HTTPClient.Configuration(redirectConfiguration: .disallow, timeout: .init(connect: .seconds(5)))
+        settings.httpVersion = .http1Only
+        settings.connectionPool.retryConnectionEstablishment = false
+        guard let authority = target.authority else { return settings }
+        var tls = TLSConfiguration.makeClientConfiguration()
         do {
-            settings.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
+            tls.trustRoots = .certificates(try NIOSSLCertificate.fromPEMFile(authority))
         } catch {
             throw AdminTarget.Fault(description: "\(authority): not a CA certificate")
         }
-        settings.minimumTLSVersion = .tlsv12
-        return try NIOSSLContext(configuration: settings)
+        tls.minimumTLSVersion = .tlsv12
+        settings.tlsConfiguration = tls
+        if target.name != target.host { settings.dnsOverride = [target.name: target.host] }
+        return settings
     }
 
-    private static func words(for error: any Error) -> String {
+    private static func isClosure(_ error: any Error) -> Bool {
+        error as? HTTPParserError == .invalidEOFState || error as? HTTPClientError == .remoteConnectionClosed
+            || error as? NIOSSLError == .uncleanShutdown
+    }
+
+    /// Unless an error can only come before the request, the node may have read it.
+    private func failure(_ error: any Error) -> Failure {
+        let advice = "it may be the cluster port; use the address that the node prints after `admin:`"
         let cause = (error as? NIOConnectionError)?.connectionErrors.first?.error ?? error
-        if let failure = cause as? NIOSSLExtraError, failure == .failedToValidateHostname {
-            return "its certificate is for another name; pass that name with --via"
+        switch cause {
+        case is CancellationError: return Failure(why: "timed out", wasSent: true)
+        case _ where Self.isClosure(cause): return Failure(why: "it closed the connection", wasSent: true)
+        case is HTTPParserError: return Failure(why: "it does not speak HTTP, so \(advice)", wasSent: false)
+        case let fault as NIOSSLExtraError where fault == .failedToValidateHostname:
+            return Failure(why: "its certificate is for another name; pass that name with --via", wasSent: false)
+        case _ where "\(cause)".contains("CERTIFICATE_REQUIRED"):
+            return Failure(why: "it asks for a node's certificate, so \(advice)", wasSent: false)
+        case NIOSSLError.handshakeFailed: return Failure(why: "TLS failed: \(cause)", wasSent: false)
+        case let fault as HTTPClientError where [.connectTimeout, .tlsHandshakeTimeout].contains(fault):
+            return Failure(why: "no connection came about in time", wasSent: false)
+        case let fault as IOError:
+            let isEarly = error is NIOConnectionError || [ECONNREFUSED, ENETUNREACH].contains(fault.errnoCode)
+            return Failure(why: String(cString: strerror(fault.errnoCode)).lowercased(), wasSent: !isEarly)
+        case is NIOConnectionError: return Failure(why: "its host name has no address", wasSent: false)
+        default: return Failure(why: "\(cause)", wasSent: true)
         }
-        if cause as? HTTPParserError == .invalidEOFState { return "it closed the connection" }
-        guard let failure = cause as? IOError else { return "\(cause)" }
-        return String(cString: strerror(failure.errnoCode)).lowercased()
     }
-
-    private func failure(_ why: String) -> Failure { Failure(why: why, wasSent: wasSent.load(ordering: .relaxed)) }
 }

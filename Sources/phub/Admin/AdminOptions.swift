@@ -16,7 +16,7 @@ struct AdminOptions: ParsableArguments {
     @Option(name: .customLong("ca"), help: "The CA certificate that verifies the API, a PEM file.")
     var authority: String?
     @OptionGroup var place: DirectoryOptions
-    @Flag(help: "Prints the API's JSON response.") var json = false
+    @Flag(help: "Prints the API's JSON response, and errors as JSON too.") var json = false
 
     private var directory: StatusDirectory { place.directory }
 
@@ -29,11 +29,16 @@ struct AdminOptions: ParsableArguments {
 
     private func target(_ name: String?, _ access: AdminAccess) throws -> AdminTarget {
         if let url {
-            return try AdminTarget(url: url, name: name, authority: authority, token: try token(for: access))
+            let target = try AdminTarget(url: url, name: name, authority: authority, token: try token(for: access))
+            try expectNoClusterPort(target)
+            return target
         }
         let all = AdminAddress.all(in: directory).filter { cluster == nil || $0.cluster == cluster }
         let found = all.filter { name == nil || $0.node == name }
-        guard let first = found.first else { throw missing(name, among: all) }
+        // A node that is stalled is the wrong one to ask what is wrong.
+        let stalled = found.count < 2 ? [] : Survey.Voice.all(in: directory).filter { $0.condition == .stopped }
+        let running = found.first { address in !stalled.contains { $0.status.process == address.process } }
+        guard let first = running ?? found.first else { throw missing(name, among: all) }
         let clusters = Set(found.map(\.cluster)).sorted()
         guard clusters.count == 1 else {
             throw AdminTarget.Fault(
@@ -43,6 +48,16 @@ struct AdminOptions: ParsableArguments {
         return AdminTarget(
             host: first.host, port: first.port, name: first.node, authority: authority ?? first.authority,
             token: try token(for: access))
+    }
+
+    private func expectNoClusterPort(_ target: AdminTarget) throws {
+        let address = "\(target.host == "localhost" ? "127.0.0.1" : target.host):\(target.port)"
+        guard
+            let node = directory.statuses().first(where: { $0.address == address && StatusDirectory.lives($0.process) })
+        else { return }
+        let api = AdminAddress.all(in: directory).first { $0.process == node.process && $0.node == node.node }
+        let advice = api.map { "its admin API is at \($0.url)" } ?? "it serves no admin API"
+        throw AdminTarget.Fault(description: "--url: \(address) is the cluster port of \(node.node); \(advice)".escaped)
     }
 
     func token(for access: AdminAccess = .all) throws -> String {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import HubCommand
 internal import ProcessHub
 
 /// Where the nodes of this machine are found.
 struct DirectoryOptions: ParsableArguments {
-    @Option(help: "Directory of the status files. Default: phub in XDG_RUNTIME_DIR, or /tmp/phub-UID.") var status:
-        String?
+    @Option(help: "Directory of the status files. Default: PHUB_STATUS, phub in XDG_RUNTIME_DIR, or /tmp/phub-UID.")
+    var status: String?
 
-    var directory: StatusDirectory { status.map(StatusDirectory.init) ?? .standard }
+    var directory: StatusDirectory { (status ?? NodeVariables().text("status")).map(StatusDirectory.init) ?? .standard }
 }

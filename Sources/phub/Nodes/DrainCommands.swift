@@ -5,7 +5,7 @@ internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// The node that a command acts on, and to which the request must be sent.
+/// The node that a command acts on.
 struct NodeTarget: ParsableArguments {
     @Argument(help: "The node; may be left out if --url names it.") var node: String?
     @OptionGroup var admin: AdminOptions
@@ -16,21 +16,30 @@ struct NodeTarget: ParsableArguments {
         }
     }
 
-    func client() async throws -> AdminClient {
-        let client = try admin.client(for: node)
-        // With TLS the certificate proves the name.
-        guard let name = node ?? admin.via, admin.url != nil, client.target.authority == nil else { return client }
-        let asked = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes.first(where: \.isSelf)
-        if let asked, asked.name != name {
-            throw AdminTarget.Fault(description: "--url leads to \(asked.name): give the address of \(name)".escaped)
+    /// The way to a node: its own API if that is in reach, because nodes of older releases act only on themselves.
+    struct Route {
+        let client: AdminClient
+        let name: String
+        let path: [String]
+    }
+
+    func route() async throws -> Route {
+        if admin.url == nil, admin.via == nil || node == nil, let client = try? admin.client(for: node) {
+            return Route(client: client, name: client.target.name, path: ["v1", "node"])
         }
-        return client
+        // With TLS the certificate proves the name, which is that of the node unless --via gives another.
+        let client = try admin.client(for: admin.url != nil && admin.via == nil ? node : nil)
+        let asked = try await client.ask(NodesAnswer.self, .GET, ["v1", "nodes"]).nodes.first(where: \.isSelf)?.name
+        guard let name = node ?? admin.via, name != asked else {
+            return Route(client: client, name: asked ?? client.target.name, path: ["v1", "node"])
+        }
+        return Route(client: client, name: name, path: ["v1", "nodes", name])
     }
 
     func change(_ what: String, done: String) async throws {
-        let client = try await client()
-        try admin.tell(try await client.ask(.POST, ["v1", "node", what])) { (_: ChangeAnswer) in
-            "\(client.target.name) \(done)"
+        let route = try await route()
+        try admin.tell(try await route.client.ask(.POST, route.path + [what])) { (_: ChangeAnswer) in
+            "\(route.name) \(done)"
         }
     }
 }
@@ -51,15 +60,15 @@ struct DrainCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let client = try await target.client()
-        let data = try await client.ask(
-            .POST, ["v1", "node", "drain"], body: .object(["seconds": .number(seconds)]),
+        let route = try await target.route()
+        let data = try await route.client.ask(
+            .POST, route.path + ["drain"], body: .object(["seconds": .number(seconds)]),
             within: .seconds(seconds + 10))
         let answer = try AdminClient.decode(DrainAnswer.self, from: data)
         if target.admin.json {
             Screen.print(data)
         } else {
-            print("\(client.target.name): \(answer.moved) moved, \(answer.left) left".escaped)
+            print("\(route.name): \(answer.moved) moved, \(answer.left) left".escaped)
             for failure in answer.failed { print("  \(failure.id): \(failure.why)".escaped) }
         }
         if answer.left > 0 { throw ExitCode(1) }
@@ -85,4 +94,21 @@ struct UncordonCommand: AsyncParsableCommand {
     @OptionGroup var target: NodeTarget
 
     func run() async throws { try await target.change("uncordon", done: "takes processes") }
+}
+
+/// Forgets a dead node.
+struct DismissCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "dismiss", abstract: "Takes a dead node that will not return off `phub top` and the dashboard.")
+
+    @Argument(help: "The dead node.") var node: String
+    @OptionGroup var admin: AdminOptions
+
+    func validate() throws { if node.isEmpty { throw ValidationError("the name of the node is empty") } }
+
+    func run() async throws {
+        try admin.tell(try await admin.client().ask(.DELETE, ["v1", "nodes", node])) { (_: ChangeAnswer) in
+            "\(node) is dismissed"
+        }
+    }
 }

@@ -57,7 +57,8 @@ struct NodesCommand: AsyncParsableCommand {
     private func ask(_ style: TextStyle) async throws -> [String] {
         let data = try await admin.client().ask(.GET, ["v1", "nodes"])
         if json { return [String(decoding: data, as: UTF8.self)] }
-        return TopTable(nodes: try AdminClient.decode(NodesAnswer.self, from: data).nodes, style: style).lines
+        let answer = try AdminClient.decode(NodesAnswer.self, from: data)
+        return TopTable(nodes: answer.nodes, dead: answer.dead ?? [], style: style).lines
     }
 
     private func lines(_ surveys: [Survey], _ style: TextStyle) throws -> [String] {
@@ -66,8 +67,12 @@ struct NodesCommand: AsyncParsableCommand {
             encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
             return [String(decoding: try encoder.encode(surveys), as: UTF8.self)]
         }
-        guard !surveys.isEmpty else { return ["no node has a status file in \(place.directory.path)"] }
-        return surveys.flatMap { NodesTable(survey: $0, style: style).lines }
+        guard surveys.isEmpty else { return surveys.flatMap { NodesTable(survey: $0, style: style).lines } }
+        let others = Set(place.directory.statuses().map(\.cluster)).sorted().joined(separator: ", ")
+        guard let cluster = admin.cluster, !others.isEmpty else {
+            return ["no node has a status file in \(place.directory.path)"]
+        }
+        return ["no node of the cluster \(cluster) runs on this machine; there are nodes of \(others)".escaped]
     }
 }
 
@@ -96,8 +101,9 @@ struct NodesTable {
     private func cells(_ row: Survey.Row, _ voices: Int) -> [String] {
         let seen =
             row.seenBy.isEmpty ? "nobody" : row.seenBy.count == voices ? "all" : row.seenBy.joined(separator: ", ")
+        let state = row.state + (row.isDraining ? ", draining" : row.isCordoned ? ", cordoned" : "")
         return [
-            row.name, row.isCordoned ? "\(row.state), cordoned" : row.state, row.incarnation, row.address ?? "-",
+            row.name, state, row.incarnation, row.address ?? "-",
             row.process.map(String.init) ?? "-", row.zone ?? "-",
             row.hubs.isEmpty ? "-" : row.hubs.joined(separator: ", "), seen,
         ].map(\.escaped)

@@ -30,6 +30,8 @@ struct Survey: Hashable, Sendable, Codable {
         let hubs: [String]
         let zone: String?
         let isCordoned: Bool
+        /// Whether it is being emptied, or was, and keeps running.
+        let isDraining: Bool
         /// The running nodes whose settled view includes this node.
         let seenBy: [String]
     }
@@ -113,8 +115,8 @@ extension Survey.Row {
         process = own?.condition == .gone ? nil : own?.status.process
         hubs = person?.hubs ?? []
         zone = person?.zone
-        // A node that was drained stays cordoned.
-        isCordoned = person?.isCordoned == true || person?.service == "draining"
+        isCordoned = person?.isCordoned == true
+        isDraining = person?.service == "draining" && state == "serving"
         seenBy = speaking.filter { $0.view?.members.contains { $0.name == name } == true }.map(\.node).sorted()
     }
 

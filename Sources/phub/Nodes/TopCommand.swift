@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ArgumentParser
+internal import Foundation
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
 
-/// Shows a live table of the nodes and their process counts.
+/// Shows a live table of the nodes, and of what is wrong.
 struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "top", abstract: "Shows the nodes, how much each runs, and what keeps failing, as it changes.",
-        discussion: "Press Control-C to quit. Prints once if the output is not a terminal.")
+        commandName: "top", abstract: "Shows the nodes, dead ones too, and what fails, is busy or has a queue.",
+        discussion: "Press q to quit. Prints once if the output is not a terminal.")
 
     @Option(help: "The refresh interval, in seconds.") var interval = 1.0
     @OptionGroup var admin: AdminOptions
@@ -20,55 +21,53 @@ struct TopCommand: AsyncParsableCommand {
 
     func run() async throws {
         var screen = Screen()
+        guard screen.isTerminal else { return try await look(&screen) }
+        let work = Task { try await watch() }
+        let interrupts = Interrupts { work.cancel() }
+        let keys = Keys { if [UInt8(ascii: "q"), UInt8(ascii: "Q"), 4].contains($0) { work.cancel() } }
+        defer { withExtendedLifetime(interrupts) { keys?.close() } }
+        do { try await work.value } catch { if !work.isCancelled { throw error } }
+    }
+
+    private func watch() async throws {
+        var screen = Screen()
         try await look(&screen)
-        while screen.isTerminal {
+        while true {
             try await Task.sleep(for: .seconds(interval))
             do {
                 try await look(&screen)
-            } catch let fault as AdminTarget.Fault {
+            } catch let fault as AdminTarget.Fault where !Task.isCancelled {
                 // The node may have stopped during a deploy; the next refresh picks another.
-                screen.refresh([fault.description])
+                if admin.json { Screen.print(Phub.json(of: fault)) } else { screen.refresh([fault.description]) }
             }
         }
     }
 
     private func look(_ screen: inout Screen) async throws {
         let client = try admin.client()
+        let data: Data
+        do {
+            data = try await client.ask(.GET, ["v1", "overview"])
+        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
+            return try await lookAtOlderNode(client, &screen)
+        }
+        if admin.json { return Screen.print(data) }
+        let overview = try AdminClient.decode(OverviewAnswer.self, from: data)
+        let nodes = TopTable(nodes: overview.nodes, dead: overview.dead, now: overview.time, style: screen.style)
+        screen.refresh(screen.fitting(nodes.lines + TroubleTable(overview: overview, style: screen.style).lines))
+    }
+
+    private func lookAtOlderNode(_ client: AdminClient, _ screen: inout Screen) async throws {
         let nodes = try await client.ask(.GET, ["v1", "nodes"])
         if admin.json { return Screen.print(nodes) }
         let failing = try await client.ask(
             ProcessesAnswer.self, .GET, ["v1", "processes"], query: ["state": "failing", "limit": "10"])
-        let answer = try AdminClient.decode(NodesAnswer.self, from: nodes)
-        screen.refresh(TopTable(nodes: answer.nodes, failing: failing, style: screen.style).lines)
-    }
-}
-
-/// Nodes and kinds as text.
-struct TopTable {
-    let nodes: [ShownNode]
-    var failing: ProcessesAnswer?
-    let style: TextStyle
-
-    var lines: [String] {
-        let kinds = Set(nodes.flatMap(\.kinds.keys)).sorted().prefix(8)
-        let header = ["node", "service", "zone", "version", "weight", "processes"] + kinds
-        let rows = nodes.map { node in
-            [
-                node.name, node.service, node.zone ?? "-", node.version ?? "-", "\(node.weight)",
-                grouped(Int64(node.processes)),
-            ] + kinds.map { grouped(Int64(node.kinds[$0] ?? 0)) }
+        var lines = TopTable(nodes: try AdminClient.decode(NodesAnswer.self, from: nodes).nodes, style: screen.style)
+            .lines
+        if failing.total > 0 {
+            lines +=
+                ["", screen.style.red("\(failing.total) failing")] + ProcessTable(failing.processes, screen.style).lines
         }
-        let table = aligned(([header] + rows).map { $0.map(\.escaped) }) { $0 >= 4 }
-        let body = zip(table, [nil] + nodes.map(\.service)).map { line, service in
-            service == nil ? style.bold(line) : service == "inService" ? line : style.red(line)
-        }
-        let all = nodes.reduce(0) { $0 + $1.processes }
-        return body + ["processes on all nodes: \(grouped(Int64(all)))"] + failures
-    }
-
-    private var failures: [String] {
-        guard let failing, failing.total > 0 else { return [] }
-        return ["", style.red("\(failing.total) failing; `phub why ID` says more")]
-            + ProcessTable(failing.processes, style).lines
+        screen.refresh(lines)
     }
 }

@@ -100,12 +100,42 @@ struct CallCommand: AsyncParsableCommand {
     @OptionGroup var process: ProcessOptions
     @Argument(help: "The method name, with labels if ambiguous: increment, or 'increment(by:)'.") var method: String
     @Argument(help: "Its arguments, in order.") var arguments: [String] = []
+    @Option(help: "Its arguments by label instead, a JSON object.") var labeled: String?
+    @Option(help: "Starts a process of this kind if there is none.") var start: String?
+    @Option(help: "With --start: the arguments of the kind's initializer, a JSON object.") var startArguments: String?
+    @Option(help: "With --start: the seconds without a call after which it sleeps.") var idle: Double?
+
+    func validate() throws { _ = try body() }
+
+    private func body() throws -> JSONValue {
+        guard labeled == nil || arguments.isEmpty else {
+            throw ValidationError("give the arguments in order or with --labeled, not both")
+        }
+        guard start != nil || (startArguments == nil && idle == nil) else {
+            throw ValidationError("--start-arguments and --idle need --start")
+        }
+        guard idle?.isFinite ?? true else { throw ValidationError("--idle: expected a number of seconds") }
+        var body: [String: JSONValue] = ["method": .string(method)]
+        body["arguments"] = try Self.object(labeled, "--labeled") ?? .array(arguments.map { JSONValue(typed: $0) })
+        if let start {
+            var fields = ["kind": JSONValue.string(start)]
+            fields["arguments"] = try Self.object(startArguments, "--start-arguments")
+            fields["idleSeconds"] = idle.map(JSONValue.number)
+            body["start"] = .object(fields)
+        }
+        return .object(body)
+    }
+
+    private static func object(_ text: String?, _ option: String) throws -> JSONValue? {
+        guard let value = text.map(JSONValue.init(typed:)) else { return nil }
+        guard case .object = value else {
+            throw ValidationError("\(option): expected a JSON object, such as '{\"by\": 5}'")
+        }
+        return value
+    }
 
     func run() async throws {
-        let body: JSONValue = .object([
-            "method": .string(method), "arguments": .array(arguments.map { JSONValue(typed: $0) }),
-        ])
-        let data = try await process.ask(.POST, "call", body: body)
+        let data = try await process.ask(.POST, "call", body: try body())
         if process.admin.json { return Screen.print(data) }
         let result = try AdminClient.decode([String: JSONValue].self, from: data)["result"] ?? .null
         if result != .null { print(result.line.escaped) }

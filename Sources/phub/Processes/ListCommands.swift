@@ -73,7 +73,7 @@ struct ProcessTable {
 /// Shows one process.
 struct LookupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "lookup", abstract: "Shows one process: where it runs, its tags and metadata.")
+        commandName: "lookup", abstract: "Shows one process: where it runs, its last failure, timers and more.")
 
     @OptionGroup var process: ProcessOptions
 
@@ -82,7 +82,7 @@ struct LookupCommand: AsyncParsableCommand {
         if process.admin.json { return Screen.print(data) }
         var screen = Screen()
         let found = try AdminClient.decode(ShownProcess.self, from: data)
-        screen.say(ProcessTable([found], screen.style).lines.joined(separator: "\n"))
+        screen.say((ProcessTable([found], screen.style).lines + found.details).joined(separator: "\n"))
     }
 }
 

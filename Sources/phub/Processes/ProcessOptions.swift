@@ -13,13 +13,17 @@ struct ProcessOptions: ParsableArguments {
     @OptionGroup var admin: AdminOptions
 
     func ask(
-        _ method: HTTPMethod, _ what: String? = nil, body: JSONValue? = nil, within time: Duration = .seconds(30)
+        _ method: HTTPMethod, _ what: String? = nil, body: JSONValue? = nil, headers: [String: String] = [:]
     ) async throws -> Data {
+        let (path, query) = place(what)
+        return try await admin.client().ask(method, path, query: query, body: body, headers: headers)
+    }
+
+    func place(_ what: String?) -> (path: [String], query: [String: String?]) {
         // A proxy would remove these from a path. Other ids stay there, where nodes of older releases look for them.
         let isInQuery = ["", ".", ".."].contains(id)
         let path = ["v1", "processes", isInQuery ? "-" : id] + (what.map { [$0] } ?? [])
-        let query = ["hub": hub, "id": isInQuery ? id : nil]
-        return try await admin.client().ask(method, path, query: query, body: body, within: time)
+        return (path, ["hub": hub, "id": isInQuery ? id : nil])
     }
 
     /// Sends a change, and prints where the process runs afterward.

@@ -22,6 +22,25 @@ struct Screen {
         drawn = lines.count
     }
 
+    /// Breaks lines that are too long for the terminal, and drops those that would scroll the first ones away.
+    func fitting(_ lines: [String]) -> [String] {
+        var size = winsize()
+        guard isTerminal, ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_row > 1, size.ws_col > 0 else {
+            return lines
+        }
+        let width = Int(size.ws_col)
+        let broken = lines.flatMap { line -> [String] in
+            // A line has its colour codes at its ends.
+            let start = line.hasPrefix("\u{1B}") ? String(line.prefix { $0 != "m" }) + "m" : ""
+            let end = start.isEmpty ? "" : "\u{1B}[0m"
+            let text = line.dropFirst(start.count).dropLast(end.count)
+            return stride(from: 0, to: max(1, text.count), by: width).map {
+                start + text.dropFirst($0).prefix(width) + end
+            }
+        }
+        return Array(broken.prefix(Int(size.ws_row) - 1))
+    }
+
     /// Redraws in place on a terminal, and appends otherwise.
     mutating func refresh(_ lines: [String]) {
         if isTerminal { draw(lines) } else { say(lines.joined(separator: "\n")) }

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+package import ProcessHub
+
+// The bodies that tell an operator what is wrong. Times are ISO 8601.
+
+/// The state of the whole cluster, gathered from its members.
+package struct OverviewAnswer: Codable, Sendable {
+    package var cluster: String
+    /// The time on the node that was asked.
+    package var time: String
+    package var access: String?
+    package var nodes: [ShownNode]
+    package var dead: [ShownDeadNode]
+    /// The first of the processes that are down after a failure or failed a moment ago, and the number of all.
+    package var failing: [ShownProcess]
+    package var failingCount: Int
+    package var quarantines: [ShownQuarantine]
+    package var busiest: [ProcessLoad]
+    package var queues: [ProcessLoad]
+    /// Newest first.
+    package var events: [ShownPastEvent]
+}
+
+/// What a member says of itself.
+package struct ShownHealth: Codable, Hashable, Sendable {
+    package var cores: Double
+    package var memoryBytes: Int
+    package var storeLag: Double?
+    package var storeFault: String?
+    package var isPartitioned: Bool
+}
+
+package struct ShownDeadNode: Codable, Hashable, Sendable {
+    package var name: String
+    package var time: String
+    package var why: String
+}
+
+package struct ShownFailure: Codable, Hashable, Sendable {
+    package var error: String
+    package var node: String
+    package var time: String
+    package var count: Int
+    /// When the next instance starts; null unless the process waits for that.
+    @Nullable package var retry: String?
+}
+
+package struct ShownQuarantine: Codable, Hashable, Sendable {
+    package var hub: String
+    package var kind: String
+    /// Null if the whole kind is quarantined.
+    @Nullable package var id: String?
+    package var why: String
+}
+
+package struct ShownReplica: Codable, Hashable, Sendable {
+    package var node: String
+    package var role: String
+}
+
+package struct HistoryAnswer: Codable, Sendable {
+    /// Newest first.
+    package var events: [ShownPastEvent]
+}
+
+package struct ShownPastEvent: Codable, Hashable, Sendable {
+    package var event: String
+    package var time: String
+    package var node: String
+    package var hub: String?
+    package var id: String?
+    package var count: Int
+    /// The event in plain words.
+    package var text: String
+    /// Whether it is a sign of trouble.
+    package var isBad: Bool
+}
+
+/// A time in the API.
+package enum ShownTime {
+    private static let style = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
+
+    static var now: String { Date.now.formatted(style) }
+
+    static func text(_ milliseconds: Int64) -> String {
+        // The half makes up for the formatter, which cuts off.
+        Date(timeIntervalSince1970: (Double(milliseconds) + 0.5) / 1_000).formatted(style)
+    }
+
+    static func milliseconds(_ text: String) -> Int64? {
+        date(text).flatMap { Int64(exactly: ($0.timeIntervalSince1970 * 1_000).rounded()) }
+    }
+
+    private static func date(_ text: String) -> Date? {
+        (try? style.parse(text)) ?? (try? Date.ISO8601FormatStyle().parse(text))
+    }
+
+    /// A time as a distance, such as `12 s ago` or `in 3 min`.
+    package static func distance(of text: String, from now: String? = nil) -> String {
+        guard let time = date(text) else { return text }
+        let seconds = time.timeIntervalSince(now.flatMap(date) ?? .now)
+        let (size, unit): (Double, String) =
+            switch abs(seconds) {
+            case ..<120: (1, "s")
+            case ..<7_200: (60, "min")
+            case ..<172_800: (3_600, "h")
+            default: (86_400, "days")
+            }
+        let count = Int((abs(seconds) / size).rounded(seconds > 0 ? .up : .down))
+        return seconds > 0 ? "in \(count) \(unit)" : "\(count) \(unit) ago"
+    }
+}
+
+extension ShownFailure {
+    init(_ failure: ProcessFailure) {
+        self.init(
+            error: failure.error, node: failure.node, time: ShownTime.text(failure.time), count: failure.count,
+            retry: failure.retry.map(ShownTime.text))
+    }
+}
+
+extension ShownProcess {
+    /// Its trouble in plain words; `nil` if it has none.
+    package func trouble(at now: String? = nil) -> String? {
+        let hold = held.map { "\(isQuarantined == true ? "It is quarantined" : "It is held back"): \($0)." }
+        guard let failure else { return hold }
+        let count = failure.count == 1 ? "once" : "\(failure.count) times in a row, last"
+        let next =
+            failure.retry.map {
+                "Next try \($0 > now ?? ShownTime.now ? ShownTime.distance(of: $0, from: now) : "now")."
+            }
+            ?? (state == .running ? "It runs again." : nil)
+        let last = "It failed \(count) \(ShownTime.distance(of: failure.time, from: now)) on \(failure.node)"
+        return ["\(last): \(failure.error).", hold ?? next].compactMap(\.self).joined(separator: " ")
+    }
+}

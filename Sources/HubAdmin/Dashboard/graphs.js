@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Draws the last hour, which the nodes keep.
+
+import { $, bytes, clock, digits, make, part, percent, seconds, show, write } from "./elements.js";
+
+const hour = 3_600_000;
+/** The time axis is at least this long, and grows to the hour with the age of the cluster. */
+const shortest = 300_000;
+/** The lines in one graph: those with the highest peaks. */
+const lineCount = 6;
+const [width, height] = [1000, 100];
+
+const of = (values, field) => Object.entries(values).map(([name, value]) => [name, value[field]]);
+
+/** `least` is the smallest top of the axis. A kind without calls is not in a point: `rests` draws it at zero. */
+const graphs = [
+    { title: "Calls per second", format: digits, least: 1, rests: true, values: (point) => of(point.kinds, "callsPerSecond") },
+    { title: "Errors per second", format: digits, least: 1, rests: true, values: (point) => of(point.kinds, "errorsPerSecond") },
+    { title: "Time in methods, mean", format: seconds, least: 1e-5, values: (point) => of(point.kinds, "mean") },
+    { title: "Time in methods, 99th percentile", format: seconds, least: 1e-5, values: (point) => of(point.kinds, "p99") },
+    { title: "CPU, of one core", format: percent, least: 0.1, values: (point) => of(point.nodes, "cores") },
+    { title: "Memory", format: bytes, least: 2 ** 21, unit: 2 ** 20, values: (point) => of(point.nodes, "memoryBytes") },
+    { title: "Moves per step", format: digits, least: 2, values: (point) => [["all nodes", point.moves]] },
+    { title: "Store lag", format: seconds, least: 0.1, none: "No node has a store.", values: (point) => of(point.nodes, "storeLag") },
+];
+
+let points = [];
+let step = 10_000;
+/** The time under the pointer, if it is on a graph. */
+let pointed = null;
+
+/** The last points are asked for again, because a node may have been late with them. */
+export const since = () => points.at(-3)?.time;
+
+export function addPoints(answer, now) {
+    step = 1000 * answer.stepSeconds;
+    const news = answer.points.map((point) => ({ ...point, at: Date.parse(point.time) }));
+    points = [...points.filter(({ at }) => at > now - hour && at < (news[0]?.at ?? Infinity)), ...news];
+    draw();
+}
+
+export function forgetPoints() { points = []; }
+
+function span() {
+    const end = points.at(-1)?.at ?? Date.now();
+    return [Math.min(points[0]?.at ?? end, end - shortest), end];
+}
+
+/** The lines of a graph, each with its values by time. */
+function linesOf(graph) {
+    const lines = new Map();
+    for (const point of points) {
+        for (const [name, value] of graph.values(point)) {
+            if (!lines.has(name)) lines.set(name, { name, peak: -1, values: new Map() });
+            if (value == null) continue;
+            lines.get(name).values.set(point.at, value);
+            lines.get(name).peak = Math.max(lines.get(name).peak, value);
+        }
+    }
+    // By name, so that a kind or a node has one colour in all graphs.
+    const all = [...lines.values()].sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
+    const highest = all.filter((line) => line.peak >= 0).sort((a, b) => b.peak - a.peak).slice(0, lineCount);
+    const shown = all.filter((line) => highest.includes(line));
+    for (const line of shown) {
+        line.colour = (all.length > lineCount ? shown : all).indexOf(line);
+        if (graph.rests) for (const { at } of points) line.values.set(at, line.values.get(at) ?? 0);
+    }
+    return { lines: shown, hidden: all.filter((line) => line.peak >= 0).length - shown.length };
+}
+
+/** The next of 1, 2, 4, 6, 8, 10, 20 and so on. */
+function round(value) {
+    const power = 10 ** Math.floor(Math.log10(value));
+    return [1, 2, 4, 6, 8, 10].map((factor) => factor * power).find((top) => top >= value) ?? value;
+}
+
+function pathOf(line, top) {
+    const [start, end] = span();
+    let [text, last] = ["", -Infinity];
+    for (const [at, value] of [...line.values].sort(([a], [b]) => a - b)) {
+        const place = `${(width * (at - start) / (end - start)).toFixed(1)} ${(height * (1 - value / top)).toFixed(1)}`;
+        // A gap stays a gap, and a lone value is a dot.
+        text += at - last > 1.5 * step ? `M${place}h0` : `L${place}`;
+        last = at;
+    }
+    const path = document.createElementNS("http://www.w3.org/2000/svg", "path");
+    path.setAttribute("d", text);
+    path.setAttribute("class", `colour-${line.colour}`);
+    return path;
+}
+
+function draw() {
+    const [start, end] = span();
+    const at = pointed ?? end;
+    $("graphs-time").textContent = points.length === 0 ? `The first values come within ${step / 1000} s.`
+        : `One step every ${step / 1000} s. The figures are those of ${clock(at)}; point at a graph for others.`;
+    show($("graphs"), graphs, (graph) => graph.title, "graph", (figure, graph) => {
+        const { lines, hidden } = linesOf(graph);
+        const unit = graph.unit ?? 1;
+        const top = unit * round(Math.max(graph.least, ...lines.map((line) => line.peak)) / unit);
+        write(figure, { title: graph.title, top: graph.format(top), start: clock(start), end: clock(end) });
+        figure.querySelector("svg").replaceChildren(...lines.map((line) => pathOf(line, top)));
+        part(figure, "cursor").hidden = pointed === null;
+        part(figure, "cursor").style.left = `${100 * (at - start) / (end - start)}%`;
+        const notes = lines.length === 0 ? [graph.none ?? "Nothing yet."] : hidden > 0 ? [`${hidden} lower ones are not drawn`] : [];
+        part(figure, "legend").replaceChildren(
+            ...lines.map(({ name, colour, values }) =>
+                make("li", `${name} ${values.has(at) ? graph.format(values.get(at)) : "–"}`, { className: `colour-${colour}` })),
+            ...notes.map((note) => make("li", note)));
+    });
+}
+
+function point(time) {
+    if (time === pointed) return;
+    pointed = time;
+    draw();
+}
+
+$("graphs").addEventListener("pointermove", (event) => {
+    const box = event.target.closest(".plot")?.getBoundingClientRect();
+    const [start, end] = span();
+    point(box ? Math.round((start + (end - start) * (event.clientX - box.left) / box.width) / step) * step : null);
+});
+$("graphs").addEventListener("pointerleave", () => point(null));

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Hummingbird
+internal import HummingbirdCore
+internal import ProcessHub
+
+/// Routes that ask all members, so that any node can say what is wrong in the cluster.
+struct OverviewRoutes: Sendable {
+    let hubs: KnownHubs
+
+    private var node: Node { hubs.node }
+
+    var all: [AdminRoute] {
+        [
+            .get("/v1/overview") { .json(await overview(for: $0.access)) },
+            .get("/v1/graphs", query: ["since"]) { .json(await GraphsAnswer(of: node, since: try since($0))) },
+            .get("/v1/processes/{id}/history", query: ["hub", "id"]) { request in
+                // A process that is stopped or asleep has a past too, in whichever hub.
+                var events: [PastEvent] = []
+                for hub in try hubs.named(request.hub()) { events += await hub.history(of: try request.id()) }
+                return .json(HistoryAnswer(events: events.shown))
+            },
+        ]
+    }
+
+    private func since(_ request: AdminRequest) throws -> Int64? {
+        guard let text = request["since"] else { return nil }
+        guard let time = ShownTime.milliseconds(text) else {
+            throw AdminFault.bad("\"since\" must be a time such as 2030-01-31T12:00:00Z")
+        }
+        return time
+    }
+
+    private func overview(for access: AdminAccess?) async -> OverviewAnswer {
+        let reports = await node.reports()
+        let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), node.childCounts)
+        let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
+        let failing = failing(all.flatMap(\.failing))
+        return OverviewAnswer(
+            cluster: node.clusterName.rawValue, time: ShownTime.now, access: access?.rawValue,
+            nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
+            failingCount: max(failing.count, counts.failing, all.reduce(0) { $0 &+ $1.failingCount }),
+            quarantines: node.hubs.flatMap { hub in
+                hub.quarantines.suffix(ObservationLimits.shownFailures).map {
+                    ShownQuarantine(
+                        hub: hub.id.rawValue, kind: $0.kind.rawValue, id: $0.child?.rawValue, why: $0.reason)
+                }
+            },
+            busiest: Array(all.flatMap(\.busiest).sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
+            queues: Array(all.flatMap(\.queues).sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
+            events: all.flatMap(\.events).shown)
+    }
+
+    /// The processes whose failures the members report, and those that are down or quarantined without a report.
+    private func failing(_ reported: [ProcessFailure]) -> [ShownProcess] {
+        let failing = node.hubs.flatMap { hub in
+            let own = reported.filter { $0.hub == hub.id.rawValue }.map { (ChildID($0.id), $0) }
+            let last = Dictionary(own) { $0.time > $1.time ? $0 : $1 }
+            let down = hub.failingChildren(atMost: ObservationLimits.shownFailures).map(\.id)
+            // A quarantined process may have an instance, which only keeps its state.
+            let held = hub.quarantines.compactMap(\.child).suffix(ObservationLimits.shownFailures)
+            return Set(last.keys).union(down + held).compactMap(hub.lookup).map { entry in
+                ShownProcess(entry, in: hub.id).with(last[entry.id], in: hub)
+            }
+        }
+        func rank(_ process: ShownProcess) -> (Int, Int, String) {
+            (process.failure == nil && process.held == nil ? 1 : 0, -(process.failure?.count ?? 0), process.id)
+        }
+        return Array(failing.sorted { rank($0) < rank($1) }.prefix(ObservationLimits.shownFailures))
+    }
+}
+
+extension Node {
+    /// The members, and the dead nodes whose names no later incarnation has taken.
+    func shownMembers(_ counts: ChildCounts, dead: [DeadNode]) -> (living: [ShownNode], dead: [ShownDeadNode]) {
+        // A dead node stays in the view for a moment.
+        let living = members.filter { member in
+            member.name == name || !dead.contains { $0.incarnation == "\(member.incarnation)" }
+        }
+        let missed = dead.filter { one in !living.contains { $0.name.rawValue == one.name } }
+        // Of one death the first report, and of several deaths the last.
+        let last = Dictionary(missed.map { ($0.name, $0) }) { one, other in
+            (one.time < other.time) == (one.incarnation == other.incarnation) ? one : other
+        }
+        return (
+            living.map { ShownNode($0, counts.running[$0.name] ?? [:], isSelf: $0.name == name) },
+            last.sorted { $0.key < $1.key }.map { ShownDeadNode(name: $0, time: ShownTime.text($1.time), why: $1.why) }
+        )
+    }
+}
+
+extension ShownNode {
+    fileprivate func with(_ report: NodeReport?) -> ShownNode {
+        var node = self
+        node.isAnswering = report != nil
+        node.health = report.map {
+            ShownHealth(
+                cores: $0.cores, memoryBytes: $0.memoryBytes, storeLag: $0.storeLag, storeFault: $0.storeFault,
+                isPartitioned: $0.isPartitioned)
+        }
+        return node
+    }
+}
+
+extension ShownProcess {
+    /// Adds the last failure, and the hold after a trap.
+    func with(_ failure: ProcessFailure?, in hub: Hub) -> ShownProcess {
+        var process = self
+        process.failure = failure.map(ShownFailure.init)
+        if let hold = hub.hold(of: ChildID(id), ProcessKind(kind)) {
+            (process.held, process.isQuarantined) = (hold.reason, hold.isQuarantine)
+            process.failure?.retry = nil
+        }
+        return process
+    }
+
+    /// Adds the failure that its host knows of.
+    func troubled(in hub: Hub) async -> ShownProcess { with(await hub.lastFailure(of: ChildID(id)), in: hub) }
+
+    /// Adds all that a listing leaves out.
+    func detailed(in hub: Hub) async -> ShownProcess {
+        var process = await troubled(in: hub)
+        process.replicas = hub.instances(of: ChildID(id)).map {
+            ShownReplica(node: $0.node.rawValue, role: "\($0.role)")
+        }
+        return process
+    }
+}

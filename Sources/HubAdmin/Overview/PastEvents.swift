@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ProcessHub
+
+extension [PastEvent] {
+    /// The newest events, each once: of the reports of several nodes, the first.
+    var shown: [ShownPastEvent] {
+        var keys: Set<String> = []
+        // The sort is stable, so the events of one millisecond keep their order.
+        return sorted { $0.time < $1.time }.filter { event in event.key.map { keys.insert($0).inserted } ?? true }
+            .suffix(ObservationLimits.events).reversed().map(ShownPastEvent.init)
+    }
+}
+
+extension ShownPastEvent {
+    init(_ event: PastEvent) {
+        let sort = PastEvent.Sort(rawValue: event.sort)
+        let bad: [PastEvent.Sort?] = [.died, .partitioned, .notMoved, .failed, .trapped, .quarantined, .duplicated]
+        self.init(
+            event: event.sort, time: ShownTime.text(event.time), node: event.node, hub: event.hub, id: event.id,
+            count: event.count, text: Self.text(of: event, sort), isBad: bad.contains(sort))
+    }
+
+    private static func text(of event: PastEvent, _ sort: PastEvent.Sort?) -> String {
+        let (node, id, detail) = (event.node, event.id ?? "", event.detail ?? "")
+        let who = event.count == 1 ? id : "\(id) and \(event.count - 1) more"
+        return switch sort {
+        case .joined: "\(node) joined"
+        case .left: "\(node) left"
+        case .died: "\(node) died: \(detail)"
+        case .partitioned: "\(node) has no quorum and runs no processes: it sees \(detail)"
+        case .reunited: "\(node) has a quorum: it sees \(detail)"
+        case .started: "\(who) started on \(node)"
+        case .restarted: "\(who) restarted on \(node)"
+        case .recovered: "\(who) went on at \(node) after a node was lost"
+        case .moved: "\(who) moved from \(node) to \(detail)"
+        case .notMoved: "\(who) could not move from \(node) to \(detail)"
+        case .ended: "\(who) ended on \(node)"
+        case .failed: "\(id) failed\(event.count == 1 ? "" : " \(event.count) times") on \(node): \(detail)"
+        case .trapped: "\(id) trapped in \(detail) on \(node)"
+        case .quarantined: "\(id) is quarantined: \(detail)"
+        case .duplicated: "\(who) ran twice, as after a partition; \(node) ended one instance"
+        case nil: "\(event.id ?? node): \(event.sort)"
+        }
+    }
+}

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Configuration
+internal import Foundation
+
+extension NodeConfiguration {
+    /// Reads the variables `PHUB_NAME`, `PHUB_SEEDS` and so on. Lists are separated by commas, and an empty variable
+    /// counts as unset.
+    ///
+    /// - Throws: ``Fault`` if a value is not of its type.
+    package init(environment: [String: String]) throws(Fault) {
+        let variables = NodeVariables(environment)
+        self.init(name: variables.text("name"), listen: variables.text("listen"))
+        (advertise, cluster) = (variables.text("advertise"), variables.text("cluster"))
+        (seeds, dns) = (variables.list("seeds", "seed"), variables.list("dns"))
+        certificate = variables.text("certificate", "cert")
+        (key, authority) = (variables.text("key"), variables.text("authority", "ca"))
+        (zone, status, logLevel) = (variables.text("zone"), variables.text("status"), variables.text("logLevel"))
+        (admin, adminHosts) = (variables.text("admin"), variables.list("adminHosts", "adminHost"))
+        (store, partition) = (variables.text("store"), variables.text("partition"))
+        weight = try variables.number("weight", "a number")
+        replicas = try variables.number("replicas", "a whole number")
+        if let pairs = variables.list("labels", "label") { labels = try Self.labels(pairs, from: "PHUB_LABELS") }
+    }
+
+    /// Parses pairs of the form `key=value`.
+    static func labels(_ pairs: [String], from source: String) throws(Fault) -> [String: String] {
+        var labels: [String: String] = [:]
+        for pair in pairs {
+            guard let sign = pair.firstIndex(of: "="), sign > pair.startIndex else {
+                throw Fault(description: "\(source): \"\(pair)\" is not key=value")
+            }
+            labels[String(pair[..<sign])] = String(pair[pair.index(after: sign)...])
+        }
+        return labels
+    }
+}
+
+/// The environment variables that begin with `PHUB_`. A setting may have two names: its key and its flag.
+package struct NodeVariables {
+    private let reader: ConfigReader
+
+    package init(_ environment: [String: String] = ProcessInfo.processInfo.environment) {
+        reader = ConfigReader(provider: EnvironmentVariablesProvider(environmentVariables: environment))
+            .scoped(to: "phub")
+    }
+
+    /// Trimmed, because a file of variables may have Windows line ends.
+    package func text(_ keys: String...) -> String? {
+        keys.compactMap { reader.string(forKey: ConfigKey($0))?.trimmingCharacters(in: .whitespacesAndNewlines) }
+            .first { !$0.isEmpty }
+    }
+
+    fileprivate func list(_ keys: String...) -> [String]? {
+        let items = keys.flatMap { reader.stringArray(forKey: ConfigKey($0)) ?? [] }
+            .map { $0.trimmingCharacters(in: .whitespacesAndNewlines) }.filter { !$0.isEmpty }
+        return items.isEmpty ? nil : items
+    }
+
+    /// The reader's own numbers are `nil` if they are malformed, which would hide a typo.
+    fileprivate func number<Number: LosslessStringConvertible>(
+        _ key: String, _ sort: String
+    ) throws(NodeConfiguration.Fault) -> Number? {
+        guard let text = text(key) else { return nil }
+        guard let number = Number(text) else {
+            throw NodeConfiguration.Fault(description: "PHUB_\(key.uppercased()): \"\(text)\" is not \(sort)")
+        }
+        return number
+    }
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// A node has two ports, and people mix them up.
+extension LinkLoss {
+    /// This node dialed a server that answers in HTTP.
+    package static let httpServer = LinkLoss.garbage("an HTTP response")
+    /// An HTTP client connected to the cluster port.
+    package static let httpClient = LinkLoss.garbage("an HTTP request")
+
+    /// Recognises the first bytes of an HTTP message.
+    init?(speakingHTTP bytes: UnsafeRawBufferPointer) {
+        if bytes.starts(with: "HTTP/".utf8) {
+            self = .httpServer
+        } else if ["GET /", "POST /", "HEAD /", "DELETE /"].contains(where: { bytes.starts(with: $0.utf8) }) {
+            self = .httpClient
+        } else {
+            return nil
+        }
+    }
+}

@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+
+/// What the command lines need from the layers below.
+package enum ThisProgram {
+    /// No version is tagged yet, so the build tells programs apart.
+    package static let version = "ProcessHub unreleased, build \(String(Release.current.number, radix: 16))"
+
+    /// The text of a file as editors save it: UTF-8 or UTF-16, with or without a byte-order mark.
+    package static func text(ofSaved bytes: some Sequence<UInt8>) -> String? { SavedFile(bytes: bytes).text }
+}

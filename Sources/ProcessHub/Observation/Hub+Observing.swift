@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+extension Hub {
+    /// The last failure of a child, from its host, or from any member while it has none.
+    package func lastFailure(of id: ChildID) async -> ProcessFailure? {
+        let inquiry = Inquiry.past(ProcessID(hub: self.id, child: id), hasEvents: false)
+        if let host = lookup(id)?.host?.node { return (try? await node.ask(host, inquiry) as ProcessPast)?.failure }
+        let answers: [NodeName: ProcessPast] = await node.gather(inquiry)
+        return answers.values.compactMap(\.failure).max { $0.time < $1.time }
+    }
+
+    /// What the members remember of a child, node by node.
+    package func history(of id: ChildID) async -> [PastEvent] {
+        let answers: [NodeName: ProcessPast] = await node.gather(
+            .past(ProcessID(hub: self.id, child: id), hasEvents: true))
+        return answers.values.flatMap(\.events)
+    }
+
+    /// Why a trap keeps a child from running, and whether that lasts until an operator or a release ends it.
+    package func hold(of id: ChildID, _ kind: ProcessKind) -> (reason: String, isQuarantine: Bool)? {
+        runtime.calls.holds[self.id].hold(of: id, kind).map { ($0.reason, $0.cause != .backoff) }
+    }
+
+    /// The nodes that have an instance of a child, starting with the one that receives calls.
+    package func instances(of id: ChildID) -> [(node: NodeName, role: Role)] { runtime.replicas(of: id) }
+
+    /// The first children that are down after a failure. The cost does not depend on the number of plain children.
+    package func failingChildren(atMost count: Int) -> [RegistryEntry] {
+        node.calls.table.failing(of: id, atMost: count)
+    }
+
+    /// The number of parts that ``children(inPart:)`` divides the children into.
+    package var partCount: Int { node.calls.table.partCount }
+
+    /// Some of the children, so that a search need not hold all of them at once.
+    package func children(inPart part: Int) -> [RegistryEntry] {
+        withActiveReplicas(node.calls.table.listings(of: id, inPart: part))
+    }
+
+    /// The kind of a sleeping child, which stays asleep.
+    package func kind(ofSleeping id: ChildID) async throws -> ProcessKind? {
+        runtime.storage == nil ? nil : try await runtime.sleeping([id]).first?.child.kind
+    }
+}

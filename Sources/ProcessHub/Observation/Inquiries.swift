@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+internal import HubTransport
+internal import HubWire
+internal import Synchronization
+
+/// What a node asks a member on behalf of an operator. Each case names the type of its answer.
+enum Inquiry: Codable, Sendable {
+    /// ``NodeReport``
+    case report
+    /// An array of ``NodeSample``
+    case samples(after: Int64)
+    /// ``ProcessPast``
+    case past(ProcessID, hasEvents: Bool)
+    /// `true`
+    case cordon(Bool)
+    /// ``DrainSummary``
+    case drain(seconds: Double, listing: Int)
+    /// Whether the dead node was known
+    case dismiss(NodeName)
+    /// No answer
+    case keep(NodeSample, Sampler.Source)
+}
+
+/// A node's open questions to its members. They travel as messages of a machine that earlier releases drop.
+final class Inquiries: Sendable {
+    static let machine: UInt8 = 2
+
+    /// The first byte of a message. A number follows, which is 0 if no answer is wanted, and then the value.
+    fileprivate enum Sort: UInt8 {
+        case question, answer
+        /// The value is the reason why nothing was done.
+        case refusal
+    }
+
+    fileprivate struct State {
+        var last: UInt64 = 0
+        /// Bounded by the requests that the HTTP API admits.
+        var open: [UInt64: (peer: NodeName, promise: Promise<(Sort, [UInt8])?>)] = [:]
+        /// The members that missed their last question, and are not worth waiting for.
+        var silent: Set<NodeName> = []
+        var answering = 0
+    }
+
+    fileprivate let state = Mutex(State())
+}
+
+// MARK: - Asking
+
+extension Node {
+    private var inquiries: Inquiries { calls.observatory.inquiries }
+
+    /// Asks all members at once, this node among them. Those that do not answer in time are left out.
+    func gather<Answer: Decodable & Sendable>(_ inquiry: Inquiry) async -> [NodeName: Answer] {
+        let names = Set(members.map(\.name)).union([name])
+        inquiries.state.withLock { $0.silent.formIntersection(names) }
+        return await withTaskGroup(of: (NodeName, Answer?).self) { group in
+            for member in names { group.addTask { (member, try? await self.ask(member, inquiry)) } }
+            var answers: [NodeName: Answer] = [:]
+            for await (member, answer) in group { answers[member] = answer }
+            return answers
+        }
+    }
+
+    /// - Parameter time: how long to wait; by default as long as a glance may take.
+    func ask<Answer: Decodable>(
+        _ member: NodeName, _ inquiry: Inquiry, within time: Duration? = nil
+    ) async throws(HubError) -> Answer {
+        let bytes = member == name ? try await answer(inquiry) : try await exchange(inquiry, with: member, time)
+        guard let answer = try? codec.decode(Answer.self, from: bytes) else {
+            throw HubError(.undecodableResult, "the answer of \(member) cannot be read", outcome: .executed)
+        }
+        return answer
+    }
+
+    func tell(_ inquiry: Inquiry, to member: NodeName) {
+        if let bytes = try? codec.encode(inquiry) { _ = send(.question, 0, bytes, to: member) }
+    }
+
+    private func exchange(
+        _ inquiry: Inquiry, with member: NodeName, _ time: Duration?
+    ) async throws(HubError) -> [UInt8] {
+        let promise = Promise<(Inquiries.Sort, [UInt8])?>()
+        let (number, isSilent) = inquiries.state.withLock { state in
+            state.last += 1
+            state.open[state.last] = (member, promise)
+            return (state.last, state.silent.contains(member))
+        }
+        defer { inquiries.state.withLock { $0.open[number] = nil } }
+        guard let bytes = try? codec.encode(inquiry), send(.question, number, bytes, to: member) else {
+            throw HubError(.connectionLost, "\(name) has no connection to \(member)", outcome: .notExecuted)
+        }
+        let patience = time ?? (isSilent ? ObservationLimits.shortPatience : ObservationLimits.patience)
+        let timer = calls.deadlines.add(.action { promise.fulfill(nil) }, at: Clock.elapsed().advanced(by: patience))
+        defer { calls.deadlines.cancel(timer) }
+        let reply = await withTaskCancellationHandler {
+            await promise.value()
+        } onCancel: {
+            promise.fulfill(nil)
+        }
+        guard let (sort, value) = reply else {
+            if !Task.isCancelled { inquiries.state.withLock { _ = $0.silent.insert(member) } }
+            let why = "\(member) does not answer: it is stalled, or runs a release that must be asked itself"
+            throw HubError(.deadlineExceeded, why, outcome: .unknown)
+        }
+        if sort == .answer { return value }
+        let why = String(decoding: value.prefix(Limits.shownBytes), as: UTF8.self)
+        throw HubError(.overloaded, "\(member) refuses: \(why)", outcome: .notExecuted)
+    }
+
+    private func send(_ sort: Inquiries.Sort, _ number: UInt64, _ value: [UInt8], to member: NodeName) -> Bool {
+        let result = calls.switchboard?.connection(to: member)?.send(.calls) { writer, _ in
+            let written: Void? = try? writer.frame(.machine, stream: 0) { writer throws(WireFault) in
+                try MachineEnvelope(.other(Inquiries.machine)).encode(into: &writer)
+                writer.u8(sort.rawValue)
+                writer.varint(number)
+                writer.raw(value)
+            }
+            return written != nil
+        }
+        return result == .queued
+    }
+}
+
+// MARK: - Receiving
+
+extension Node {
+    /// Handles what follows the envelope of a message.
+    func receivedInquiry(_ reader: inout ByteReader, from peer: NodeName) throws(WireFault) {
+        guard let sort = Inquiries.Sort(rawValue: try reader.u8()) else { return calls.meters.count(.refusedFrame) }
+        let number = try reader.varint()
+        let value = Array(reader.rest())
+        if sort == .question { return asked(value, number, by: peer) }
+        let open = inquiries.state.withLock { state in
+            state.silent.remove(peer)
+            return state.open[number]
+        }
+        if let open, open.peer == peer { open.promise.fulfill((sort, value)) }
+    }
+
+    private func asked(_ question: [UInt8], _ number: UInt64, by peer: NodeName) {
+        let reply: @Sendable (Inquiries.Sort, [UInt8]) -> Void = { sort, value in
+            if number > 0 { _ = self.send(sort, number, value, to: peer) }
+        }
+        let hasRoom = inquiries.state.withLock { state in
+            guard state.answering < ObservationLimits.openInquiries else { return false }
+            state.answering += 1
+            return true
+        }
+        guard hasRoom else { return reply(.refusal, Array("it is asked too much at once".utf8)) }
+        // The task ends with the answer; only a drain waits, and it has a deadline.
+        Task.detached {
+            defer { self.inquiries.state.withLock { $0.answering -= 1 } }
+            guard let inquiry = try? self.codec.decode(Inquiry.self, from: question) else {
+                return reply(.refusal, Array("its release does not know the request".utf8))
+            }
+            do throws(HubError) {
+                reply(.answer, try await self.answer(inquiry))
+            } catch {
+                reply(.refusal, Array(error.message.utf8))
+            }
+        }
+    }
+}
+
+// MARK: - What operators ask
+
+extension Node {
+    /// The reports of the members that answer, this node among them.
+    package func reports() async -> [NodeName: NodeReport] { await gather(.report) }
+
+    /// The samples of all members that answer, and of dead nodes, unordered and without duplicates.
+    package func samples(after time: Int64) async -> Set<NodeSample> {
+        let answers: [NodeName: [NodeSample]] = await gather(.samples(after: time))
+        return Set(answers.values.joined())
+    }
+
+    /// Cordons or uncordons any member.
+    package func setCordon(_ isOn: Bool, of member: NodeName) async throws(HubError) {
+        let _: Bool = try await ask(member, .cordon(isOn), within: Limits.callDeadline)
+    }
+
+    /// Drains any member.
+    ///
+    /// - Parameter listing: how many of the processes that remain are named.
+    package func drain(_ member: NodeName, seconds: Double, listing: Int) async throws(HubError) -> DrainSummary {
+        try await ask(
+            member, .drain(seconds: seconds, listing: listing), within: .seconds(seconds) + Limits.callDeadline)
+    }
+
+    /// Makes all members forget that a node died.
+    ///
+    /// - Returns: whether any knew of it.
+    package func dismiss(_ dead: NodeName) async -> Bool {
+        let answers: [NodeName: Bool] = await gather(.dismiss(dead))
+        return answers.values.contains(true)
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The calls of the busiest processes in this step and the one before, in bounded memory.
+struct LoadTable {
+    struct Load {
+        var calls = 0
+        var nanoseconds: Int64 = 0
+
+        var weight: Int64 { Int64(calls) &+ nanoseconds / 1_000_000 }
+    }
+
+    private var current: [ProcessID: Load] = [:]
+    private var previous: [ProcessID: Load] = [:]
+    /// When the two steps began, on the continuous clock.
+    private var currentStart: Int64
+    private(set) var start: Int64
+
+    init(at nanoseconds: Int64) { (currentStart, start) = (nanoseconds, nanoseconds) }
+
+    mutating func add(calls: Int = 0, nanoseconds: Int64 = 0, to id: ProcessID) {
+        if current.count >= ObservationLimits.countedProcesses, current[id] == nil {
+            let busier = current.sorted { $0.value.weight > $1.value.weight }.prefix(current.count / 2)
+            current = Dictionary(uniqueKeysWithValues: busier.map { ($0.key, $0.value) })
+        }
+        current[id, default: Load()].calls &+= calls
+        current[id, default: Load()].nanoseconds &+= nanoseconds
+    }
+
+    mutating func step(at nanoseconds: Int64) {
+        (previous, current) = (current, [:])
+        (start, currentStart) = (currentStart, nanoseconds)
+    }
+
+    /// The loads since `start`.
+    var loads: [ProcessID: Load] {
+        current.merging(previous) { Load(calls: $0.calls &+ $1.calls, nanoseconds: $0.nanoseconds &+ $1.nanoseconds) }
+    }
+}

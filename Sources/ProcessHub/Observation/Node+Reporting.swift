@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+// A node's answers to inquiries, from what it knows itself.
+
+extension Node {
+    private var observatory: Observatory { calls.observatory }
+
+    /// - Returns: the encoded answer.
+    func answer(_ inquiry: Inquiry) async throws(HubError) -> [UInt8] {
+        switch inquiry {
+        case .report: return try encoded(report)
+        case .samples(let time):
+            var samples = observatory.sampler.samples(after: time, besides: members)
+            // The oldest give way if the answer does not fit into a frame.
+            while true {
+                let bytes = try encoded(samples)
+                if bytes.count <= Limits.resultBytes { return bytes }
+                samples.removeFirst(samples.count / 4 + 1)
+            }
+        case .past(let id, let hasEvents):
+            let (failure, events) = observatory.memory.withLock { memory in
+                (
+                    memory.failures[id],
+                    hasEvents ? memory.events.history(of: id.child.rawValue, in: id.hub.rawValue) : []
+                )
+            }
+            return try encoded(ProcessPast(failure: failure.map { describe($0, of: id) }, events: events))
+        case .cordon(let isOn):
+            guard view != nil, setCordon({ $0.asked = isOn ? .closed : .open }) else {
+                throw HubError(.nodeNotRunning, "the node is still joining its cluster", outcome: .notExecuted)
+            }
+            return try encoded(true)
+        case .drain(let seconds, let listing): return try encoded(try await drain(seconds: seconds, listing: listing))
+        case .dismiss(let dead):
+            return try encoded(observatory.memory.withLock { $0.dead.removeValue(forKey: dead) != nil })
+        case .keep(let sample, let source):
+            observatory.sampler.keep(sample, of: source)
+            return []
+        }
+    }
+
+    private func encoded(_ answer: some Encodable) throws(HubError) -> [UInt8] {
+        do {
+            return try codec.encode(answer)
+        } catch {
+            throw HubError(.unencodableResult, "\(error)", outcome: .executed)
+        }
+    }
+
+    private func drain(seconds: Double, listing: Int) async throws(HubError) -> DrainSummary {
+        guard seconds > 0, seconds <= 86_400, listing >= 0 else {
+            throw HubError(.invalidConfiguration, "a drain cannot take \(seconds) s", outcome: .notExecuted)
+        }
+        let receipt = try await drain(deadline: .seconds(seconds))
+        let failed = receipt.failed.prefix(listing).map {
+            DrainSummary.Failure(hub: $0.hub.rawValue, id: $0.child.rawValue, why: $0.why)
+        }
+        return DrainSummary(moved: receipt.moved.count, left: receipt.failed.count, failed: failed)
+    }
+
+    /// The members that this node saw die, and that have neither returned nor been dismissed.
+    package var deadMembers: [DeadNode] { observatory.memory.withLock { Array($0.dead.values) } }
+
+    private var report: NodeReport {
+        let (failing, loads, store) = (failing, loads, storeLag)
+        return NodeReport(
+            cores: cores, memoryBytes: Int(clamping: MachineMemory.used), storeLag: store.seconds,
+            storeFault: store.fault, isPartitioned: hubs.contains(where: \.isPartitioned), dead: deadMembers,
+            failing: failing.prefix(ObservationLimits.shownFailures).map { describe($0.failure, of: $0.id) },
+            failingCount: failing.count,
+            busiest: Array(
+                loads.filter { $0.weight > 0 }.sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
+            queues: Array(
+                loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
+            events: observatory.memory.withLock { $0.events.recent })
+    }
+
+    /// The processes that are down after a failure here, or failed a moment ago, the latest first.
+    private var failing: [(id: ProcessID, failure: Observatory.Failure)] {
+        let lately = Observatory.now - ObservationLimits.failingMilliseconds
+        return observatory.memory.withLock { $0.failures }.filter { id, failure in
+            guard let entry = calls.table.listing(id) else { return false }
+            return failure.time > lately || (entry.host == nil && entry.failures > 0)
+        }
+        .map { (id: $0.key, failure: $0.value) }.sorted { $0.failure.time > $1.failure.time }
+    }
+
+    private func describe(_ failure: Observatory.Failure, of id: ProcessID) -> ProcessFailure {
+        let restarts = (components[id.hub] as? HubRuntime)?.driver.look { $0.restarts(of: id.child) }
+        // A process that a trap holds back has no time for its restart.
+        let wait = restarts?.next.flatMap { next -> Duration? in
+            let now = Clock.elapsed()
+            return now < next && next < now.advanced(by: .seconds(365 * 86_400)) ? now.duration(to: next) : nil
+        }
+        return ProcessFailure(
+            hub: id.hub.rawValue, id: id.child.rawValue, node: name.rawValue, error: failure.error, time: failure.time,
+            count: max(1, restarts?.failures ?? 0),
+            retry: wait.map { Observatory.now + $0.wholeNanoseconds / 1_000_000 })
+    }
+
+    /// The processes that were called lately or were seen with a queue.
+    private var loads: [ProcessLoad] {
+        var (loads, start) = observatory.loads.withLock { ($0.loads, $0.start) }
+        for id in calls.watch.queued where loads[id] == nil { loads[id] = LoadTable.Load() }
+        let seconds = max(1, Double(Clock.elapsedNanoseconds() - start) / 1e9)
+        return loads.compactMap { id, load in
+            guard let instance = calls.table.instance(id) else { return nil }
+            // A long turn counts when it ends, with all of its time.
+            let busy = min(Double(load.nanoseconds) / 1e9 / seconds, instance.kind.isConcurrent ? .infinity : 1)
+            return ProcessLoad(
+                hub: instance.owner.shownHub.rawValue, id: id.child.rawValue, kind: instance.kind.kind.rawValue,
+                node: name.rawValue, callsPerSecond: Double(load.calls) / seconds,
+                busy: busy, waiting: instance.gate.withLock { $0.waitingCount })
+        }
+    }
+}

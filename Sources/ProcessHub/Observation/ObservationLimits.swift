@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The bounds of what a node remembers for its operators.
+package enum ObservationLimits {
+    /// The time between two samples.
+    package static let stepMilliseconds: Int64 = 10_000
+    /// The samples of one node: an hour of them.
+    package static let samples = 360
+    /// The busiest kinds that a sample has.
+    static let sampledKinds = 16
+    /// The members that get a copy of each sample, so that the graphs of a dead node remain.
+    static let sampleKeepers = 2
+    /// The incarnations of other nodes whose samples a node keeps.
+    static let keptNodes = 8
+    /// In each step, this many calls of a kind are timed. Of the rest, one in 2 to the power of `samplingBits` is.
+    static let timedCalls = 1_024
+    static let samplingBits: UInt32 = 6
+    /// All calls of a kind are timed while they take this long on average, because timing then costs next to nothing.
+    static let slowNanoseconds = 200_000.0
+    /// The processes whose calls are counted in one step. When the table is full, its quieter half is dropped.
+    static let countedProcesses = 512
+    /// The length of the lists of busy processes and of queues.
+    package static let ranked = 10
+    /// The processes whose last failure is kept, and how many of them a report lists.
+    static let failures = 4_096
+    package static let shownFailures = 20
+    /// How long a process that runs again still counts as failing.
+    static let failingMilliseconds: Int64 = 60_000
+    static let errorBytes = 1_024
+    static let deadNodes = 256
+    /// The length of the list of recent events, and of the history of one process.
+    package static let events = 100
+    /// The events of single processes that are kept for their histories.
+    static let processEvents = 4_096
+    /// Like events become one if they follow each other within this time, and are among the newest `foldedEvents`.
+    static let foldMilliseconds: Int64 = 5_000
+    static let foldedEvents = 16
+    /// How long a member may take to answer, and how long if it missed its last question.
+    package static let patience: Duration = .seconds(2)
+    static let shortPatience: Duration = .milliseconds(200)
+    /// The questions that a node answers at once.
+    static let openInquiries = 256
+}

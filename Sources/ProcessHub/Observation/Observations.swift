@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// What nodes tell each other for their operators. Times are milliseconds since 1970. Nodes of different releases exchange
+// these values, so a new field must be optional.
+
+/// What one node sees right now.
+package struct NodeReport: Codable, Sendable {
+    /// The cores that its OS process uses.
+    package var cores: Double
+    package var memoryBytes: Int
+    /// How long records wait for the store, in seconds; `nil` without a store.
+    package var storeLag: Double?
+    /// Why the last write to the store failed.
+    package var storeFault: String?
+    /// Whether the node is on a side of a partition that may not run processes.
+    package var isPartitioned: Bool
+    package var dead: [DeadNode]
+    /// The processes that fail most, and how many fail in all.
+    package var failing: [ProcessFailure]
+    package var failingCount: Int
+    package var busiest: [ProcessLoad]
+    package var queues: [ProcessLoad]
+    package var events: [PastEvent]
+}
+
+/// A member that was declared dead and has not returned.
+package struct DeadNode: Codable, Hashable, Sendable {
+    package var name: String
+    package var incarnation: String
+    package var time: Int64
+    package var why: String
+}
+
+/// The last failure of a process.
+package struct ProcessFailure: Codable, Hashable, Sendable {
+    package var hub: String
+    package var id: String
+    package var node: String
+    package var error: String
+    package var time: Int64
+    /// The number of consecutive failures.
+    package var count: Int
+    /// When the next instance starts, if the process waits for that.
+    package var retry: Int64?
+}
+
+/// How busy a process is.
+package struct ProcessLoad: Codable, Hashable, Sendable {
+    package var hub: String
+    package var id: String
+    package var kind: String
+    package var node: String
+    package var callsPerSecond: Double
+    /// The seconds that its methods run in each second.
+    package var busy: Double
+    /// The calls that wait for their turn.
+    package var waiting: Int
+
+    /// Ranks processes with many calls and those with slow ones together: a millisecond weighs as much as a call.
+    package var weight: Double { callsPerSecond + busy * 1_000 }
+}
+
+/// Something that happened to a node, to a process, or to several processes in a row.
+package struct PastEvent: Codable, Hashable, Sendable {
+    package enum Sort: String, Sendable, CaseIterable {
+        case joined, left, died, partitioned, reunited
+        case started, restarted, recovered, moved, notMoved, ended, failed, trapped, quarantined, duplicated
+    }
+
+    /// The name of a ``Sort``, or of one that only a later release has.
+    package var sort: String
+    package var time: Int64
+    package var node: String
+    package var hub: String?
+    /// The process, or the last of several.
+    package var id: String?
+    package var count = 1
+    /// An error, a cause, or the target of a move.
+    package var detail: String?
+    /// Set if several nodes report the event, and the same on each.
+    package var key: String?
+}
+
+/// The measurements of one node for one step of time.
+package struct NodeSample: Codable, Hashable, Sendable {
+    package struct Kind: Codable, Hashable, Sendable {
+        package var kind: String
+        package var calls: Int
+        package var errors: Int
+        /// The mean and the 99th percentile of the time in methods, in seconds; `nil` if no timed call ended.
+        package var mean: Double?
+        package var p99: Double?
+    }
+
+    package var node: String
+    /// The end of the step, and its length.
+    package var time: Int64
+    package var seconds: Double
+    package var cores: Double
+    package var memoryBytes: Int
+    /// The processes that moved away, or were taken over from a lost node.
+    package var moves: Int
+    package var storeLag: Double?
+    package var kinds: [Kind]
+}
+
+/// What one node knows of the past of one process.
+package struct ProcessPast: Codable, Sendable {
+    package var failure: ProcessFailure?
+    package var events: [PastEvent]
+}
+
+/// The result of draining a member.
+package struct DrainSummary: Codable, Sendable {
+    package struct Failure: Codable, Sendable {
+        package var hub: String
+        package var id: String
+        package var why: String
+    }
+
+    package var moved: Int
+    package var left: Int
+    /// The first of the processes that are left.
+    package var failed: [Failure]
+}

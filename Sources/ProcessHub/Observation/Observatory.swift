@@ -1,0 +1,176 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+/// What a node remembers for its operators: events, failures, dead members and busy processes.
+final class Observatory: Sendable {
+    struct Failure {
+        let error: String
+        let time: Int64
+    }
+
+    struct Memory {
+        var events = RecentEvents()
+        var failures: [ProcessID: Failure] = [:]
+        var dead: [NodeName: DeadNode] = [:]
+        /// The moves since the last sample.
+        var moves = 0
+    }
+
+    /// A turn that is being timed.
+    struct Timing {
+        let began: Int64
+        let weight: Int
+    }
+
+    let name: NodeName
+    let memory = Mutex(Memory())
+    let loads = Mutex(LoadTable(at: Clock.elapsedNanoseconds()))
+    let sampler = Sampler()
+    let inquiries = Inquiries()
+
+    init(of name: NodeName) { self.name = name }
+
+    static var now: Int64 { Clock.wallNanoseconds() / 1_000_000 }
+}
+
+// MARK: - Turns
+
+extension CallDriver {
+    /// Counts a turn. Pass the result to `end(_:of:)`.
+    @inline(__always)
+    func beginTiming(_ instance: Instance) -> Observatory.Timing? {
+        let weight = instance.kind.meter.count()
+        return weight == 0 ? nil : observatory.begin(instance, weight: weight)
+    }
+
+    @inline(__always)
+    func end(_ timing: Observatory.Timing?, of instance: Instance) {
+        if let timing { observatory.end(timing, of: instance) }
+    }
+}
+
+extension Observatory {
+    @inline(never)
+    fileprivate func begin(_ instance: Instance, weight: Int) -> Timing {
+        loads.withLock { $0.add(calls: weight, to: instance.id) }
+        return Timing(began: Clock.elapsedNanoseconds(), weight: weight)
+    }
+
+    @inline(never)
+    fileprivate func end(_ timing: Timing, of instance: Instance) {
+        let time = Clock.elapsedNanoseconds() &- timing.began
+        instance.kind.meter.record(time, weight: timing.weight)
+        loads.withLock { $0.add(nanoseconds: time &* Int64(timing.weight), to: instance.id) }
+    }
+}
+
+// MARK: - Processes
+
+extension Observatory {
+    func note(_ note: HubNote, in hub: HubID) {
+        switch note {
+        case .activated(let instance, _, let cause): activated(instance.child, in: hub, by: cause)
+        case .deactivated(let instance, .failed(let error)): failed(instance.child, in: hub, error)
+        case .deactivated(let instance, _): add(.ended, instance.child, in: hub)
+        case .childMoved(let child, let source, let target) where source == name:
+            add(.moved, child, in: hub, target.rawValue) { $0.moves += 1 }
+        case .moveFailed(let child, let target, let why): add(.notMoved, child, in: hub, "\(target): \(why.text)")
+        case .conflictResolved(let child, _, _): add(.duplicated, child, in: hub)
+        case .quorumChanged(let hasQuorum, let members, let size):
+            add(hasQuorum ? .reunited : .partitioned, nil, in: hub, "\(members) of \(size) members")
+        case .traps(.trapped(let trap)): add(.trapped, trap, in: hub, trap.site.name)
+        case .traps(.quarantined(let hold)): add(.quarantined, hold.last, in: hub, hold.reason)
+        default: break
+        }
+    }
+
+    func note(_ report: InstanceOwner.Report, in hub: HubID) {
+        guard case .failed(let instance, let fault) = report else { return }
+        switch fault {
+        case .initializerThrew(let text):
+            failed(instance.child, in: hub, fault.trap?.reason ?? "it could not start: \(text)")
+        case .undecodableArguments(let text): failed(instance.child, in: hub, "its arguments do not fit: \(text)")
+        case .timedOut: failed(instance.child, in: hub, "its initializer did not return in time")
+        case .unknownKind, .nodeLeaves: break
+        }
+    }
+
+    private func activated(_ child: ChildID, in hub: HubID, by cause: ActivationCause) {
+        switch cause {
+        case .start:
+            // An earlier process of this id has nothing to do with this one.
+            add(.started, child, in: hub) { memory in
+                if !memory.failures.isEmpty { memory.failures[ProcessID(hub: hub, child: child)] = nil }
+            }
+        case .restart: add(.restarted, child, in: hub)
+        case .failover: add(.recovered, child, in: hub) { $0.moves += 1 }
+        case .move: break
+        }
+    }
+
+    private func failed(_ child: ChildID, in hub: HubID, _ error: String) {
+        let failure = Failure(error: error.capped(bytes: ObservationLimits.errorBytes), time: Self.now)
+        add(.failed, child, in: hub, failure.error) { memory in
+            if memory.failures.count >= ObservationLimits.failures {
+                let newer = memory.failures.sorted { $0.value.time > $1.value.time }.prefix(memory.failures.count / 2)
+                memory.failures = Dictionary(uniqueKeysWithValues: newer.map { ($0.key, $0.value) })
+            }
+            memory.failures[ProcessID(hub: hub, child: child)] = failure
+        }
+    }
+
+    private func add(
+        _ sort: PastEvent.Sort, _ child: ChildID?, in hub: HubID, _ detail: String? = nil,
+        change: (inout Memory) -> Void = { _ in }
+    ) {
+        let event = PastEvent(
+            sort: sort.rawValue, time: Self.now, node: name.rawValue, hub: hub.rawValue, id: child?.rawValue,
+            detail: detail?.capped(bytes: ObservationLimits.errorBytes))
+        memory.withLock { memory in
+            memory.events.add(event, as: sort)
+            change(&memory)
+        }
+    }
+
+    private func add(_ sort: PastEvent.Sort, _ trap: Trap, in hub: HubID, _ detail: String) {
+        let event = PastEvent(
+            sort: sort.rawValue, time: Self.now, node: trap.node.rawValue, hub: hub.rawValue, id: trap.child.rawValue,
+            detail: detail, key: "\(sort) \(trap.stamp)")
+        memory.withLock { $0.events.add(event, as: sort) }
+    }
+}
+
+// MARK: - Members
+
+extension Observatory {
+    func note(_ note: MembershipNote) {
+        switch note {
+        case .joined(let node, let life): add(.joined, node, life)
+        case .wentAway(let node, let life): add(.left, node, life)
+        case .died(let node, let life, let cause):
+            add(.died, node, life, cause.words, isMissed: cause == .silence || cause == .processEnded)
+        default: break
+        }
+    }
+
+    /// - Parameter isMissed: whether nothing has taken the node's place.
+    private func add(
+        _ sort: PastEvent.Sort, _ node: NodeName, _ life: Incarnation, _ why: String? = nil, isMissed: Bool = false
+    ) {
+        let event = PastEvent(
+            sort: sort.rawValue, time: Self.now, node: node.rawValue, detail: why, key: "\(sort) \(node) \(life)")
+        memory.withLock { memory in
+            memory.events.add(event, as: sort)
+            if sort == .joined { memory.dead[node] = nil }
+            guard isMissed, let why else { return }
+            if memory.dead.count >= ObservationLimits.deadNodes,
+                let oldest = memory.dead.min(by: { $0.value.time < $1.value.time })
+            {
+                memory.dead[oldest.key] = nil
+            }
+            memory.dead[node] = DeadNode(name: node.rawValue, incarnation: "\(life)", time: event.time, why: why)
+        }
+    }
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The recent events of one node.
+struct RecentEvents {
+    /// Kept apart, so that no flood of process events pushes out the death of a node.
+    private var ofNodes: [PastEvent] = []
+    private var folded: [PastEvent] = []
+    /// A ring of the events of single processes. `next` is the oldest once it is full.
+    private var single: [PastEvent] = []
+    private var next = 0
+
+    var recent: [PastEvent] { ofNodes + folded }
+
+    /// The events of one process, oldest first.
+    func history(of id: String, in hub: String) -> [PastEvent] {
+        (single[next...] + single[..<next]).filter { $0.id == id && $0.hub == hub }.suffix(ObservationLimits.events)
+    }
+
+    mutating func add(_ event: PastEvent, as sort: PastEvent.Sort) {
+        guard event.id != nil else { return Self.append(event, to: &ofNodes) }
+        if single.count < ObservationLimits.processEvents {
+            single.append(event)
+        } else {
+            single[next] = event
+            next = (next + 1) % single.count
+        }
+        switch sort {
+        // These accompany every move and every failure.
+        case .ended, .restarted: break
+        case .failed: fold(event, within: ObservationLimits.failingMilliseconds) { $0.id == event.id }
+        case .trapped, .quarantined: Self.append(event, to: &folded)
+        default: fold(event, within: ObservationLimits.foldMilliseconds) { $0.detail == event.detail }
+        }
+    }
+
+    private mutating func fold(_ event: PastEvent, within time: Int64, isLike: (PastEvent) -> Bool) {
+        let place = folded.suffix(ObservationLimits.foldedEvents).lastIndex {
+            $0.sort == event.sort && event.time - $0.time < time && $0.hub == event.hub && isLike($0)
+        }
+        var event = event
+        if let place { event.count += folded.remove(at: place).count }
+        Self.append(event, to: &folded)
+    }
+
+    private static func append(_ event: PastEvent, to events: inout [PastEvent]) {
+        if events.count >= ObservationLimits.events { events.removeFirst() }
+        events.append(event)
+    }
+}

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import Synchronization
+
+/// An hour of this node's samples, and of those that other members gave it to keep.
+final class Sampler: Sendable {
+    struct Source: Hashable, Codable {
+        let node: NodeName
+        let incarnation: UInt64
+    }
+
+    /// Measures the lag of a store by waiting for the records that were queued at one moment.
+    struct StoreProbe {
+        /// When the oldest record that may still be unwritten was queued at the latest.
+        var since: Int64?
+        var isWaiting = false
+        var lastLag = 0.0
+        var fault: String?
+
+        func lag(at now: Int64) -> Double { since.map { Double(now - $0) / 1e9 } ?? lastLag }
+    }
+
+    struct State {
+        var own: [NodeSample] = []
+        var kept: [Source: [NodeSample]] = [:]
+        var probes: [HubID: StoreProbe] = [:]
+        /// The continuous clock and the CPU time at the last sample.
+        var last = (elapsed: Clock.elapsedNanoseconds(), processor: Clock.processorNanoseconds())
+    }
+
+    let state = Mutex(State())
+
+    func keep(_ sample: NodeSample, of source: Source) {
+        guard sample.kinds.count <= ObservationLimits.sampledKinds else { return }
+        state.withLock { state in
+            Self.append(sample, to: &state.kept[source, default: []])
+            guard state.kept.count > ObservationLimits.keptNodes,
+                let oldest = state.kept.min(by: { $0.value.last?.time ?? 0 < $1.value.last?.time ?? 0 })
+            else { return }
+            state.kept[oldest.key] = nil
+        }
+    }
+
+    /// This node's samples, and those of incarnations that can no longer be asked, oldest first.
+    func samples(after time: Int64, besides members: [Member]) -> [NodeSample] {
+        let living = Set(members.map { Source(node: $0.name, incarnation: $0.incarnation.rawValue) })
+        let all = state.withLock { state in state.own + state.kept.filter { !living.contains($0.key) }.values.joined() }
+        return all.filter { $0.time > time }.sorted { $0.time < $1.time }
+    }
+
+    fileprivate static func append(_ sample: NodeSample, to samples: inout [NodeSample]) {
+        if samples.count >= ObservationLimits.samples { samples.removeFirst() }
+        samples.append(sample)
+    }
+}
+
+extension Node {
+    private var sampler: Sampler { calls.observatory.sampler }
+
+    /// Takes a sample at each multiple of the step on the wall clock, so that those of all nodes line up. The timer runs
+    /// on an event loop, because a blocked pool is worth a graph.
+    func sampleFromNowOn() {
+        let step = ObservationLimits.stepMilliseconds
+        let rest = step - Observatory.now % step
+        // A timer may fire a little early, and a step must not be so short that its rates mean nothing.
+        LoopTimer.after(.milliseconds(rest < step / 10 ? rest + step : rest)) { [weak self] in
+            guard let self, !calls.isOver else { return }
+            takeSample()
+            sampleFromNowOn()
+        }
+    }
+
+    /// Ends the current step.
+    package func takeSample() {
+        let (now, processor) = (Clock.elapsedNanoseconds(), Clock.processorNanoseconds())
+        let last = sampler.state.withLock { state in
+            defer { state.last = (now, processor) }
+            return state.last
+        }
+        let moves = calls.observatory.memory.withLock { memory in
+            defer { memory.moves = 0 }
+            return memory.moves
+        }
+        calls.observatory.loads.withLock { $0.step(at: now) }
+        let kinds = calls.kinds.all.compactMap { $0.meter.take(as: $0.kind.rawValue) }.sorted { $0.calls > $1.calls }
+        let time = Double(max(1, now - last.elapsed))
+        let sample = NodeSample(
+            node: name.rawValue, time: Observatory.now, seconds: time / 1e9,
+            cores: Double(processor - last.processor) / time, memoryBytes: Int(clamping: MachineMemory.used),
+            moves: moves, storeLag: storeLag.seconds, kinds: Array(kinds.prefix(ObservationLimits.sampledKinds)))
+        sampler.state.withLock { Sampler.append(sample, to: &$0.own) }
+        let others = members.filter { $0.name > name } + members.filter { $0.name < name }
+        for keeper in others.prefix(ObservationLimits.sampleKeepers) {
+            tell(.keep(sample, Sampler.Source(node: name, incarnation: calls.incarnation.rawValue)), to: keeper.name)
+        }
+        for hub in hubs { probeStore(of: hub, at: now) }
+    }
+
+    /// The cores in use during the last step, or since the start before the first one.
+    var cores: Double {
+        sampler.state.withLock { state in
+            state.own.last?.cores
+                ?? Double(Clock.processorNanoseconds() - state.last.processor)
+                / Double(max(1, Clock.elapsedNanoseconds() - state.last.elapsed))
+        }
+    }
+
+    /// The worst lag of the hubs' stores; `nil` without a store.
+    var storeLag: (seconds: Double?, fault: String?) {
+        let stored = hubs.filter { $0.runtime.storage != nil }.map(\.id)
+        let probes = sampler.state.withLock { state in stored.map { state.probes[$0] ?? Sampler.StoreProbe() } }
+        return (probes.map { $0.lag(at: Clock.elapsedNanoseconds()) }.max(), probes.compactMap(\.fault).first)
+    }
+
+    private func probeStore(of hub: Hub, at now: Int64) {
+        guard let storage = hub.runtime.storage else { return }
+        let (id, sampler) = (hub.id, sampler)
+        let isFree = sampler.state.withLock { state in
+            var probe = state.probes[id] ?? Sampler.StoreProbe()
+            guard !probe.isWaiting else { return false }
+            (probe.isWaiting, probe.since) = (true, probe.since ?? now)
+            state.probes[id] = probe
+            return true
+        }
+        guard isFree else { return }
+        storage.afterWrites(of: []) { fault in
+            let lag = Double(Clock.elapsedNanoseconds() - now) / 1e9
+            sampler.state.withLock { state in
+                let since = fault == nil ? nil : state.probes[id]?.since
+                state.probes[id] = Sampler.StoreProbe(since: since, lastLag: lag, fault: fault)
+            }
+        }
+    }
+}

@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HubAdmin
+internal import ProcessHub
+
+/// Nodes and kinds as text.
+struct TopTable {
+    let nodes: [ShownNode]
+    var dead: [ShownDeadNode] = []
+    /// The time on the node that was asked.
+    var now: String?
+    let style: TextStyle
+
+    var lines: [String] {
+        let kinds = Set(nodes.flatMap(\.kinds.keys)).sorted().prefix(8)
+        let hasHealth = nodes.contains { $0.health != nil }
+        let header =
+            ["node", "service", "zone", "version", "weight", "processes"] + (hasHealth ? ["cpu", "memory"] : [])
+        let rows = nodes.map { node in
+            let health = node.health.map { [percent($0.cores), "\($0.memoryBytes >> 20) MB"] } ?? ["-", "-"]
+            let facts = [node.name, node.service, node.zone ?? "-", node.version ?? "-", "\(node.weight)"]
+            let counts = kinds.map { grouped(Int64(node.kinds[$0] ?? 0)) }
+            return facts + [grouped(Int64(node.processes))] + (hasHealth ? health : []) + counts
+        }
+        let table = aligned(([header + kinds] + rows).map { $0.map(\.escaped) }) { $0 >= 4 }
+        let body = zip(table, [nil] + nodes.map(\.service)).map { line, service in
+            service == nil ? style.bold(line) : service == "inService" ? line : style.red(line)
+        }
+        let all = nodes.reduce(0) { $0 + $1.processes }
+        return body + alarms.map { style.red($0.escaped) } + ["processes on all nodes: \(grouped(Int64(all)))"]
+    }
+
+    private var alarms: [String] {
+        dead.map { "\($0.name) is DEAD, since \(ShownTime.distance(of: $0.time, from: now)): \($0.why)" }
+            + nodes.compactMap { node in
+                if node.isAnswering == false {
+                    return "\(node.name) does not answer: it is stalled, or of an older release"
+                }
+                if node.health?.isPartitioned == true { return "\(node.name) has no quorum and runs no processes" }
+                if let fault = node.health?.storeFault { return "\(node.name) cannot write to its store: \(fault)" }
+                guard let lag = node.health?.storeLag, lag >= 1 else { return nil }
+                return "the store of \(node.name) is \(String(format: "%.0f", lag)) s behind"
+            }
+    }
+}
+
+/// The processes that fail, are busy or have a queue, as text.
+struct TroubleTable {
+    let overview: OverviewAnswer
+    let style: TextStyle
+
+    var lines: [String] {
+        failing + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+    }
+
+    private var failing: [String] {
+        let kinds = overview.quarantines.filter { $0.id == nil }.map { "the kind \($0.kind) is quarantined: \($0.why)" }
+        guard overview.failingCount > 0 || !kinds.isEmpty else { return [] }
+        let rows = overview.failing.prefix(ObservationLimits.ranked).map { process in
+            [
+                process.id, process.kind,
+                process.trouble(at: overview.time) ?? "It failed \(process.failures) times in a row.",
+            ]
+        }
+        return ["", style.red("\(overview.failingCount) failing")] + kinds.map { style.red($0.escaped) }
+            + aligned(rows.map { $0.map(\.escaped) }).map { $0.trimmingCharacters(in: .whitespaces) }
+    }
+
+    private func loads(_ title: String, _ loads: [ProcessLoad]) -> [String] {
+        guard !loads.isEmpty else { return [] }
+        let rows = loads.map { load in
+            let rate = String(format: load.callsPerSecond < 10 ? "%.1f" : "%.0f", load.callsPerSecond)
+            return [load.id, load.kind, load.node, rate, percent(load.busy), grouped(Int64(load.waiting))]
+        }
+        let table = aligned([[title, "kind", "node", "calls/s", "busy", "waiting"]] + rows.map { $0.map(\.escaped) }) {
+            $0 >= 3
+        }
+        return [""] + table.prefix(1).map(style.bold) + table.dropFirst()
+    }
+}
+
+private func percent(_ share: Double) -> String { String(format: "%.0f %%", share * 100) }

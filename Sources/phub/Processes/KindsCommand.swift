@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ArgumentParser
+internal import HubAdmin
+internal import NIOHTTP1
+internal import ProcessHub
+
+/// Lists what can be started and called.
+struct KindsCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "kinds", abstract: "Lists the kinds that a node knows, with their methods.")
+
+    @Option(help: "Only those of this hub.") var hub: String?
+    @OptionGroup var admin: AdminOptions
+
+    func run() async throws {
+        let data = try await admin.client().ask(.GET, ["v1", "kinds"], query: ["hub": hub])
+        if admin.json { return Screen.print(data) }
+        for kind in try AdminClient.decode(KindsAnswer.self, from: data).kinds {
+            let errors = kind.errors.isEmpty ? "" : ", with the errors \(kind.errors.joined(separator: ", "))"
+            print("\(kind.name) in hub \(kind.hub)\(errors)".escaped)
+            for method in kind.methods {
+                let parameters = method.parameters.map { "\($0.label): \($0.type)" }.joined(separator: ", ")
+                let result = method.result.map { " -> \($0)" } ?? ""
+                print("  \(method.name.prefix { $0 != "(" })(\(parameters))\(result)".escaped)
+            }
+        }
+    }
+}

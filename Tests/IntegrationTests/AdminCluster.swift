@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ArgumentParser
+import DemoProcesses
+import Foundation
+import HubAdmin
+import Logging
+import NIOHTTP1
+import ProcessHub
+import Testing
+
+@testable import phub
+
+/// Nodes in this program with the demo's kinds. Only the first serves the HTTP API.
+struct AdminCluster: Sendable {
+    let hubs: [Hub]
+    let directory: StatusDirectory
+    let client: AdminClient
+
+    static func run(
+        _ names: [NodeName] = ["a"], configure: @escaping @Sendable (inout HubConfiguration) -> Void = { _ in },
+        _ body: @Sendable (AdminCluster) async throws -> Void
+    ) async throws {
+        let town = Town()
+        defer { withExtendedLifetime(town) {} }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            var (hubs, seeds) = ([Hub](), [String]())
+            defer { for hub in hubs { hub.node.leave() } }
+            for name in names {
+                let quiet = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
+                let node = Node(name: name, discovery: .seeds(seeds), cluster: ClusterName(town.cluster), logger: quiet)
+                if hubs.isEmpty { try node.serveAdmin(AdminConfiguration(directory: town.directory)) }
+                let hub = try Hub("demo", on: node) {
+                    $0.processes = DemoKinds.all
+                    configure(&$0)
+                }
+                hubs.append(hub)
+                group.addTask { try await node.run() }
+                seeds.append(try await node.whenListening())
+            }
+            try await until("the nodes meet") { [hubs] in hubs.allSatisfy { $0.members.count == names.count } }
+            try await until("the API listens") { !AdminAddress.all(in: town.directory).isEmpty }
+            let client = try AdminOptions.parse(["--status", town.directory.path]).client()
+            try await body(AdminCluster(hubs: hubs, directory: town.directory, client: client))
+        }
+    }
+
+    func send(
+        _ method: HTTPMethod, _ path: String, _ body: String? = nil, token: String? = nil,
+        headers: [String: String] = [:]
+    ) async throws -> (status: Int, text: String) {
+        var target = client.target
+        target.token = token ?? target.token
+        let request = AdminExchange.Request(
+            method: method, path: path, body: body.map { Data($0.utf8) }, headers: headers)
+        let answer = try await AdminExchange(target).perform(request)
+        return (answer.status, String(decoding: answer.body, as: UTF8.self))
+    }
+
+    func phub(_ words: String...) async throws -> (status: Int32, output: String) {
+        try await Program.run(words, environment: ["PHUB_STATUS": directory.path])
+    }
+}
+
+/// Asks until the answer is as wanted, and returns it.
+@discardableResult
+func ask<Answer>(
+    until isWanted: (Answer) -> Bool, _ question: () async throws -> Answer
+) async throws -> Answer {
+    let end = ContinuousClock.now + .seconds(120)
+    while true {
+        let answer = try await question()
+        if isWanted(answer) { return answer }
+        guard ContinuousClock.now < end else { throw TimedOut(description: "the last answer was \(answer)") }
+        try await Task.sleep(for: .milliseconds(50))
+    }
+}

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# The alerts of the guide "Operating a cluster", for `rule_files` in Prometheus. Check it with `promtool check rules`.
+groups:
+  - name: process-hub
+    rules:
+      - alert: ProcessHubNodeDied
+        expr: increase(process_hub_membership_events_total{event="died"}[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} saw a node die"
+          description: "`phub top` names the node. Look for a crash, an out-of-memory kill or a host failure."
+      - alert: ProcessHubCallsRefused
+        expr: rate(process_hub_refused_calls_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} refuses calls because a queue is full"
+          description: "`phub top` lists the longest queues. Spread the work, speed up the methods or add nodes."
+      - alert: ProcessHubCertificateExpires
+        expr: process_hub_certificate_seconds_left < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
+          description: Replace the files. The node reloads them without a restart.
+      - alert: ProcessHubProcessesFail
+        # A process in a crash loop is up for a moment after each restart.
+        expr: max(max_over_time(process_hub_failing_processes[2m])) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} processes are in a crash loop"
+          description: "`phub top` shows their errors. Fix the cause, then deploy or run `phub restart`."
