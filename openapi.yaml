@@ -403,6 +403,13 @@ paths:
       tags: [processes]
       summary: Calls a method
       operationId: call
+      parameters:
+        - name: Idempotency-Key
+          in: header
+          description: |
+            A call that is repeated with its key takes effect once and gets the first answer. The key with another method or
+            other arguments gets 422 with the code `keyReused`. Quotes around it are not part of it.
+          schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[!#-~]([ -~]*[!-~])?$'}
       requestBody:
         required: true
         content:
@@ -440,6 +447,31 @@ paths:
                   result: {description: Null if the method returns nothing}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/processes/{id}/events:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/idInQuery"}
+      - {$ref: "#/components/parameters/hub"}
+    get:
+      tags: [events]
+      summary: The events that a process publishes, each once and in order, wherever it runs
+      operationId: subscribe
+      description: |
+        Server-sent events. Each has an `id`, and its JSON value as data. Three have a name: `end` after the process was
+        stopped; `error`, which also ends the stream, with the code `fellBehind`, `rewound` or `missingRight`; and `skipped`
+        for an event that cannot be decoded or has no JSON form. The data of the last two is the `error` of a `Fault`.
+        If the stream just closes, go on at any node with the last id.
+      parameters:
+        - {name: after, in: query, description: "The id of the last event that you have, or `start`; without it, only new events", schema: {type: string}}
+        - {name: Last-Event-ID, in: header, description: "Takes the place of `after`", schema: {type: string}}
+      responses:
+        "200":
+          description: Events
+          content:
+            text/event-stream:
+              schema: {type: string}
+        default: {$ref: "#/components/responses/Fault"}
+
   /v1/processes/{id}/move:
     parameters:
       - {$ref: "#/components/parameters/id"}
@@ -619,8 +651,8 @@ components:
       description: At most 64 bytes of UTF-8 without control characters; a longer one is answered with 413
     Outcome: {enum: [executed, notExecuted, unknown]}
     State:
-      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again"
-      enum: [running, waiting, failing]
+      description: "`waiting`: nobody runs it just now. `failing`: nobody does because it failed, and it is tried again. `asleep`: it is only in the store"
+      enum: [running, waiting, failing, asleep]
     Node:
       type: object
       required: [name, zone, version, weight, service, processes, kinds, isSelf]
@@ -711,6 +743,39 @@ components:
         failure: {$ref: "#/components/schemas/Failure"}
         held: {type: string, description: "Why a trap keeps it from running. Listings leave out `failure`, this and what follows"}
         isQuarantined: {type: boolean}
+        pendingFault: {type: string, description: "Why `pending` is missing"}
+        pending:
+          description: Its first 100 timers and its first 100 sends that are not confirmed
+          type: object
+          required: [timers, timerCount, sends, sendCount]
+          properties:
+            timerCount: {type: integer}
+            sendCount: {type: integer}
+            timers:
+              type: array
+              items:
+                type: object
+                required: [name, method, due, nextAttempt, failures]
+                properties:
+                  name: {type: string}
+                  method: {type: string}
+                  due: {$ref: "#/components/schemas/Time"}
+                  nextAttempt: {$ref: "#/components/schemas/Time"}
+                  periodSeconds: {type: number}
+                  failures: {type: integer}
+                  lastError: {type: string}
+            sends:
+              type: array
+              items:
+                type: object
+                required: [id, hub, to, method, failures]
+                properties:
+                  id: {type: string}
+                  hub: {type: string}
+                  to: {type: string}
+                  method: {type: string}
+                  failures: {type: integer}
+                  lastError: {type: string}
         replicas:
           type: array
           items:

@@ -107,6 +107,13 @@ async function night(browser) {
     await browser.until("the address of the overview", () => location.search === "");
     console.log("✔ a process has a link");
 
+    await call("lot-1", "close", 600);
+    await browser.goto(`${nodes.a.url}/?process=lot-1`);
+    await shows(browser, "#process", /\(active\), \w \(passive\).*Timer close: close\(\) in \d+ min/);
+    await browser.picture(join(folder, "timer.png"));
+    await browser.press("Escape");
+    console.log("✔ a process's page has its replicas and timers");
+
     isLoading = false;
     for (const [deed, word] of [["cordon", /cordoned/], ["uncordon", /in service/]]) {
         await click(browser, `#nodes [data-key="b"] [data-do="${deed}"]`);

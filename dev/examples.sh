@@ -10,5 +10,9 @@ for example in Examples/*/run.sh; do
         echo "left out: it needs PostgreSQL and its C library"
         continue
     fi
+    if [[ $example == */other-languages/* ]] && ! { command -v python3 && command -v node; } > /dev/null; then
+        echo "left out: it needs Python and Node.js"
+        continue
+    fi
     "$example" --scratch-path "$PWD/Examples/.build" --disable-build-manifest-caching "$@"
 done

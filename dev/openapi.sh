@@ -38,6 +38,6 @@ END
 printf '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n' > schemathesis.toml
 export SCHEMATHESIS_HOOKS=hooks PYTHONPATH=$work
 
-# The stream of events never ends: AdminTests reads it.
-schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all --exclude-path /v1/events \
+# The streams of events never end: the integration tests read them.
+schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all --exclude-path-regex '/events$' \
     --exclude-checks positive_data_acceptance --header "Authorization: Bearer $(< token)" --rate-limit 200/s "${@:2}"

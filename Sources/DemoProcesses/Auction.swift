@@ -3,8 +3,10 @@
 public import Distributed
 public import ProcessHub
 
-/// An auction that takes ever higher bids, for clients in other languages.
-public distributed actor Auction: Replicated {
+/// An auction that takes ever higher bids and publishes them, for clients in other languages.
+public distributed actor Auction: Replicated, Publishing {
+    public typealias Event = Bid
+
     public struct Bid: Codable, Hashable, Sendable {
         public let amount: Int
         public let bidder: String
@@ -22,8 +24,17 @@ public distributed actor Auction: Replicated {
     public distributed func bid(amount: Int, bidder: String) throws -> Bid {
         guard amount > best.amount else { throw TooLow(highest: best.amount) }
         best = Bid(amount: amount, bidder: bidder)
+        publish(best)
         return best
     }
+
+    /// Closes the auction after a time, even if it moves or sleeps until then.
+    public distributed func close(afterSeconds seconds: Double) async throws {
+        try await schedule("close", after: .seconds(seconds.clamped(to: 0...31_536_000))) { try await $0.close() }
+    }
+
+    /// Stops the auction, which ends its events.
+    public distributed func close() { context.stop() }
 
     public distributed func highest() -> Bid { best }
 

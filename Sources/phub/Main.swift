@@ -26,7 +26,7 @@ struct Phub: AsyncParsableCommand {
                 name: "Processes",
                 subcommands: [
                     ProcessesCommand.self, StartCommand.self, StopCommand.self, CallCommand.self, LookupCommand.self,
-                    WhyCommand.self, MoveCommand.self, RestartCommand.self, KindsCommand.self,
+                    WhyCommand.self, MoveCommand.self, RestartCommand.self, WatchCommand.self, KindsCommand.self,
                 ]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])

@@ -102,7 +102,8 @@ extension HubError.Code {
         case .unknownProcess: .notFound
         case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock: .conflict
         case .tooLarge: .contentTooLarge
-        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone: .unprocessableContent
+        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused:
+            .unprocessableContent
         case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
             .notStored, .trapped, .quarantined:
             .serviceUnavailable

@@ -73,6 +73,9 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     package var held: String?
     package var isQuarantined: Bool?
     package var replicas: [ShownReplica]?
+    /// Its timers and sends, or why they are not known.
+    package var pending: ShownPending?
+    package var pendingFault: String?
 }
 
 package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
@@ -82,6 +85,8 @@ package enum ProcessState: String, Codable, Hashable, Sendable, CaseIterable {
     case waiting
     /// Not running because it failed; it will be retried.
     case failing
+    /// Only in the store, until a call wakes it.
+    case asleep
 }
 
 /// The result of a mutating request.

@@ -303,7 +303,7 @@ async function loadProcess() {
 }
 
 function showProcess(process, placement) {
-    const { kind, hub, node, epoch, tags, metadata, replicas, timers = [], sends = [], pendingFault } = process;
+    const { kind, hub, node, epoch, tags, metadata, replicas, pending, pendingFault } = process;
     facts($("process-facts"), {
         state: process.state, kind, hub, node, replicas: replicas?.map(({ node, role }) => `${node} (${role})`), epoch, tags, metadata,
     });
@@ -311,16 +311,24 @@ function showProcess(process, placement) {
     $("process-failure").hidden = !failure.error;
     write($("process-failure"), failure);
     $("process-why").textContent = placement;
-    const pending = [...timers.map(timerText), ...sends.map(sendText)];
-    $("pending").replaceChildren(...pending.map((text) => make("li", text)));
+    const lines = pending ? pendingLines(pending) : [];
+    $("pending").replaceChildren(...lines.map((text) => make("li", text)));
     $("pending-none").textContent = pendingFault ? `Not known: ${pendingFault}` : "None.";
-    $("pending-none").hidden = pending.length > 0;
+    $("pending-none").hidden = lines.length > 0;
     const targets = state.nodes.filter((other) => other.service === "inService" && other.name !== node);
     choices($("target"), targets.map((other) => other.name));
 }
 
-const timerText = (timer) => `Timer ${timer.name}`;
-const sendText = (send) => `Send to ${send.to}`;
+function pendingLines({ timers, timerCount, sends, sendCount }) {
+    const failed = ({ failures, lastError }) => lastError ? `; ${failures > 0 ? `failed ${plural(failures, "time")}: ` : ""}${lastError}` : "";
+    const period = ({ periodSeconds }) => periodSeconds ? `, every ${seconds(periodSeconds)}` : "";
+    return [
+        ...timers.map((timer) => `Timer ${timer.name}: ${timer.method} ${distance(timer.nextAttempt, now())}${period(timer)}${failed(timer)}`),
+        timerCount > timers.length && `and ${plural(timerCount - timers.length, "more timer")}`,
+        ...sends.map((send) => `Send to ${send.to}: ${send.method}${failed(send)}`),
+        sendCount > sends.length && `and ${plural(sendCount - sends.length, "more send")}`,
+    ].filter(Boolean);
+}
 
 // MARK: Staying current
 

@@ -119,10 +119,22 @@ extension ShownProcess {
 
     /// Adds all that a listing leaves out.
     func detailed(in hub: Hub) async -> ShownProcess {
+        async let pending = pending(in: hub)
         var process = await troubled(in: hub)
         process.replicas = hub.instances(of: ChildID(id)).map {
             ShownReplica(node: $0.node.rawValue, role: "\($0.role)")
         }
+        (process.pending, process.pendingFault) = await pending
         return process
+    }
+
+    private func pending(in hub: Hub) async -> (ShownPending?, fault: String?) {
+        // They are in its state, which only an instance or a store can be asked for.
+        guard node != nil || state == .asleep else { return (nil, "it has no instance at the moment") }
+        do {
+            return (ShownPending(try await hub.pending(of: ChildID(id), deadline: ObservationLimits.patience)), nil)
+        } catch {
+            return (nil, AdminFault(error).message)
+        }
     }
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import HTTPTypes
 internal import Hummingbird
 internal import HummingbirdCore
 internal import NIOCore
@@ -58,6 +59,13 @@ struct AdminRequest: Sendable {
         }
         try ChildID(id).validate()
         return ChildID(id)
+    }
+
+    /// - Throws: ``AdminFault`` if the header is there twice.
+    func header(_ name: String) throws -> String? {
+        let values = HTTPField.Name(name).map { request.headers[values: $0] } ?? []
+        guard values.count < 2 else { throw AdminFault.bad("the header \(name) is there more than once") }
+        return values.first
     }
 
     /// The node in the path.

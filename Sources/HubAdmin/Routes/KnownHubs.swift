@@ -34,10 +34,21 @@ struct KnownHubs: Sendable {
     func kind(of id: ChildID, in name: HubID?) async throws -> (Hub, ProcessKind) {
         let hubs = try named(name)
         if hubs.allSatisfy({ $0.lookup(id) == nil }) {
-            for hub in hubs { if let kind = try await hub.kind(ofSleeping: id) { return (hub, kind) } }
+            for hub in hubs { if let kind = try await hub.kind(of: id) { return (hub, kind) } }
         }
         let (hub, process) = try find(id, in: name)
         return (hub, ProcessKind(process.kind))
+    }
+
+    /// Like `find`, but also finds a child that sleeps, and leaves it asleep.
+    func findAwakeOrAsleep(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
+        let (hub, kind) = try await kind(of: id, in: name)
+        if let entry = hub.lookup(id) { return (hub, ShownProcess(entry, in: hub.id)) }
+        let process = ShownProcess(
+            id: id.rawValue, kind: kind.rawValue, hub: hub.id.rawValue, node: nil, epoch: nil, state: .asleep,
+            failures: 0,
+            tags: [], metadata: [:])
+        return (hub, process)
     }
 
     /// Finds the hub of a child without waking it.

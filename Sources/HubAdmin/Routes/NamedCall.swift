@@ -20,6 +20,7 @@ struct NamedCall: Sendable {
     private let id: ChildID
     private let data: Data
     private let body: Body
+    private let key: String?
 
     init(_ request: AdminRequest, among hubs: KnownHubs) async throws {
         self.request = request
@@ -27,6 +28,10 @@ struct NamedCall: Sendable {
         id = try request.id()
         if let grant = request.grant, grant.call?.isEmpty ?? true {
             throw AdminFault.lacking("--call KIND.METHOD", to: "make calls")
+        }
+        // The header's draft standard puts the key in quotes, and most clients do not.
+        key = try request.header("Idempotency-Key").map {
+            $0.count > 1 && $0.hasPrefix("\"") && $0.hasSuffix("\"") ? String($0.dropFirst().dropLast()) : $0
         }
         data = try await request.data()
         body = try AdminRequest.decode(Body.self, from: data)
@@ -46,7 +51,10 @@ struct NamedCall: Sendable {
         if origin == nil, hub.lookup(id) == nil { try await hub.wake(id) }
         let result: (any Encodable)?
         do {
-            result = try await hub.call(method, of: id, arguments, orStart: origin)
+            func call() async throws -> (any Encodable)? {
+                try await hub.call(method, of: id, arguments, orStart: origin)
+            }
+            result = if let key { try await withIdempotencyKey(key, call) } else { try await call() }
         } catch let error as HubError {
             throw error
         } catch {

@@ -14,7 +14,7 @@ struct ProcessRoutes: Sendable {
         return [
             .get("/v1/processes", query: ProcessQuery.names) { .json(try await ProcessQuery($0).answer(from: hubs)) },
             .get(one, query: names) {
-                let (hub, entry) = try hubs.find($0.id(), in: $0.hub())
+                let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
                 return .json(await entry.detailed(in: hub))
             },
             .get("\(one)/why", query: names) {

@@ -34,7 +34,7 @@ struct AdminServer: Sendable {
     static func routes(_ node: Node, metrics: (@Sendable () -> String)? = nil) -> [AdminRoute] {
         let hubs = KnownHubs(node: node)
         var routes = NodeRoutes(node: node).all + ProcessRoutes(hubs: hubs).all + EventRoutes(hubs: hubs).all
-        routes += OverviewRoutes(hubs: hubs).all + KindRoutes(hubs: hubs).all
+        routes += OverviewRoutes(hubs: hubs).all + KindRoutes(hubs: hubs).all + SubscriptionRoutes(hubs: hubs).all
         guard let metrics else { return routes }
         let census = Census(of: node)
         return routes + [

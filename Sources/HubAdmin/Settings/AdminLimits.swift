@@ -18,6 +18,8 @@ package enum AdminLimits {
     static let closingSeconds: Int64 = 1
     /// The maximum number of concurrent event streams.
     static let streams = 32
+    /// The maximum number of streams of the events of processes. Each holds one of the connections.
+    static let subscriptions = 192
     /// The number of events buffered for a slow reader.
     static let unreadEvents = 1_024
     static let heartbeat: Duration = .seconds(10)

@@ -93,8 +93,15 @@ extension CallDriver {
 
     /// Runs the method of a timer.
     func invoke(_ method: MethodPlan, on instance: Instance, bytes: [UInt8]) async throws {
-        try await chain(around: method, of: instance, isCast: false).run {
-            _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
+        let timing = beginTiming(instance)
+        defer { end(timing, of: instance) }
+        do {
+            try await chain(around: method, of: instance, isCast: false).run {
+                _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
+            }
+        } catch {
+            instance.kind.meter.countError()
+            throw error
         }
     }
 

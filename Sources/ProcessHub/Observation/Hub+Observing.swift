@@ -38,9 +38,4 @@ extension Hub {
     package func children(inPart part: Int) -> [RegistryEntry] {
         withActiveReplicas(node.calls.table.listings(of: id, inPart: part))
     }
-
-    /// The kind of a sleeping child, which stays asleep.
-    package func kind(ofSleeping id: ChildID) async throws -> ProcessKind? {
-        runtime.storage == nil ? nil : try await runtime.sleeping([id]).first?.child.kind
-    }
 }

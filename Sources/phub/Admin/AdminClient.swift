@@ -54,11 +54,18 @@ struct AdminClient: Sendable {
 
     /// Calls `body` with each event until the stream ends.
     func events(_ body: @escaping @Sendable (String) async throws -> Void) async throws {
-        let request = AdminExchange.Request(method: .GET, path: "/v1/events", body: nil)
+        try await stream(["v1", "events"]) { line in
+            if line.hasPrefix("data: ") { try await body(String(line.dropFirst(6))) }
+        }
+    }
+
+    /// Calls `body` with each line of a response until it ends.
+    func stream(
+        _ path: [String], query: [String: String?] = [:], _ body: @escaping @Sendable (String) async throws -> Void
+    ) async throws {
+        let request = AdminExchange.Request(method: .GET, path: Self.path(path, query), body: nil)
         do {
-            let answer = try await AdminExchange(target).perform(request) { line in
-                if line.hasPrefix("data: ") { try await body(String(line.dropFirst(6))) }
-            }
+            let answer = try await AdminExchange(target).perform(request, onLine: body)
             if answer.status >= 300 { throw Self.fault(answer) }
         } catch let failure as AdminExchange.Failure {
             throw fault(failure, after: .GET)
@@ -74,7 +81,7 @@ struct AdminClient: Sendable {
         return "/" + parts.map(quoted).joined(separator: "/") + question
     }
 
-    private static func fault(_ answer: AdminExchange.Answer) -> AdminTarget.Fault {
+    static func fault(_ answer: AdminExchange.Answer) -> AdminTarget.Fault {
         guard let fault = try? JSONDecoder().decode(FaultAnswer.self, from: answer.body).error else {
             return AdminTarget.Fault(description: "the node answers with status \(answer.status)")
         }

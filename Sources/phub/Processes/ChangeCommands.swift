@@ -104,6 +104,7 @@ struct CallCommand: AsyncParsableCommand {
     @Option(help: "Starts a process of this kind if there is none.") var start: String?
     @Option(help: "With --start: the arguments of the kind's initializer, a JSON object.") var startArguments: String?
     @Option(help: "With --start: the seconds without a call after which it sleeps.") var idle: Double?
+    @Option(help: "An idempotency key: a call that is repeated with it takes effect once.") var key: String?
 
     func validate() throws { _ = try body() }
 
@@ -113,6 +114,10 @@ struct CallCommand: AsyncParsableCommand {
         }
         guard start != nil || (startArguments == nil && idle == nil) else {
             throw ValidationError("--start-arguments and --idle need --start")
+        }
+        guard key.map({ (1...255).contains($0.utf8.count) && !$0.utf8.contains { $0 < 0x20 || $0 == 0x7F } }) ?? true
+        else {
+            throw ValidationError("--key: expected 1 to 255 bytes without control characters")
         }
         guard idle?.isFinite ?? true else { throw ValidationError("--idle: expected a number of seconds") }
         var body: [String: JSONValue] = ["method": .string(method)]
@@ -135,7 +140,8 @@ struct CallCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        let data = try await process.ask(.POST, "call", body: try body())
+        let data = try await process.ask(
+            .POST, "call", body: try body(), headers: key.map { ["Idempotency-Key": "\"\($0)\""] } ?? [:])
         if process.admin.json { return Screen.print(data) }
         let result = try AdminClient.decode([String: JSONValue].self, from: data)["result"] ?? .null
         if result != .null { print(result.line.escaped) }

@@ -10,6 +10,24 @@ extension ShownProcess {
         if let replicas, replicas.count > 1 {
             lines.append("replicas: " + replicas.map { "\($0.node) (\($0.role))" }.joined(separator: ", "))
         }
-        return lines.map(\.escaped)
+        if let pendingFault { lines.append("its timers and sends are not known: \(pendingFault)") }
+        return (lines + (pending?.lines ?? [])).map(\.escaped)
+    }
+}
+
+extension ShownPending {
+    fileprivate var lines: [String] {
+        func failed(_ count: Int, _ error: String?) -> String {
+            error.map { count > 0 ? "; failed \(count) times: \($0)" : "; \($0)" } ?? ""
+        }
+        var lines = timers.map { timer in
+            let period = timer.periodSeconds.map { ", every \($0) s" } ?? ""
+            let time = "\(timer.nextAttempt) (\(ShownTime.distance(of: timer.nextAttempt)))"
+            return "timer \(timer.name): \(timer.method) at \(time)\(period)\(failed(timer.failures, timer.lastError))"
+        }
+        if timerCount > timers.count { lines.append("and \(timerCount - timers.count) more timers") }
+        lines += sends.map { "send to \($0.to): \($0.method)\(failed($0.failures, $0.lastError))" }
+        if sendCount > sends.count { lines.append("and \(sendCount - sends.count) more sends") }
+        return lines
     }
 }

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ProcessHub
+
+/// What a process has yet to do.
+package struct ShownPending: Codable, Hashable, Sendable {
+    package struct Timer: Codable, Hashable, Sendable {
+        package var name: String
+        package var method: String
+        package var due: String
+        /// Later than `due` if its method has failed.
+        package var nextAttempt: String
+        package var periodSeconds: Double?
+        package var failures: Int
+        package var lastError: String?
+    }
+
+    package struct Send: Codable, Hashable, Sendable {
+        package var id: String
+        package var hub: String
+        package var to: String
+        package var method: String
+        package var failures: Int
+        package var lastError: String?
+    }
+
+    /// The first of them, and the numbers of all.
+    package var timers: [Timer]
+    package var timerCount: Int
+    package var sends: [Send]
+    package var sendCount: Int
+}
+
+extension ShownPending {
+    init(_ pending: PendingActions) {
+        func text(_ time: HubClock.Instant) -> String { ShownTime.text(time.since1970.wholeNanoseconds / 1_000_000) }
+        let timers = pending.timers.map {
+            Timer(
+                name: $0.name, method: $0.method.rawValue, due: text($0.due), nextAttempt: text($0.nextAttempt),
+                periodSeconds: $0.period.map { $0 / .seconds(1) }, failures: $0.failures, lastError: $0.lastError)
+        }
+        let sends = pending.sends.map {
+            Send(
+                id: $0.id, hub: $0.receiver.hub.rawValue, to: $0.receiver.child.rawValue, method: $0.method.rawValue,
+                failures: $0.failures, lastError: $0.lastError)
+        }
+        self.init(timers: timers, timerCount: pending.timerCount, sends: sends, sendCount: pending.sendCount)
+    }
+}

@@ -1,0 +1,139 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import NIOCore
+internal import ProcessHub
+internal import Synchronization
+
+/// Streams the events that one process publishes as server-sent events.
+final class SubscriptionRoutes: Sendable {
+    private let hubs: KnownHubs
+    private let readers = Atomic(0)
+
+    init(hubs: KnownHubs) { self.hubs = hubs }
+
+    var all: [AdminRoute] {
+        [.get("/v1/processes/{id}/events", query: ["hub", "id", "after"]) { try await self.subscribe($0) }.scoped]
+    }
+
+    private func subscribe(_ request: AdminRequest) async throws -> Response {
+        // Whoever monitors a cluster was never meant to read its users' data.
+        if request.access == .read || request.grant.map({ $0.subscribe?.isEmpty ?? true }) == true {
+            throw AdminFault.lacking("--subscribe KIND", to: "read the events of a process")
+        }
+        let (id, cursor) = (try request.id(), try Self.cursor(in: request))
+        let (hub, kind) = try await hubs.kind(of: id, in: request.hub())
+        try Subscription.check(request, kind)
+        guard readers.load(ordering: .relaxed) < AdminLimits.subscriptions else {
+            throw AdminFault(
+                .serviceUnavailable, "overloaded", "too many subscriptions; the limit is \(AdminLimits.subscriptions)")
+        }
+        let subscription = Subscription(
+            events: try await hub.events(of: id, after: cursor),
+            check: { try Subscription.check(request, hub.lookup(id)?.kind ?? kind) })
+        let body = request.request.body
+        let answer = ResponseBody { writer in
+            self.readers.add(1, ordering: .relaxed)
+            defer { self.readers.subtract(1, ordering: .relaxed) }
+            try? await body.consumeWithCancellationOnInboundClose { _ in
+                try await subscription.serve { try await writer.write(ByteBuffer(string: $0)) }
+            }
+            try await writer.finish(nil)
+        }
+        return Response(status: .ok, headers: [.contentType: "text/event-stream"], body: answer)
+    }
+
+    /// The header wins, because a client that reconnects sends it with the URL that it began with.
+    private static func cursor(in request: AdminRequest) throws -> EventCursor? {
+        let last = try request.header("Last-Event-ID").flatMap { $0.isEmpty ? nil : $0 }
+        guard let text = last ?? request["after"] else { return nil }
+        guard let cursor = text == "start" ? .start : EventCursor(text) else {
+            throw AdminFault.bad("\"\(text.prefix(64))\" is neither the id of an event nor \"start\"")
+        }
+        return cursor
+    }
+}
+
+/// One client's stream.
+private struct Subscription: Sendable {
+    let events: EventStream<any Encodable & Sendable>
+    /// Throws once the client has lost its right.
+    let check: @Sendable () throws -> Void
+
+    /// A piece of the stream. Its maker waits until it is written, so a slow client makes nothing pile up.
+    private struct Piece: Sendable {
+        let text: String
+        let written: AsyncStream<Void>.Continuation
+    }
+
+    static func check(_ request: AdminRequest, _ kind: ProcessKind) throws {
+        guard let grant = request.currentGrant, grant()?.allows(subscribingTo: kind.rawValue) != true else { return }
+        throw AdminFault.lacking("--subscribe \(kind)", to: "read the events of the kind \(kind)")
+    }
+
+    func serve(to write: (String) async throws -> Void) async throws {
+        try await write(": subscribed\n\n")
+        let (pieces, source) = AsyncStream.makeStream(of: Piece.self)
+        let say: @Sendable (String) async -> Void = { text in
+            let (done, written) = AsyncStream.makeStream(of: Void.self)
+            guard case .enqueued = source.yield(Piece(text: text, written: written)) else { return }
+            for await _ in done {}
+        }
+        try await withThrowingTaskGroup(of: Void.self) { group in
+            defer { group.cancelAll() }
+            for work in [relay, beat] as [@Sendable (@Sendable (String) async -> Void) async throws -> Void] {
+                group.addTask {
+                    defer { source.finish() }
+                    do { try await work(say) } catch { if let text = Self.ending(error) { await say(text) } }
+                }
+            }
+            for await piece in pieces {
+                try await write(piece.text)
+                piece.written.finish()
+            }
+        }
+    }
+
+    @Sendable private func relay(_ say: @Sendable (String) async -> Void) async throws {
+        var iterator = events.makeAsyncIterator()
+        var checked = ContinuousClock.now
+        while true {
+            do {
+                guard let event = try await iterator.next() else { return await say("event: end\ndata: {}\n\n") }
+                if checked.duration(to: .now) > AdminLimits.tokenFilesTime {
+                    try check()
+                    checked = .now
+                }
+                await say("id: \(event.cursor)\n\(Self.data(event.value))")
+            } catch let error as HubError where error.code == .undecodableResult {
+                await say("event: skipped\n\(Self.data(AdminFault(error)))")
+            }
+        }
+    }
+
+    @Sendable private func beat(_ say: @Sendable (String) async -> Void) async throws {
+        while true {
+            try await Task.sleep(for: AdminLimits.heartbeat)
+            try check()
+            await say(":\n\n")
+        }
+    }
+
+    /// The last event after an error; `nil` if the client should just go on at another node.
+    private static func ending(_ error: any Error) -> String? {
+        if error is CancellationError || (error as? HubError)?.code == .nodeStopped { return nil }
+        return "event: error\n\(data(AdminFault(error)))"
+    }
+
+    private static func data(_ value: some Encodable) -> String {
+        guard let json = try? JSONEncoder.admin.encode(value) else {
+            let fault = AdminFault(
+                .unprocessableContent, "unencodableResult", "the event has no JSON form", outcome: .executed)
+            return "event: skipped\n\(data(fault))"
+        }
+        return "data: \(String(decoding: json, as: UTF8.self))\n\n"
+    }
+}

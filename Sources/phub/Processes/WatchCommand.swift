@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ArgumentParser
+internal import Foundation
+internal import HubAdmin
+internal import ProcessHub
+internal import Synchronization
+
+/// Prints the events that a process publishes.
+struct WatchCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "watch", abstract: "Prints the events that a process publishes, until it is stopped.",
+        discussion:
+            "If the node that is asked goes, it continues at another without a gap. --json adds each event's id.")
+
+    @OptionGroup var process: ProcessOptions
+    @Option(help: "The id of the last event that you have, or start. Default: only new events.") var after: String?
+
+    /// How long it looks for another node.
+    private static let patience: Duration = .seconds(10)
+
+    private final class Reader: Sendable {
+        struct State {
+            var fields: [String: String] = [:]
+            var cursor: String?
+            var hasEnded = false
+            /// Whether the current connection has brought anything.
+            var isHeard = false
+        }
+
+        let state = Mutex(State())
+    }
+
+    func run() async throws {
+        let (path, query) = process.place("events")
+        let reader = Reader()
+        var lastHeard: ContinuousClock.Instant?
+        while true {
+            var query = query
+            query["after"] = reader.state.withLock { $0.cursor ?? after }
+            var lost = AdminTarget.Fault(description: "the node closes the stream", code: "noAnswer")
+            do {
+                try await process.admin.client().stream(path, query: query) { try take($0, reader) }
+            } catch let fault as AdminTarget.Fault where fault.json == nil || fault.code == "nodeStopped" {
+                lost = fault
+            }
+            let (hasEnded, isHeard) = reader.state.withLock { state in
+                defer { (state.isHeard, state.fields) = (false, [:]) }
+                return (state.hasEnded, state.isHeard)
+            }
+            if hasEnded { return }
+            if isHeard { lastHeard = .now }
+            guard let lastHeard, lastHeard.duration(to: .now) < Self.patience else { throw lost }
+            try await Task.sleep(for: .milliseconds(200))
+        }
+    }
+
+    private func take(_ line: String, _ reader: Reader) throws {
+        let fields = reader.state.withLock { state -> [String: String] in
+            state.isHeard = true
+            guard line.isEmpty else {
+                let name = line.utf8.prefix { $0 != UInt8(ascii: ":") }
+                state.fields[String(decoding: name, as: UTF8.self)] = String(
+                    decoding: line.utf8.dropFirst(name.count + 2), as: UTF8.self)
+                return [:]
+            }
+            defer { state.fields = [:] }
+            state.cursor = state.fields["id"] ?? state.cursor
+            if state.fields["event"] == "end" { state.hasEnded = true }
+            return state.fields
+        }
+        guard let data = fields["data"] else { return }
+        switch fields["event"] {
+        case nil:
+            let id = fields["id"] ?? ""
+            Screen.print(Data((process.admin.json ? #"{"id":"\#(id)","value":\#(data)}"# : data.escaped).utf8))
+        case "error": throw AdminClient.fault(.init(status: 200, body: Data(#"{"error":\#(data)}"#.utf8)))
+        case "skipped":
+            try? FileHandle.standardError.write(contentsOf: Data("skipped an event: \(data.escaped)\n".utf8))
+        default: break
+        }
+    }
+}

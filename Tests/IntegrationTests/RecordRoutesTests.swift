@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import DemoProcesses
+import Distributed
+import Foundation
+import HubAdmin
+import NIOHTTP1
+import ProcessHub
+import Synchronization
+import TestSupport
+import Testing
+
+@testable import phub
+
+/// Idempotency keys, timers, sends and published events, through the HTTP API and `phub`.
+@Suite("Keys, timers and events over HTTP", .live)
+struct RecordRoutesTests {
+    @Test("a call with a key runs once, and the key does not serve another call")
+    func keys() async throws {
+        try await AdminCluster.run(["a", "b"]) { cluster in
+            try await cluster.hubs[0].start(Counter.self, id: "c", .init())
+            for host in ["b", "a"] as [NodeName] {
+                try await cluster.hubs[0].move("c", to: host)
+                #expect(try await cluster.phub("call", "--key", "order 7", "c", "increment", "1").output == "1\n")
+            }
+            for (key, amount, status, word) in [
+                ("order 7", 1, 200, #""result":1"#), (#""order 7""#, 1, 200, #""result":1"#),
+                ("order 7", 2, 422, "keyReused"), ("order 8", 2, 200, #""result":3"#), ("", 1, 400, "idempotency key"),
+                (String(repeating: "k", count: 256), 1, 400, "idempotency key"),
+            ] {
+                let body = #"{"method": "increment", "arguments": [\#(amount)]}"#
+                let answer = try await cluster.send(
+                    .POST, "/v1/processes/c/call", body, headers: ["Idempotency-Key": key])
+                #expect(answer.status == status && answer.text.contains(word), "\(key): \(answer)")
+            }
+            #expect(try await cluster.phub("call", "--key", "a\nb", "c", "increment", "1").status == 64)
+        }
+    }
+
+    distributed actor Planner: Publishing {
+        typealias Event = Int
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed func plan() async throws {
+            try await schedule("remind <b>", after: .seconds(7_200)) { try await $0.say(0) }
+        }
+
+        distributed func order(from slow: Slow) async throws {
+            try await send(to: slow) { try await $0.work(seconds: 60) }
+        }
+
+        distributed func say(_ number: Int) { publish(number) }
+
+        static var kind: ProcessKind { "planner" }
+        static var eventRetention: EventRetention { EventRetention(count: 3) }
+    }
+
+    @Test("a lookup on another node shows timers and sends, and the timers of a process that sleeps on")
+    func pending() async throws {
+        let store = MemoryStore()
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Planner.self)
+            $0.store = store
+        } _: { cluster in
+            let hub = cluster.hubs[0]
+            let awake = try await hub.start(Planner.self, id: "awake")
+            try await hub.move("awake", to: "b")
+            try await awake.plan()
+            // Its shutdown time is short, so that the end of the test does not wait for the send.
+            _ = try await hub.start([Child(Slow.self, id: "s", shutdown: .milliseconds(1))]).result.get()
+            try await awake.order(from: hub.process("s", as: Slow.self))
+            let text = try await cluster.phub("lookup", "awake").output
+            #expect(
+                text.contains("timer remind <b>: say(_:) at 2") && text.contains("send to s: work(seconds:)"), "\(text)"
+            )
+            try await hub.stop("awake")
+            try await hub.stop("s")
+
+            try await hub.process("asleep", as: Planner.self, orStart: .init(), idle: .milliseconds(100)).plan()
+            try await until("it sleeps") { hub.lookup("asleep") == nil }
+            let shown = try JSONLine.value(
+                try await cluster.phub("lookup", "asleep", "--json").output, as: ShownProcess.self)
+            #expect(shown.pending?.timers.map(\.name) == ["remind <b>"] && shown.kind == "planner" && shown.node == nil)
+            #expect(hub.lookup("asleep") == nil)
+        }
+    }
+
+    private final class Lines: Sendable {
+        private let lines = Mutex<[String]>([])
+
+        func add(_ line: String) { lines.withLock { $0.append(line) } }
+        func all(_ field: String) -> [String] {
+            lines.withLock { $0 }.filter { $0.hasPrefix("\(field):") }.map { String($0.dropFirst(field.count + 2)) }
+        }
+    }
+
+    @Test("events resume after their id through a move, end after a stop, and need the right to subscribe")
+    func events() async throws {
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Planner.self)
+        } _: { cluster in
+            let (hub, path) = (cluster.hubs[0], "/v1/processes/p/events")
+            let planner = try await hub.start(Planner.self, id: "p")
+            try await hub.start(Counter.self, id: "c", .init())
+            for number in 1...2 { try await planner.say(number) }
+            func token(_ name: String, _ grant: Grant) throws -> String {
+                try ScopedToken.made(name, grant, in: cluster.directory).token.text
+            }
+            var target = cluster.client.target
+            target.token = try token("viewer", Grant(subscribe: ["planner"]))
+            let (all, rest, exchange) = (Lines(), Lines(), AdminExchange(target))
+            async let first = exchange.perform(.init(method: .GET, path: "\(path)?after=start")) { all.add($0) }
+            try await until("two events") { all.all("data").count == 2 }
+            let resumed = AdminExchange.Request(
+                method: .GET, path: "\(path)?after=start", headers: ["Last-Event-ID": all.all("id")[0]])
+            async let second = exchange.perform(resumed) { rest.add($0) }
+            try await until("the second event") { rest.all("data") == ["2"] }
+            for (number, host) in [(3, "a"), (4, "b"), (5, "a")] as [(Int, NodeName)] {
+                try await hub.move("p", to: host)
+                try await planner.say(number)
+                try await until("event \(number)") { [all, rest].allSatisfy { $0.all("data").last == "\(number)" } }
+            }
+            let reading = try AdminToken(file: AdminToken.path(in: cluster.directory, for: .read)).text
+            for (path, token, status, word) in [
+                (path, reading, 403, "--subscribe"),
+                (path, try token("caller", Grant(call: ["*": ["*"]])), 403, "--subscribe"),
+                (path, try token("other", Grant(subscribe: ["auction"])), 403, "--subscribe planner"),
+                ("\(path)?after=x", nil, 400, "start"), ("/v1/processes/c/events", nil, 409, "publishes no events"),
+                ("/v1/processes/none/events", nil, 404, "unknownProcess"),
+            ] as [(String, String?, Int, String)] {
+                let answer = try await cluster.send(.GET, path, token: token)
+                #expect(answer.status == status && answer.text.contains(word), "\(path): \(answer)")
+            }
+            let call = try await cluster.send(
+                .POST, "/v1/processes/p/call", #"{"method": "plan"}"#, token: target.token)
+            #expect(call.status == 403 && call.text.contains("--call"))
+            try await hub.stop("p")
+            _ = try await (first, second)
+            #expect(all.all("data") == ["1", "2", "3", "4", "5", "{}"] && all.all("event") == ["end"])
+            #expect(rest.all("id") == Array(all.all("id").dropFirst()))
+        }
+    }
+
+    @Test("a reader that is behind the log or ahead of it gets an error, and a revoked one too")
+    func errors() async throws {
+        try await AdminCluster.run(["a"]) {
+            $0.processes.append(Planner.self)
+        } _: { cluster in
+            let planner = try await cluster.hubs[0].start(Planner.self, id: "p")
+            for number in 1...9 { try await planner.say(number) }
+            let behind = try await cluster.phub("watch", "p", "--after", "start")
+            #expect(behind.status == 1 && behind.output.contains("fellBehind"), "\(behind)")
+            let ahead = try await cluster.send(.GET, "/v1/processes/p/events?after=zz-9").text
+            #expect(ahead.contains("event: error\ndata: {\"code\":\"rewound\""), "\(ahead)")
+
+            var target = cluster.client.target
+            target.token = try ScopedToken.made("viewer", Grant(subscribe: ["*"]), in: cluster.directory).token.text
+            let (lines, exchange) = (Lines(), AdminExchange(target))
+            async let stream = exchange.perform(.init(method: .GET, path: "/v1/processes/p/events")) { lines.add($0) }
+            try await until("it has subscribed") { !lines.all("").isEmpty }
+            try ScopedToken.revoke("viewer", in: cluster.directory)
+            try await ask(until: { $0 == ["error"] }) {
+                try await planner.say(0)
+                return lines.all("event")
+            }
+            _ = try await stream
+            #expect(lines.all("data").last?.contains("missingRight") == true)
+        }
+    }
+
+    @Test("phub watch goes on at another node when its own is killed, and ends with the process")
+    func watch() async throws {
+        let town = Town()
+        let a = try RunningNode("a", in: town, ["--weight", "0"])
+        let b = try RunningNode("b", in: town, seeds: [try await a.address()])
+        try await town.agrees(on: "a", "b")
+        try await until("the APIs listen") { AdminAddress.all(in: town.directory).count == 2 }
+        let place = ["--status", town.directory.path]
+        #expect(try await Program.run(["call", "lot", "bid", "1", "ann", "--start", "auction"] + place).status == 0)
+        let (watcher, file) = (Process(), URL(filePath: "\(town.directory.path)/watched"))
+        try Data().write(to: file)
+        (watcher.executableURL, watcher.arguments) = (Program.url, ["watch", "lot", "--after", "start"] + place)
+        watcher.standardOutput = try FileHandle(forWritingTo: file)
+        try watcher.run()
+        defer { if watcher.isRunning { watcher.terminate() } }
+        func text() throws -> String { try String(contentsOf: file, encoding: .utf8) }
+        try await until("the first bid") { try text().contains("ann") }
+        a.send(SIGKILL)
+        #expect(try await Program.run(["call", "lot", "bid", "2", "bob", "--via", "b"] + place).status == 0)
+        try await until("the second bid") { try text().contains("bob") }
+        #expect(try await Program.run(["stop", "lot", "--via", "b"] + place).status == 0)
+        try await until("it ends") { !watcher.isRunning }
+        #expect(try text() == #"{"amount":1,"bidder":"ann"}\#n{"amount":2,"bidder":"bob"}\#n"#)
+        #expect(watcher.terminationStatus == 0)
+        withExtendedLifetime(b) {}
+    }
+
+    private static let hasPythonAndNode = ["python3", "node"].allSatisfy { name in
+        (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
+            .contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(name)") }
+    }
+
+    @Test("the programs of the guide are those of the example")
+    func guide() throws {
+        let guide = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/CallingFromOtherLanguages.md")
+        for name in ["bid.py", "watch.mjs"] {
+            #expect(
+                guide.contains(try Repository.text(of: "Examples/other-languages/\(name)").drop { $0 != "\n" }),
+                "\(name)")
+        }
+    }
+
+    @Test(
+        "the Python and the JavaScript program work",
+        .enabled(if: Self.hasPythonAndNode, "they need Python and Node.js"))
+    func example() async throws {
+        let script = URL(filePath: #filePath).deletingLastPathComponent()
+            .appending(path: "../../Examples/other-languages/run.sh")
+        let (status, output) = try await Program.run([], of: script, environment: ["PHUB": Program.url.path])
+        #expect(status == 0 && output.contains("the auction is over"), "\(output)")
+    }
+}
