@@ -18,13 +18,20 @@ package enum AdminLimits {
     static let closingSeconds: Int64 = 1
     /// The maximum number of concurrent event streams.
     static let streams = 32
+    /// The maximum number of streams of the events of processes. Each holds one of the connections.
+    static let subscriptions = 192
     /// The number of events buffered for a slow reader.
     static let unreadEvents = 1_024
     static let heartbeat: Duration = .seconds(10)
     /// The rate per second and the burst size for authenticated requests.
     static let requestRate = 500.0
     static let requestBurst = 1_000.0
-    /// The same limits for requests with a missing or invalid token.
+    /// The rate per second and the burst size for each scoped token.
+    static let scopedRate = 5_000.0
+    static let scopedTokens = 256
+    /// How long the files of scoped tokens are taken to be unchanged.
+    static let tokenFilesTime: Duration = .seconds(1)
+    /// The rate and the burst size for requests with a missing or invalid token.
     static let refusalRate = 20.0
     static let refusalBurst = 100.0
     /// The default number of processes per page.
@@ -34,4 +41,6 @@ package enum AdminLimits {
     static let shownIDs = 100
     static let drainSeconds = 25.0
     static let longestDrain = 3_600.0
+    /// The longest idle time of a process that a call starts, in seconds.
+    static let longestIdle = 365 * 86_400.0
 }

@@ -87,8 +87,10 @@ extension Hub {
         }
         let child = runtime.child(id) ?? Child(id: id, kind: kind)
         if let host = lookup(id)?.host?.node,
-            let copy = try runtime.copies(in: await runtime.ask([(host, Inquiry(.live, about: [id]))]).flatMap(\.self))
-                .first
+            let copy = try runtime.copies(
+                in: await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).flatMap(\.self)
+            )
+            .first
         {
             return try await inspect(copy, of: child, isLive: true)
         }

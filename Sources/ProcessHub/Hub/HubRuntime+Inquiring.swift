@@ -12,7 +12,7 @@ extension HubRuntime {
 
     /// Asks members at once, and returns their answers in any order.
     @discardableResult
-    func ask(_ questions: [(NodeName, Inquiry)]) async throws(HubError) -> [[StoredState]] {
+    func ask(_ questions: [(NodeName, StoreInquiry)]) async throws(HubError) -> [[StoredState]] {
         do {
             return try await withThrowingTaskGroup(of: [StoredState].self) { group in
                 for (node, question) in questions { group.addTask { try await self.ask(node, question) } }
@@ -23,7 +23,7 @@ extension HubRuntime {
         }
     }
 
-    private func ask(_ node: NodeName, _ question: Inquiry) async throws -> [StoredState] {
+    private func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {
         if node == calls.name { return try await answer(question) }
         let bytes = try question.bytes()
         let answer = await inquiries.ask(node) { handler.sender.send(.store(.inquiry(request: $0, bytes)), to: node) }
@@ -36,13 +36,14 @@ extension HubRuntime {
     func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
         // Decoding a page is too much work for an event loop.
         inquiries.answer { [self] in
-            let inquiry = Inquiry(bytes)
+            let inquiry = StoreInquiry(bytes)
             if let inquiry, inquiry.isAnswer { return inquiries.heard(inquiry, to: number, from: peer) }
-            var reply = Inquiry(failure: "its release does not know the request")
+            var reply = StoreInquiry(failure: "its release does not know the request")
             do {
-                if let inquiry { reply = Inquiry(.answer, try await answer(inquiry)) }
+                if let inquiry { reply = StoreInquiry(.answer, try await answer(inquiry)) }
             } catch {
-                reply = Inquiry(failure: ((error as? HubError)?.message ?? "\(error)").capped(bytes: Limits.shownBytes))
+                reply = StoreInquiry(
+                    failure: ((error as? HubError)?.message ?? "\(error)").capped(bytes: Limits.shownBytes))
             }
             if let bytes = try? reply.bytes() {
                 handler.sender.send(.store(.inquiry(request: number, bytes)), to: peer)
@@ -50,7 +51,7 @@ extension HubRuntime {
         }
     }
 
-    private func answer(_ question: Inquiry) async throws -> [StoredState] {
+    private func answer(_ question: StoreInquiry) async throws -> [StoredState] {
         let ids = question.states.map(\.child)
         switch question.topic {
         case .page:

@@ -30,7 +30,7 @@ extension HubRuntime {
         }
         if storage != nil {
             try await checkKeepers()
-            let question = Inquiry(withStates ? .page : .heads, about: last.map { [$0] } ?? [])
+            let question = StoreInquiry(withStates ? .page : .heads, about: last.map { [$0] } ?? [])
             for page in try await ask(keepers.map { ($0, question) }) { pages.add(page) }
         }
         var all: [Listed] = []

@@ -31,7 +31,7 @@ extension HubRuntime {
             }
         }
         if entries.isEmpty { return 0 }
-        if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(Inquiry(.sleepers)) }
+        if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
         _ = calls.observe(Epoch(Stamp(time: clock.highest, incarnation: calls.incarnation)))
         try await save(entries.filter(\.copy.hasState))
         try await desire(entries.map(\.child).filter { $0.idle == nil })
@@ -45,13 +45,13 @@ extension HubRuntime {
         try await checkKeepers()
     }
 
-    private func tellMembers(_ inquiry: Inquiry) async throws(HubError) {
+    private func tellMembers(_ inquiry: StoreInquiry) async throws(HubError) {
         try await ask(members.map { ($0.name, inquiry) })
     }
 
     private func heads(of ids: [ChildID]) async throws(HubError) -> [ChildID: [FoundCopy]] {
         var heads: [ChildID: [FoundCopy]] = [:]
-        for state in try await ask(keepers.map { ($0, Inquiry(.find, about: ids)) }).joined() {
+        for state in try await ask(keepers.map { ($0, StoreInquiry(.find, about: ids)) }).joined() {
             heads[state.child, default: []] += try copies(in: [state])
         }
         return heads
@@ -72,7 +72,7 @@ extension HubRuntime {
         }
         try await ask(
             shares.flatMap { home, states in
-                states.batches(bytes: Limits.storeBatchBytes).map { (home, Inquiry(.save, $0)) }
+                states.batches(bytes: Limits.storeBatchBytes).map { (home, StoreInquiry(.save, $0)) }
             })
         // A store refuses a stale or oversized state without failing the write.
         let stored = try await heads(of: ids)
@@ -113,7 +113,9 @@ extension HubRuntime {
             guard let value = try? StoredForm.bytes(of: entry) else { throw notRestored(child.id) }
             records.append(StoredState(child: child.id, version: [], value: value))
         }
-        for batch in records.batches(bytes: Limits.storeBatchBytes) { try await tellMembers(Inquiry(.desire, batch)) }
+        for batch in records.batches(bytes: Limits.storeBatchBytes) {
+            try await tellMembers(StoreInquiry(.desire, batch))
+        }
         let end = Clock.elapsed().advanced(by: Limits.storeAnswer)
         while let missing = children.last(where: { !isKnown($0.id) }) {
             guard Clock.elapsed() < end, (try? await Task.sleep(for: Limits.tickSpacing)) != nil else {

@@ -47,7 +47,7 @@ final class HubRuntime: NodeComponent {
     /// Whether replicas may be active too, so that lookups must list them.
     let mayHaveSeveralActive: Bool
     let state = Mutex(State())
-    let inquiries = Inquiries()
+    let inquiries = StoreInquiries()
     /// Children that are being started on demand.
     let waking = Mutex(Wakes())
 

@@ -18,10 +18,11 @@ struct AdminClient: Sendable {
     /// - Throws: ``AdminTarget/Fault`` with the node's error, or the reason why it did not respond.
     func ask(
         _ method: HTTPMethod, _ path: [String], query: [String: String?] = [:], body: JSONValue? = nil,
-        within time: Duration = .seconds(30)
+        headers: [String: String] = [:], within time: Duration = .seconds(30)
     ) async throws -> Data {
         let request = AdminExchange.Request(
-            method: method, path: Self.path(path, query), body: try body.map { try JSONEncoder().encode($0) })
+            method: method, path: Self.path(path, query), body: try body.map { try JSONEncoder().encode($0) },
+            headers: headers)
         let answer: AdminExchange.Answer
         do {
             answer = try await Progress.showing("asking \(target.name)") {
@@ -53,11 +54,18 @@ struct AdminClient: Sendable {
 
     /// Calls `body` with each event until the stream ends.
     func events(_ body: @escaping @Sendable (String) async throws -> Void) async throws {
-        let request = AdminExchange.Request(method: .GET, path: "/v1/events", body: nil)
+        try await stream(["v1", "events"]) { line in
+            if line.hasPrefix("data: ") { try await body(String(line.dropFirst(6))) }
+        }
+    }
+
+    /// Calls `body` with each line of a response until it ends.
+    func stream(
+        _ path: [String], query: [String: String?] = [:], _ body: @escaping @Sendable (String) async throws -> Void
+    ) async throws {
+        let request = AdminExchange.Request(method: .GET, path: Self.path(path, query), body: nil)
         do {
-            let answer = try await AdminExchange(target).perform(request) { line in
-                if line.hasPrefix("data: ") { try await body(String(line.dropFirst(6))) }
-            }
+            let answer = try await AdminExchange(target).perform(request, onLine: body)
             if answer.status >= 300 { throw Self.fault(answer) }
         } catch let failure as AdminExchange.Failure {
             throw fault(failure, after: .GET)
@@ -73,7 +81,7 @@ struct AdminClient: Sendable {
         return "/" + parts.map(quoted).joined(separator: "/") + question
     }
 
-    private static func fault(_ answer: AdminExchange.Answer) -> AdminTarget.Fault {
+    static func fault(_ answer: AdminExchange.Answer) -> AdminTarget.Fault {
         guard let fault = try? JSONDecoder().decode(FaultAnswer.self, from: answer.body).error else {
             return AdminTarget.Fault(description: "the node answers with status \(answer.status)")
         }
@@ -84,13 +92,16 @@ struct AdminClient: Sendable {
             case "unknown": " The request may have been executed, or may still be."
             default: ""
             }
-        return AdminTarget.Fault(description: "\(fault.message.escaped) (\(fault.code.escaped)).\(fate)")
+        return AdminTarget.Fault(
+            description: "\(fault.message.escaped) (\(fault.code.escaped)).\(fate)", json: answer.body, code: fault.code
+        )
     }
 
     private func fault(_ failure: AdminExchange.Failure, after method: HTTPMethod) -> AdminTarget.Fault {
         let fate = method != .GET && failure.wasSent ? " The outcome of the request is unknown." : ""
         return AdminTarget.Fault(
             description: "node \(target.name) at \(target.host):\(target.port) does not answer: \(failure.why).\(fate) "
-                .escaped + "`phub nodes` lists the running nodes")
+                .escaped + "`phub nodes` lists the running nodes", code: "noAnswer",
+            outcome: fate.isEmpty ? "notExecuted" : "unknown")
     }
 }

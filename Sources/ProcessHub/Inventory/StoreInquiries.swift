@@ -4,10 +4,10 @@ internal import HubCore
 internal import Synchronization
 
 /// The questions that this node has sent, and the number that it is answering.
-final class Inquiries: Sendable {
+final class StoreInquiries: Sendable {
     private struct Open {
         let peer: NodeName
-        let answer = Promise<Inquiry>()
+        let answer = Promise<StoreInquiry>()
         let isAnswered = Latch()
     }
 
@@ -17,7 +17,7 @@ final class Inquiries: Sendable {
     private let answering = Atomic(0)
 
     /// - Returns: `nil` if no answer came.
-    func ask(_ peer: NodeName, send: (UInt64) -> Void) async -> Inquiry? {
+    func ask(_ peer: NodeName, send: (UInt64) -> Void) async -> StoreInquiry? {
         // Random, so that an answer to this node's earlier incarnation fits no question.
         let (number, question) = (UInt64.random(in: 0 ... .max), Open(peer: peer))
         open.withLock { $0[number] = question }
@@ -29,7 +29,7 @@ final class Inquiries: Sendable {
         return nil
     }
 
-    func heard(_ answer: Inquiry, to number: UInt64, from peer: NodeName) {
+    func heard(_ answer: StoreInquiry, to number: UInt64, from peer: NodeName) {
         guard let question = open.withLock({ $0[number] }), question.peer == peer else { return }
         question.answer.fulfill(answer)
         question.isAnswered.open()

@@ -4,7 +4,7 @@ internal import HubCore
 internal import HubWire
 
 /// An operator's question to one member about states, or its answer. Every question is safe to repeat.
-struct Inquiry: Sendable {
+struct StoreInquiry: Sendable {
     enum Topic: UInt8 {
         /// The next page of the member's store, after the given id if there is one.
         case page
