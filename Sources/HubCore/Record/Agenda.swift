@@ -197,8 +197,9 @@ extension Agenda {
 
     /// - Parameter isStored: whether a store would wake it.
     package func maySleep(isStored: Bool, at wall: WallTime) -> Bool {
-        guard !isWorking, !isChanged else { return false }
-        guard isStored else { return state.timers.isEmpty && state.sends.isEmpty }
+        // Stopping a sleeper would drop its sends unseen.
+        guard !isWorking, !isChanged, state.sends.isEmpty else { return false }
+        guard isStored else { return state.timers.isEmpty }
         return due.map { $0 > wall.later(by: Limits.shortestSleep) } ?? true
     }
 }
@@ -259,6 +260,11 @@ extension Agenda {
         guard state.timers.count < Limits.timers || state.timers[timer.name] != nil else {
             throw HubError(.overloaded, "the process has \(Limits.timers) timers already", outcome: .notExecuted)
         }
+        let growth = timer.call.arguments.count - (state.timers[timer.name]?.call.arguments.count ?? 0)
+        guard state.timerBytes + growth <= Limits.timerBytes else {
+            let why = "the arguments of the process's timers would exceed \(Limits.timerBytes) bytes"
+            throw HubError(.overloaded, why, outcome: .notExecuted)
+        }
         initial?.removeAll { $0.name == timer.name }
         guard initial?.count ?? 0 < Limits.initialTimers else {
             let why = "an initializer may set \(Limits.initialTimers) timers"
@@ -294,21 +300,27 @@ extension Agenda {
     /// Call this in the timer's turn, whether it was admitted or not.
     ///
     /// - Parameter began: when its method was called.
-    /// - Returns: the timer, if it has failed and will be tried again.
+    /// - Returns: the timer, if it has failed. It is tried again unless its method has replaced or cancelled it.
     @discardableResult
-    package mutating func fired(_ name: String, error: String?, began: WallTime, at wall: WallTime) -> KeptTimer? {
-        guard firing.removeValue(forKey: name) == true, var timer = state.timers[name] else { return nil }
-        if let error {
-            timer.failures.add(error, backOff: Limits.timerBackOff, at: wall)
-        } else if let period = timer.period {
+    package mutating func fired(_ timer: KeptTimer, error: String?, began: WallTime, at wall: WallTime) -> KeptTimer? {
+        var timer = timer
+        let name = timer.name
+        if let error { timer.failures.add(error, backOff: Limits.timerBackOff, at: wall) }
+        guard firing.removeValue(forKey: name) == true, state.timers[name] != nil else {
+            return error == nil ? nil : timer
+        }
+        if error != nil {
+            record(.timer(timer))
+            return timer
+        }
+        if let period = timer.period {
             timer.due = timer.due.later(by: period * (timer.missedTicks(at: began) + 1))
             timer.failures = Failures()
+            record(.timer(timer))
         } else {
             record(.timerRemoved(name))
-            return nil
         }
-        record(.timer(timer))
-        return error == nil ? nil : timer
+        return nil
     }
 
     /// The timer got no turn, as when the process is moving.

@@ -173,6 +173,10 @@ extension Feed {
 extension Feed {
     package mutating func moved(to new: Source, at now: Instant) {
         guard new != source, !isStopped else { return }
+        // The old host may never say where its log ended, and the new one may have published by the time it is asked.
+        if let old = source.route, old != new.route {
+            for (number, reader) in readers where reader.cursor == nil { readers[number]?.isEarly = true }
+        }
         (source, pause) = (new, Limits.followRetry.lowerBound)
         ask(resets: true, at: now)
     }
@@ -184,8 +188,7 @@ extension Feed {
 
     package mutating func stopped(at now: Instant) {
         guard !isStopped else { return }
-        // A sleeper has published nothing since its log was read.
-        guard source != .store || answered < asked else { return hasEnded = true }
+        // Even a sleeper may have woken and published, without this node hearing of it.
         (stoppedUntil, pause) = (now.advanced(by: Limits.lastEventsPatience), Limits.followRetry.lowerBound)
         Instant.lower(&wake, to: now.advanced(by: pause))
     }
@@ -200,8 +203,10 @@ extension Feed {
     }
 
     package mutating func heard(_ slice: EventSlice, from node: NodeName, at now: Instant) {
-        guard !hasEnded, node == host || stoppedUntil != nil else { return }
-        take(slice, at: now)
+        guard !hasEnded else { return }
+        if node == host || stoppedUntil != nil { return take(slice, at: now) }
+        // A former host still knows best where the readers that asked it begin.
+        if let answer = slice.answer { place(by: .init(to: answer.request, now: answer.now, began: answer.now)) }
     }
 
     /// - Parameter stored: empty if the process does not exist.
@@ -247,6 +252,8 @@ extension Feed {
 }
 
 extension Feed.Source {
+    fileprivate var route: Route? { if case .host(let route, _) = self { route } else { nil } }
+
     fileprivate var hasNoInstance: Bool {
         switch self {
         case .noHost, .store: true

@@ -192,6 +192,7 @@ package struct LibraryState: Hashable, Sendable {
     package private(set) var timers: [String: KeptTimer] = [:]
     /// The timers' names, the next one last.
     private(set) var timerOrder: [String] = []
+    private(set) var timerBytes = 0
 
     package private(set) var keys: [String: KeptAnswer] = [:]
     /// Oldest first.
@@ -228,6 +229,7 @@ package struct LibraryState: Hashable, Sendable {
             removeTimer(timer.name)
             timerOrder.insert(timer.name, at: place(of: timer))
             timers[timer.name] = timer
+            timerBytes += timer.call.arguments.count
         case .timerRemoved(let name): removeTimer(name)
         case .key(let key, let answer):
             let old = keys.updateValue(answer, forKey: key)
@@ -262,6 +264,7 @@ package struct LibraryState: Hashable, Sendable {
         guard let timer = timers[name] else { return }
         timerOrder.remove(at: place(of: timer))
         timers[name] = nil
+        timerBytes -= timer.call.arguments.count
     }
 
     private func place(of timer: KeptTimer) -> Int {

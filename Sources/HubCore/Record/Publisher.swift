@@ -27,7 +27,9 @@ package struct Publisher: Sendable {
         let known = followers.firstIndex { $0.feed == follow.feed && $0.node == node }
         if known == nil { followers.append(Follower(node: node, feed: follow.feed, sent: follow.after ?? now)) }
         let place = known ?? followers.count - 1
-        if follow.resets, let after = follow.after { (followers[place].sent, followers[place].isReset) = (after, true) }
+        if follow.resets {
+            (followers[place].sent, followers[place].isReset) = (follow.after ?? followers[place].sent, true)
+        }
         followers[place].answers.append(EventSlice.Answer(to: follow.request, now: now, began: inherited))
         if followers[place].answers.count > Limits.waitingMessages { followers[place].answers.removeFirst() }
     }

@@ -7,6 +7,8 @@ extension Limits {
     /// The timers of one process, and those that its initializer may set.
     package static let timers = 10_000
     package static let initialTimers = 256
+    /// The arguments of all timers of one process.
+    package static let timerBytes = 16 << 20
     /// How many timers of a kind with concurrent turns run side by side.
     package static let firingTimers = 16
     package static let timerBackOff: ClosedRange<Duration> = .seconds(1) ... .seconds(300)
@@ -86,6 +88,8 @@ extension Limits {
     package static let leastJournalBytes = 4 << 10
     /// The same in a test cluster, where a snapshot would hide a change that was not recorded.
     package static let leastTestJournalBytes = 1 << 20
+    /// More changes than this, and than the state, do not wait in memory for the next snapshot.
+    package static let unsavedChangeBytes = 1 << 20
     /// A smaller record of a kind without a journal is written anew each time.
     package static let smallRecordBytes = 1 << 10
     /// A store gets the end of a journal with each state, until it is this long and becomes a piece.

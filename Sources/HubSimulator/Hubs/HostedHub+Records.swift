@@ -157,7 +157,7 @@ extension HostedHub {
             world.marks.reach(.record(.timer))
             world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
             execute(call, in: number, mayOwe: false)
-            change(agendaOf: number) { $0.fired(timer.name, error: nil, began: wall, at: wall) }
+            change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) }
         }
         if !isRun { change(agendaOf: number) { $0.notFired(timer.name, at: now) } }
     }

@@ -18,6 +18,8 @@ package struct RecordWriter: Sendable {
     private let leastJournalBytes: Int
     /// The target of a move has the journal, and would need all of a new one.
     package var keptUntil = Instant(nanoseconds: .min)
+    /// The journal has a state or changes of another version, which are to be migrated only once.
+    package var isOutdated = false
 
     package init(_ agenda: Agenda, isJournaled: Bool, leastJournalBytes: Int = Limits.leastJournalBytes) {
         self.agenda = agenda
@@ -54,8 +56,13 @@ package struct RecordWriter: Sendable {
         for change in agenda.changes?.dropFirst(unsaved.changes) ?? [] { unsaved.bytes += change.roughSize }
         unsaved.changes = agenda.changes?.count ?? 0
         let total = size + unsaved.bytes
-        if total > Limits.stateBytes { return true }
+        if total > Limits.stateBytes || (isOutdated && now >= keptUntil) { return true }
         return now >= keptUntil && total - baseBytes > max(baseBytes, isJournaled ? leastJournalBytes : 0)
+    }
+
+    /// Drops changes that the next snapshot will not use, because it writes the record anew.
+    package mutating func dropUnusedChanges(at now: Instant) {
+        if isFull(at: now), unsaved.bytes > max(baseBytes, Limits.unsavedChangeBytes) { forgetJournal() }
     }
 
     /// A snapshot that needs nothing from the process; `nil` if it must give its state.
@@ -82,6 +89,7 @@ package struct RecordWriter: Sendable {
         }
         var record = try RecordForm.record(of: [own] + agenda.state.asChanges, gate: gate)
         record.isJournal = isJournaled
+        isOutdated = false
         keep(record)
         return labelled(record)
     }

@@ -29,12 +29,17 @@ extension CallDriver {
             plan: method, limit: frame.limit ?? Clock.elapsed().advanced(by: callDeadline))
         let interceptors = home?.environment(of: id.hub)?.interceptors ?? rig?.interceptors ?? []
         var bytes: [UInt8]?
-        try await InterceptorChain(interceptors: interceptors, call: intercepted).run {
-            do {
-                bytes = try await call(id, method, arguments, result, isIntercepted: true)
-            } catch is CastSent {}
-        } discard: {
-            if bytes == nil, !intercepted.isCast { ResultForms.form(of: result.type)?.destroy(result.address) }
+        // An idempotency key is not for the calls that the interceptors make.
+        try await CallFrame.with(purpose: nil) {
+            try await InterceptorChain(interceptors: interceptors, call: intercepted).run {
+                do {
+                    try await CallFrame.with(purpose: frame.purpose) {
+                        bytes = try await call(id, method, arguments, result, isIntercepted: true)
+                    }
+                } catch is CastSent {}
+            } discard: {
+                if bytes == nil, !intercepted.isCast { ResultForms.form(of: result.type)?.destroy(result.address) }
+            }
         }
         if intercepted.isCast { throw CastSent() }
         return bytes
@@ -120,6 +125,7 @@ extension CallDriver {
     private func invokeIntercepted(_ call: WireCall) async throws -> [UInt8] {
         var bytes: [UInt8] = []
         try await chain(around: call.method, of: call.instance, isCast: !call.wantsAnswer).run {
+            OnceCall.current?.hasRun.store(true, ordering: .relaxed)
             bytes = try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
         }
         return bytes
@@ -131,5 +137,14 @@ extension CallDriver {
             isCast: isCast, plan: method, limit: CallFrame.current.limit)
         return InterceptorChain(
             interceptors: instance.info.environment?.interceptors ?? [], call: call, errors: instance.kind.errors)
+    }
+}
+
+extension CallFrame {
+    fileprivate static func with(purpose: CallPurpose?, _ body: () async throws -> Void) async rethrows {
+        var frame = current
+        guard frame.purpose !== purpose else { return try await body() }
+        frame.purpose = purpose
+        try await $current.withValue(frame, operation: body)
     }
 }

@@ -93,6 +93,9 @@ extension CallDriver {
         } catch let error as HubError {
             let why = "\(error.code): \(error.message)".capped(bytes: Limits.shownBytes)
             if isOver { return .impossible(why, error.outcome) }
+            if error.outcome == .notExecuted, [.refused, .undecodableArguments].contains(error.code) {
+                return .threw(why)
+            }
             let isUnknown = error.outcome == .notExecuted && [.unknownProcess, .wrongKind].contains(error.code)
             return isUnknown ? .unknown(why) : .missed(why, error.outcome)
         } catch {
@@ -140,10 +143,9 @@ extension CallDriver {
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }
         var answer: Answer
+        let current = OnceCall(id, in: call.instance.info)
         do {
-            let result = try await OnceCall.$current.withValue(OnceCall(id, in: call.instance.info)) {
-                try await invoke(call)
-            }
+            let result = try await OnceCall.$current.withValue(current) { try await invoke(call) }
             answer = self.answer(with: result, to: call)
         } catch {
             answer = failure(error, of: call)
@@ -152,7 +154,8 @@ extension CallDriver {
         switch answer {
         case .result: isFinal = true
         case .failure(.hub(let failure), _): isFinal = failure.outcome == .executed
-        case .failure(.thrown, _): isFinal = !once.awaitsCommit
+        case .failure(.thrown, _):
+            isFinal = !once.awaitsCommit && (!intercepts || current.hasRun.load(ordering: .relaxed))
         case .failure: break
         }
         // Nobody reads the result of a send.

@@ -33,6 +33,7 @@ extension Instances {
         do throws(SealFault) {
             let state: HandedState
             if instance.kind.isConcurrent {
+                guard await instance.info.record?.holdsEnded(atMost: Limits.pauseLimit) ?? true else { return nil }
                 let finished = instance.gate.withLock { $0.copyOfFinishedTurns() }
                 state = try await self.state(of: instance, isTimed: false) { finished }
             } else {
@@ -72,7 +73,8 @@ extension Instances {
         // It was never in service, and may not even have received its state.
         if !copies.hasBegun.load(ordering: .relaxed) { return false }
         // The stop is not recorded yet, so waiting replies still need their save.
-        if instance.info.isStopAsked, !copies.isSynchronous { return false }
+        let hasReceipts = instance.info.record?.state.withLock { !$0.agenda.state.received.isEmpty } ?? false
+        if instance.info.isStopAsked, !copies.isSynchronous, !hasReceipts { return false }
         if end.sleeps { return true }
         if case .failed = end.exit { return false }  // The state may have caused the failure.
         return true

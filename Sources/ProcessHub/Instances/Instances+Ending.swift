@@ -185,6 +185,7 @@ extension Instances {
         guard let record = instance.info.record else { return }
         let isStopped = hasStarted && (end.closing == .stopped || instance.info.isStopAsked)
         var isKept = instance.copies?.hasState == true
+        if case .failed = end.exit, instance.copies?.child.restart == .temporary { isKept = false }
         if case .superseded = end.closing, instance.kind.handover != nil, !end.savesState, !end.leavesState {
             isKept = true
         }

@@ -150,12 +150,14 @@ extension Handover {
                     continue
                 }
             }
+            let kept = id.info?.record?.state.withLock { $0.keptCalls } ?? 0
             let own = (version: UInt64(Self.stateVersion), bytes: try codec.encode(try await prepareHandoverState()))
             guard let record = id.info?.record else {
                 return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
             }
             let state = try record.state.withLock { state in
-                state.holds > 0 ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
+                state.holds > 0 || state.keptCalls != kept
+                    ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
             }
             if let state { return state }
         }
@@ -181,7 +183,14 @@ extension Handover {
         }
         guard handed.isRecord || !handed.initialTimers.isEmpty || info.record != nil else { return }
         let system = process.actorSystem
-        system.calls.record(of: info, system.plan(of: Self.self)).adopt(handed, contents)
+        let record = system.calls.record(of: info, system.plan(of: Self.self))
+        record.adopt(handed, contents)
+        let changeVersion = (Self.self as? any Journaled.Type)?.changeVersion ?? 0
+        if contents.state.map({ $0.version != stateVersion }) == true
+            || contents.changes.contains(where: { $0.version != changeVersion })
+        {
+            record.state.withLock { $0.writer.isOutdated = true }
+        }
     }
 
     private static func merges(_ handed: HandedState, with codec: Codec) throws -> Bool {

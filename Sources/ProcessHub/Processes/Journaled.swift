@@ -30,8 +30,12 @@ public protocol Journaled: Handover {
     static var changeVersion: Int { get }
 
     /// Changes the state. It is called for each recorded change, and again wherever the journal is read: on replicas,
-    /// after a move, and in recovery. It must depend only on the state and the change, and have no other effect.
+    /// after a move, and in recovery. It must depend only on the state and the change. Its only other effect may be
+    /// to publish, which happens the first time alone.
     func apply(_ change: Change)
+
+    /// Returns the state for a snapshot. It cannot be `async`: a change that was recorded meanwhile would be lost.
+    func prepareHandoverState() throws -> State
 
     /// Converts a change written with another ``changeVersion``.
     ///
@@ -73,6 +77,13 @@ extension Journaled {
                 ? try codec.decode(Change.self, from: bytes)
                 : try Self.migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
         }
-        await whenLocal { process in for change in decoded { process.apply(change) } }
+        await whenLocal { process in
+            Replay.$isUnderWay.withValue(true) { for change in decoded { process.apply(change) } }
+        }
     }
+}
+
+/// The journal already has what `apply` adds to the record.
+enum Replay {
+    @TaskLocal static var isUnderWay = false
 }

@@ -80,7 +80,7 @@ extension HubProcess {
         _ body: (KeptCall, ProcessKind, inout Agenda) throws(HubError) -> Void
     ) async throws {
         let record = ownRecord
-        record.state.withLock { $0.holds += 1 }
+        record.state.withLock { ($0.holds, $0.keptCalls) = ($0.holds + 1, $0.keptCalls + 1) }
         defer { record.state.withLock { $0.holds -= 1 } }
         let (target, purpose) = (try Other.resolve(id: process.id, using: actorSystem), CallPurpose(.keep(process.id)))
         var frame = CallFrame.current
@@ -100,6 +100,7 @@ extension HubProcess {
     }
 
     nonisolated func changeAgenda(_ body: (inout Agenda) throws(HubError) -> Void) throws(HubError) {
+        if Replay.isUnderWay { return }
         // The last state is taken before `terminate`.
         let isTerminating = ProcessCode.current.map { $0.site == .termination && $0.child == id.child } ?? false
         try ownRecord.change { state throws(HubError) in

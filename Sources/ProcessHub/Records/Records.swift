@@ -176,13 +176,13 @@ extension Records {
             let end = wall
             failed = record.state.withLock { state in
                 state.holds -= holds
-                return state.agenda.fired(timer.name, error: error, began: began, at: end)
+                return state.agenda.fired(timer, error: error, began: began, at: end)
             }
         }
         if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
         guard let failed else { return }
         hooks.tell(.timerFailed, FailedTimer(failed, of: instance.child))
-        log("a timer failed and will be retried", instance.child, ["timer": failed.name, "why": failed.failures.last])
+        log("a timer failed", instance.child, ["timer": failed.name, "why": failed.failures.last])
     }
 
     /// - Returns: the text of its error.
@@ -190,7 +190,7 @@ extension Records {
         -> String?
     {
         let call = OnceCall(
-            "\(timer.name)@\(timer.due / 1_000_000)", in: instance.info, missedTicks: timer.missedTicks(at: wall))
+            "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: timer.missedTicks(at: wall))
         do {
             try await OnceCall.$current.withValue(call) {
                 try await calls.invoke(method, on: instance, bytes: timer.call.arguments)

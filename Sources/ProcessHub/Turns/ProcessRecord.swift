@@ -38,6 +38,8 @@ final class ProcessRecord: Sendable {
         var targets: [NodeName: JournalPosition] = [:]
         /// While it is above zero, the process's state and its record may disagree, and no snapshot is taken.
         var holds = 0
+        /// Counts timers and sends. A state that was read before one of them does not belong to the record.
+        var keptCalls = 0
         /// Whether nothing that is added now could take effect.
         var isClosed = false
         var isCompacting = false
@@ -206,10 +208,22 @@ extension ProcessRecord {
             work.slices = publisher.next(log, visible: state.agenda.visibleEvents, retention, isStopped: isStopped)
             state.publisher = publisher
         }
+        if acts, state.agenda.settings.hasCopies { state.writer.dropUnusedChanges(at: work.now) }
         if acts, !state.agenda.settings.hasCopies, !state.isCompacting, state.writer.isFull(at: work.now) {
             (work.compacts, state.isCompacting) = (true, true)
         }
         return work
+    }
+}
+
+extension ProcessRecord {
+    /// Waits for the timers, sends and calls with keys that a concurrent kind is executing.
+    func holdsEnded(atMost time: Duration) async -> Bool {
+        let end = Clock.elapsed().advanced(by: time)
+        while state.withLock({ $0.holds > 0 }) {
+            guard Clock.elapsed() < end, (try? await Task.sleep(for: .milliseconds(1))) != nil else { return false }
+        }
+        return true
     }
 }
 
@@ -220,6 +234,8 @@ final class OnceCall: Sendable {
     let process: InstanceInfo
     let id: String
     let missedTicks: Int
+    /// Set by an intercepted call once the interceptors have let it through.
+    let hasRun = Atomic(false)
 
     init(_ id: String, in process: InstanceInfo, missedTicks: Int = 0) {
         self.id = id

@@ -49,7 +49,7 @@ struct SubscriptionsGuideTests {
             #expect(try await changes.take(1) == [.said("hello")])
             let lastEventID = try #require(changes.start).description
             // Doc: Subscriptions.md
-            let events = room.events(after: EventCursor(lastEventID) ?? .start)
+            let events = room.events(after: EventCursor(lastEventID))
             // Doc: end
             #expect(try await events.take(1) == [.said("hello")])
         }

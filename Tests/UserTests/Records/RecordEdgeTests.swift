@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import TestSupport
+import Testing
+
+/// Publishes, and ends as soon as it is called. It saves at intervals.
+private distributed actor Mayfly: Publishing {
+    typealias Event = Int
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func live() throws {
+        try context.dependency(Logbook.self).add("lived")
+        for number in 1...3 { publish(number) }
+        context.stop()
+    }
+
+    distributed func hatch(_ id: ChildID) async throws {
+        try await send(to: context.hub.process(id, as: Mayfly.self, orStart: .init())) { try await $0.live() }
+    }
+
+    func prepareHandoverState() -> Int { 0 }
+    func alterHandoverState(_ received: Int) {}
+}
+
+/// The next release of ``Scribe``. It publishes in `apply`.
+private distributed actor Herald: Journaled, Publishing {
+    typealias Event = String
+    static var kind: ProcessKind { "Notebook" }
+    static var stateVersion: Int { 2 }
+    static var saving: CopyPace { .synchronous }
+    private var lines: [String] = []
+
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func write(_ line: String) throws { try record(.wrote(line)) }
+    distributed func read() -> [String] { lines }
+
+    func apply(_ change: Scribe.Change) {
+        guard case .wrote(let line) = change else { return }
+        lines.append(line)
+        publish(line)
+    }
+
+    func prepareHandoverState() -> [String] { lines }
+    func alterHandoverState(_ received: [String]) { lines = received }
+    static func migrate(_ old: EncodedState) throws -> [String] { ["\(UInt64.random(in: 0...UInt64.max))"] }
+}
+
+@Suite("Records at their edges", .live)
+struct RecordEdgeTests {
+    @Test("a receiver that stops itself runs a send once, and its reader gets its events")
+    func shortLife() async throws {
+        let log = Logbook()
+        try await Keeping.sharedStore.run([Mayfly.self], log: log) { cluster in
+            let mother = try await cluster.hub.start(Mayfly.self, id: "mother")
+            async let read = cluster.hub.process("child", as: Mayfly.self).events(after: .start).take(.max)
+            try await cluster.settle()
+            try await mother.hatch("child")
+            try await GuideCluster.until { try await cluster.hub.pending(of: "mother").sendCount == 0 }
+            #expect(log.lines == ["lived"])
+            #expect(try await read == [1, 2, 3])
+        }
+    }
+
+    @Test("a journal is migrated once, and reading it publishes nothing again")
+    func migration() async throws {
+        try await Keeping.sharedStore.run([Scribe.self]) { cluster in
+            try await cluster.hub.start(Scribe.self, id: "s").write("old")
+            try await cluster.deploy(Keeping.sharedStore.configuration([Herald.self]))
+            for line in ["a", "b"] {
+                try await cluster.hub.process("s", as: Herald.self).write(line)
+                try await cluster.move("s")
+            }
+            let before = try await cluster.hub.process("s", as: Herald.self).read()
+            try await cluster.restartAll(crashing: true)
+            let herald = try cluster.hub.process("s", as: Herald.self)
+            #expect(try await herald.read() == before)
+            try await herald.write("c")
+            #expect(try await herald.events(after: .start).take(3) == ["a", "b", "c"])
+        }
+    }
+
+    @Test("a sender stays awake while its receiver keeps throwing, and reports the send after it was stopped")
+    func stoppedSender() async throws {
+        let log = Logbook()
+        try await Keeping.sharedStore.run([Purse.self], log: log) { cluster in
+            let one = try cluster.hub.process("one", as: Purse.self, orStart: .init(), idle: .seconds(1))
+            try await one.pay(-1, toNew: "two")
+            try await cluster.advance(by: .seconds(10))
+            try await cluster.hub.stop("one")
+            try await GuideCluster.until {
+                try await cluster.advance(by: .seconds(60))
+                return !log.lines.isEmpty
+            }
+            #expect(log.lines == ["send of -1 to two failed: notExecuted"])
+        }
+    }
+}
