@@ -64,6 +64,7 @@ final class StoredCommandsTests: Sendable {
             #expect(try await phub("move", "c", "old").contains("c runs"))
         }
         try await new.node.run { [self] in
+            try await new.whenReady()
             #expect(try await phub("restore", file, "--id", "b").contains("1 process restored"))
             #expect(try await phub("restore", file, "--keep-existing").contains("3 processes restored"))
             #expect(try await new.process(ChildID(odd), as: Counter.self).value() == 41)
