@@ -30,7 +30,7 @@ import Testing
         .keeps(["K"], asks: true), .state("c", copy(hasLine: false)), .held("c", epoch(5), number: 8),
         .dropped(["c"]), .holds(["c"]), .wanted(["c"]), .found("c", copy(hasLine: false)), .lacks(["c"]),
         .store(.hasSleepers), .store(.offer(request: 1, [StoredState(child: "c", version: [1])])),
-        .store(.states(request: 1, [2])), .store(.missing(request: 1, ["c"])), .store(.inquiry(request: 1, [2])),
+        .store(.states(request: 1, [2])), .store(.missing(request: 1, ["c"])),
         // A release without fences skips the rest, or the part that it does not know.
         .keeps(["K"], asks: false, roster: roster), .state("c", copy(hasLine: true)),
         .held("c", epoch(5), number: 8, isStored: false), .refused("c", epoch(5), promised: epoch(6)),

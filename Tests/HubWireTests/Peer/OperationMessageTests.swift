@@ -105,6 +105,7 @@ struct OperationMessageTests {
         .copy(.dropped(["a"])), .copy(.holds(["a", "b"])), .copy(.wanted(["a"])), .copy(.lacks(["a"])),
         .copy(.store(.hasSleepers)), .copy(.store(.offer(request: 1, [StoredState(child: "a", version: [1, 2])]))),
         .copy(.store(.states(request: 2, [7]))), .copy(.store(.missing(request: 3, ["a", "b"]))),
+        .copy(.store(.inquiry(request: 4, [7]))),
         .cluster(
             ClusterNews(
                 reset: stamp, size: 5, leaves: 2, hasBegun: true, lost: [.init(name: "b", age: .seconds(9))])),
