@@ -30,7 +30,9 @@ import schemathesis
 
 @schemathesis.check
 def valid_requests_are_understood(context, response, case):
-    if case.meta.generation.mode.is_positive and response.status_code == 400:
+    # Nor can it say that an id goes in the path or in the query, but not in both.
+    has_two_ids = "id" in (case.query or {}) and case.path_parameters.get("id") != "-"
+    if case.meta.generation.mode.is_positive and response.status_code == 400 and not has_two_ids:
         codes = case.operation.schema.raw_schema["components"]["schemas"]["Mismatch"]["enum"]
         assert response.json()["error"]["code"] in codes, "a request that fits the description was refused as malformed"
 END

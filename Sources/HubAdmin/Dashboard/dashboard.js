@@ -108,9 +108,12 @@ async function loadOverview() {
     });
     state.skew = Date.parse(overview.time) - Date.now();
     state.nodes = overview.nodes.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
-    // Who is asked decides which samples there are.
+    // The members decide which samples there are, and where a process can move.
     const members = state.nodes.map((node) => `${node.name} ${node.isAnswering}`).join();
-    if (members !== state.members) forgetPoints();
+    if (members !== state.members) {
+        forgetPoints();
+        refreshProcess();
+    }
     state.members = members;
     document.body.classList.toggle("reading", overview.access === "read");
     setLink(true);

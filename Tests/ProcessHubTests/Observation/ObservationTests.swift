@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Synchronization
+import Testing
+
+@testable import ProcessHub
+
+@Suite("Observation")
+struct ObservationTests {
+    @Test("calls are counted exactly, few of many are timed, and their weights add up to about all")
+    func sampling() {
+        let meter = CallMeter()
+        let weights = (0..<100_000).map { _ in meter.count() }
+        #expect(weights.count { $0 > 0 } < 3_000)
+        #expect(abs(weights.reduce(0, +) - 100_000) < 1_000)
+        #expect(meter.take(as: "k")?.calls == 100_000 && meter.take(as: "k") == nil)
+    }
+
+    @Test("the 99th percentile is within a quarter of the truth, and slow calls are all timed")
+    func percentile() throws {
+        let meter = CallMeter()
+        for milliseconds in Int64(1)...1_000 { meter.record(milliseconds * 1_000_000, weight: 1) }
+        #expect((0..<5_000).allSatisfy { _ in meter.count() == 1 })
+        let sample = try #require(meter.take(as: "k"))
+        #expect((0.99...1.24).contains(sample.p99 ?? 0) && (0.50...0.51).contains(sample.mean ?? 0))
+    }
+
+    @Test("a hot process stays in the bounded table among many others, until two steps have passed")
+    func loads() {
+        var table = LoadTable(at: 0)
+        let hot = ProcessID(hub: "h", child: "hot")
+        for number in 0..<3_000 {
+            table.add(calls: 1, to: ProcessID(hub: "h", child: ChildID("p-\(number)")))
+            if number.isMultiple(of: 10) { table.add(calls: 1, to: hot) }
+        }
+        table.step(at: 1)
+        #expect(table.loads.count <= ObservationLimits.countedProcesses && table.loads[hot]?.calls == 300)
+        table.step(at: 2)
+        #expect(table.loads.isEmpty)
+    }
+
+    @Test("a flood of failures is bounded, and does not push out the death of a node")
+    func flood() {
+        let observatory = Observatory(of: "a")
+        observatory.note(.died("c", Incarnation(rawValue: 1), .silence))
+        for number in 0..<5_000 {
+            let instance = InstanceID(child: ChildID("p-\(number)"), epoch: .none)
+            observatory.note(.deactivated(instance, .failed("no")), in: "h")
+        }
+        let memory = observatory.memory.withLock { $0 }
+        #expect(memory.failures.count <= ObservationLimits.failures)
+        #expect(memory.events.recent.count == ObservationLimits.events + 1)
+        #expect(memory.events.recent.first?.sort == "died")
+        #expect(memory.events.history(of: "p-0", in: "h").isEmpty)
+        #expect(memory.events.history(of: "p-4999", in: "h").count == 1)
+    }
+}
