@@ -5,6 +5,7 @@ public import ProcessHub
 
 /// An auction that takes ever higher bids and publishes them, for clients in other languages.
 public distributed actor Auction: Replicated, Publishing {
+    public typealias State = Bid
     public typealias Event = Bid
 
     public struct Bid: Codable, Hashable, Sendable {

@@ -10,8 +10,8 @@ public import ProcessHub
 /// await HubNodeCommand.main("visits") { $0.processes = [Counter.self] }
 /// ```
 ///
-/// The program has the same flags, variables, configuration file and exit codes as `phub node`, and works with every `phub`
-/// command; `--help` lists the flags.
+/// The program has the same flags, variables, configuration file and exit codes as `phub node`, and works with every
+/// `phub` command; `--help` lists the flags.
 public enum HubNodeCommand {
     /// Runs a node with one hub, configured from the command line, until a signal asks it to leave. Exits the program
     /// if the arguments are invalid or the node fails.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// What nodes tell each other for their operators. Times are milliseconds since 1970. Nodes of different releases exchange
-// these values, so a new field must be optional.
+// What nodes tell each other for their operators. Times are milliseconds since 1970. Nodes of different releases
+// exchange these values, so a new field must be optional.
 
 /// What one node sees right now.
 package struct NodeReport: Codable, Sendable {
