@@ -60,7 +60,7 @@ public final class Node: Service, Home {
     ///   - network: the expected latency between nodes; set it for clusters that span regions.
     ///   - traits: properties of the node that strategies can use.
     ///   - status: where the node keeps a file for `phub nodes`; by default it keeps none.
-    ///   - callDeadline: the timeout for calls made on this node outside ``withDeadline(_:isolation:_:)``; must be
+    ///   - callDeadline: the timeout for calls made on this node outside ``withCallDeadline(_:isolation:_:)``; must be
     ///     positive. A local turn that runs longer is logged.
     ///   - turnsOnEventLoops: ignored. Process code never runs on an event loop.
     ///   - logger: where the node and its hubs log.

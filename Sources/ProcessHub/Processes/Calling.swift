@@ -74,11 +74,20 @@ extension HubProcess {
 ///   - body: makes the calls.
 /// - Throws: the closure's error. A call that times out throws ``HubError`` with ``HubError/Code/deadlineExceeded``,
 ///   whose outcome says whether the call may have been executed.
-public func withDeadline<T>(
+public func withCallDeadline<T>(
     _ time: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
 ) async rethrows -> T {
     var frame = CallFrame.current
     let end = Clock.elapsed().advanced(by: time)
     frame.bound(at: end)
     return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+}
+
+/// Another name for ``withCallDeadline(_:isolation:_:)``.
+///
+/// Prefer that one. Swift's own `withDeadline` takes an instant and cancels its closure, whatever that does.
+public func withDeadline<T>(
+    _ time: Duration, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async rethrows -> T {
+    try await withCallDeadline(time, isolation: isolation, body)
 }

@@ -17,7 +17,7 @@ enum CallingProcessesGuide {
 
     static func soon(_ account: Account) async throws -> Int {
         // Doc: CallingProcesses.md
-        let soon = try await withDeadline(.milliseconds(200)) { try await account.balance }
+        let soon = try await withCallDeadline(.milliseconds(200)) { try await account.balance }
         // Doc: end
         return soon
     }

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import ProcessHub
+
+enum ChoosingASetupGuide {
+    typealias Cart = KeepingStateGuide.Cart
+    typealias Game = Notebook
+    typealias Invoice = KeepingStateGuide.Invoice
+
+    static func carts(on node: Node) throws -> Hub {
+        // Doc: ChoosingASetup.md
+        let hub = try Hub("carts", on: node) {
+            $0.processes = [Cart.self]
+            $0.store = .directory("/var/lib/shop")
+        }
+        // Doc: end
+        return hub
+    }
+
+    static func games(on node: Node) throws -> Hub {
+        // Doc: ChoosingASetup.md
+        let hub = try Hub("games", on: node) {
+            $0.processes = [Game.self]
+            $0.redundancy = .replicated(2)
+            $0.partition = .majority(initialSize: 3)
+        }
+        // Doc: end
+        return hub
+    }
+
+    static func invoices(on node: Node) throws -> Hub {
+        // Doc: ChoosingASetup.md
+        let hub = try Hub("invoices", on: node) {
+            $0.processes = [Invoice.self]
+            $0.store = .directory("/var/lib/shop")
+            $0.partition = .majority(initialSize: 3)
+            $0.waitsForMissingMembers = true
+        }
+        // Doc: end
+        return hub
+    }
+}
