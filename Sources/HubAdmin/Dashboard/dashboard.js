@@ -436,7 +436,7 @@ function isSure(button) {
 
 document.addEventListener("click", (event) => {
     const link = event.target.closest("a[href]");
-    if (link && !link.hash && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
+    if (link?.pathname === location.pathname && !link.hash && !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey)) {
         event.preventDefault();
         return go(link.href);
     }
