@@ -13,10 +13,11 @@ struct ProcessOptions: ParsableArguments {
     @OptionGroup var admin: AdminOptions
 
     func ask(
-        _ method: HTTPMethod, _ what: String? = nil, body: JSONValue? = nil, headers: [String: String] = [:]
+        _ method: HTTPMethod, _ what: String? = nil, body: JSONValue? = nil, headers: [String: String] = [:],
+        within time: Duration = .seconds(30)
     ) async throws -> Data {
         let (path, query) = place(what)
-        return try await admin.client().ask(method, path, query: query, body: body, headers: headers)
+        return try await admin.client().ask(method, path, query: query, body: body, headers: headers, within: time)
     }
 
     func place(_ what: String?) -> (path: [String], query: [String: String?]) {
