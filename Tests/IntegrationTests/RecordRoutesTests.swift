@@ -52,6 +52,9 @@ struct RecordRoutesTests {
 
         distributed func say(_ number: Int) { publish(number) }
 
+        func prepareHandoverState() -> Int { 0 }
+        func alterHandoverState(_ received: Int) {}
+
         static var kind: ProcessKind { "planner" }
         static var eventRetention: EventRetention { EventRetention(count: 3) }
     }
