@@ -204,9 +204,7 @@
             #expect(try await a.claim(Self.claims(300, 30)).allSatisfy { $0 == .granted })
         }
 
-        @Test(
-            "a lease expires by the database's clock, and who waits for its children hears of it", .live,
-            .timeLimit(.minutes(2)))
+        @Test("a lease expires by the database's clock, and who waits for its children hears of it", .live)
         func expiry() async throws {
             let database = try TestDatabase()
             let (a, b) = (
@@ -215,7 +213,15 @@
             #expect(try await a.claim(Self.claims(1, 10)) == [.granted])
             let (heard, report) = AsyncStream.makeStream(of: OwnershipChange.self)
             let watch = Task { await b.watch { report.yield($0) } }
-            defer { watch.cancel() }
+            // A time limit on the test would include its wait for other live tests.
+            let patience = Task {
+                try await Task.sleep(for: .seconds(60))
+                report.finish()
+            }
+            defer {
+                watch.cancel()
+                patience.cancel()
+            }
             #expect(try await b.claim(Self.claims(1, 20)) != [.granted])
             try database.execute("update process_hub_leases set expires = now() where node = 'a'")
             #expect(await heard.first { _ in true } == .released(["c-0"]))

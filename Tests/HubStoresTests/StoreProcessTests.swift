@@ -6,7 +6,7 @@ import HubStores
 internal import TestSupport
 internal import Testing
 
-@Suite("A store and its process", .live, .timeLimit(.minutes(5)))
+@Suite("A store and its process", .live, .timeLimit(.minutes(15)))
 struct StoreProcessTests {
     private let folder = TestFolder()
     /// What the process says goes to a file, so that no thread has to wait for it.
