@@ -39,7 +39,8 @@ import Testing
         func quarantine() async throws {
             let folder = try Folder()
             let settings = ["STORE": folder.url.appending(path: "store").path, "TRAP_WAIT": "0"]
-            let first = try Misbehaving(in: folder, settings)
+            // Without a wait, the process may restart and trap again while its first node still drains.
+            let first = try Misbehaving(in: folder, settings.merging(["TRAP_WAIT": "3600"]) { $1 })
             try await first.expect("start 2 1")
             try folder.plant("run")
             #expect(try await first.end().reason == .uncaughtSignal)
