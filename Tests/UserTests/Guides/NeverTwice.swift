@@ -39,15 +39,6 @@ enum NeverTwiceGuide {
     }
     // Doc: end
 
-    static func authority(_ password: String) -> EtcdAuthority {
-        // Doc: NeverTwice.md
-        let authority = EtcdAuthority(
-            ["https://etcd-1:2379", "https://etcd-2:2379", "https://etcd-3:2379"],
-            tls: EtcdTLS(authority: "/etc/etcd/ca.pem"), user: EtcdUser(name: "hub", password: password))
-        // Doc: end
-        return authority
-    }
-
     /// Stands for a table of a database.
     actor Accounts {
         struct NotOwner: Error {}
@@ -95,6 +86,6 @@ struct NeverTwiceTests {
     @Test("etcd settings are validated when the hub is created")
     func settings() throws {
         _ = try NeverTwiceGuide.hub(on: Node(name: "a"))
-        #expect(throws: HubError.self) { try NeverTwiceGuide.authority("secret").validate() }
+        #expect(throws: HubError.self) { try UsingEtcdGuide.authority("secret").validate() }
     }
 }
