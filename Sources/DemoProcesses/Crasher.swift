@@ -13,15 +13,15 @@ public distributed actor Crasher: HubProcess {
 
     public struct Crash: Error {}
 
-    private let life: Duration
+    private let lifetime: Duration
 
     public init(_ arguments: Arguments, actorSystem: HubActorSystem) {
         self.actorSystem = actorSystem
-        life = .seconds((arguments.seconds ?? 1).clamped(to: 0.01...3_600))
+        lifetime = .seconds((arguments.seconds ?? 1).clamped(to: 0.01...3_600))
     }
 
     public func run() async throws {
-        try await Task.sleep(for: life)
+        try await Task.sleep(for: lifetime)
         throw Crash()
     }
 

@@ -69,14 +69,14 @@ extension TestCluster {
         }
     }
 
-    private func epitaph(of member: Member, for node: NodeName, isLate: Bool) -> Rumour? {
-        let life = Life(member.name, member.incarnation)
+    private func epitaph(of member: Member, for node: NodeName, isLate: Bool) -> MemberUpdate? {
+        let memberID = MemberID(member.name, member.incarnation)
         return state.withLock { state in
             guard let peer = state.nodes[member.name] else {
-                return state.fates[member.name] == .left ? .left(life) : .dead(life, .processEnded)
+                return state.fates[member.name] == .left ? .left(memberID) : .dead(memberID, .processEnded)
             }
-            guard network.connects(node, peer.name) else { return .dead(life, .silence) }
-            return isLate && peer.node.incarnation != member.incarnation ? .dead(life, .restarted) : nil
+            guard network.connects(node, peer.name) else { return .dead(memberID, .silence) }
+            return isLate && peer.node.incarnation != member.incarnation ? .dead(memberID, .restarted) : nil
         }
     }
 }

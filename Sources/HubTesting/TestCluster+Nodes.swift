@@ -116,7 +116,7 @@ extension TestCluster {
     private func prepare(_ name: NodeName, _ configure: Configure) throws -> TestNode {
         let access = NodeAccess(name, network)
         var logger = logger
-        logger.handler = LifeLogHandler(base: logger.handler, access: access)
+        logger.handler = NodeLogHandler(base: logger.handler, access: access)
         let node = Node(
             name: name, cluster: self.name, traits: state.withLock { $0.traits[name] } ?? NodeTraits(),
             callDeadline: options.callDeadline, logger: logger)

@@ -59,7 +59,7 @@ struct CampaignTests {
     func hosts() {
         for nodes in [1, 5, 50, 51, 64, 200, 1_000] {
             let plan = PlanMaker.plan(seed: 3, nodes: nodes, duration: .seconds(20))
-            let hosts = (0..<nodes).filter { $0 % plan.climate.hubs.everySeat == 0 }.count
+            let hosts = (0..<nodes).filter { $0 % plan.conditions.hubs.everySeat == 0 }.count
             #expect(nodes <= 50 ? hosts == nodes : (12...16).contains(hosts), "\(nodes)")
         }
     }
@@ -68,9 +68,9 @@ struct CampaignTests {
     func steadyLoss() async {
         for seed in Thorough.extent(1...200, otherwise: 1...5) as ClosedRange<UInt64> {
             var plan = Plan(seed: seed, nodes: 5, duration: .seconds(60))
-            plan.climate.lossPerMillion = 10_000
-            plan.climate.slowNode = Int(seed % 5)
-            plan.climate.seeds = .three
+            plan.conditions.lossPerMillion = 10_000
+            plan.conditions.slowNode = Int(seed % 5)
+            plan.conditions.seeds = .three
             // It counts every death of somebody who lives, whatever would excuse it.
             plan.expectations = [Expectation(.seconds(59), .nobodyDied, text: "nobody died")]
             let result = Simulation.run(plan)
@@ -94,7 +94,7 @@ struct CampaignTests {
             judged += result.marks[.check(.oneOfTwins)]
             await Task.yield()
         }
-        #expect(judged * 3 >= seeds.count * 2, "most climates are mild enough to be judged within the time of a twin")
+        #expect(judged * 3 >= seeds.count * 2, "most conditions are mild enough to be judged within the time of a twin")
     }
 
     @Test("a trace depends on its seed and not on its observers")

@@ -40,7 +40,8 @@ struct ScenarioTests {
         "an invalid scenario is refused with its line number",
         arguments: [
             "nodes many", "at 3: crash b", "at 3s crash b", "at 3s: crash B", "at 3s: explode b", "at 3s: cut a",
-            "at 3s: lose 120% for 1s", "at -3s: crash b", "at 3s: expect b", "at 3s: expect b is happy", "climate hot",
+            "at 3s: lose 120% for 1s", "at -3s: crash b", "at 3s: expect b", "at 3s: expect b is happy",
+            "conditions hot",
             "at 99999999999999999999s: crash b", "hello", "nodes 5000000000", "nodes 0", "nodes 1025",
             "seconds 0", "seconds 9223372036854775807", "at 3s: crash z99999999999", "at 3s: crash z1024",
             "at 3s: launch x", "at 3s: launch x on a as king", "at 3s: end x on a as ok", "at 3s: launch x*0 on a",

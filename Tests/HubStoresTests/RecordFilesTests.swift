@@ -97,7 +97,7 @@ struct RecordFilesTests {
     func laterVersion(name: String) throws {
         let folder = TestFolder()
         var header = Array("hubstore".utf8) + [2, 0, 0, 0, 0, 0, 0, 0]
-        withUnsafeBytes(of: Checksum.of(header).littleEndian) { header += $0 }
+        withUnsafeBytes(of: XXHash64.hash(header).littleEndian) { header += $0 }
         let name = "000000000\(name)"
         try folder.hold(only: name, header + [1, 2, 3])
         try Data([1]).write(to: URL(filePath: "\(folder.path)/0000000004.journal.new"))

@@ -45,7 +45,7 @@ struct AdminTests {
     }
 
     @Test("a process is started, called by name, found, explained and stopped")
-    func life() async throws {
+    func lifecycle() async throws {
         try await asking { client in
             let target = client.target
             let id = "a%2Fb%20%3Cb%3E"  // "a/b <b>"

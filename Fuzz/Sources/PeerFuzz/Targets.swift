@@ -5,23 +5,23 @@ internal import HubWire
 
 /// The sender and its incarnation.
 private let peer: NodeName = "n-1"
-private let life = Incarnation(rawValue: 0x1122_3344_5566_7788)
+private let incarnation = Incarnation(rawValue: 0x1122_3344_5566_7788)
 private let own = Incarnation(rawValue: 0xAABB)
 
-private let beginning = Instant(nanoseconds: 5_000_000_000_000, wallMilliseconds: 1_760_000_000_000)
+private let startTime = Instant(nanoseconds: 5_000_000_000_000, wallMilliseconds: 1_760_000_000_000)
 
 /// A node's machine with one member, which is the peer.
 struct NodeTarget {
     private var machine = NodeMachine(name: "m", incarnation: own, seed: 1)
-    private var now = beginning
+    private var now = startTime
 
     init() {
         handle(.started(address: PeerAddress(host: "10.0.0.9", port: 7_946), seeds: []))
-        handle(.linkUp(peer, life, PeerAddress(host: "10.0.0.1", port: 7_946)))
+        handle(.linkUp(peer, incarnation, PeerAddress(host: "10.0.0.1", port: 7_946)))
     }
 
     mutating func receive(_ message: NodeMessage) {
-        handle(.received(message, from: peer, life))
+        handle(.received(message, from: peer, incarnation))
         now = now.advanced(by: .milliseconds(300))
         handle(.timePassed)
     }
@@ -44,20 +44,20 @@ struct NodeTarget {
 /// A hub's machine that runs a child, in a view of two.
 struct HubTarget {
     private var machine = HubMachine(hub: "h", node: "m", incarnation: own, seed: 1)
-    private var now = beginning
+    private var now = startTime
     /// No input may keep a machine busy forever.
     private static let mostBatches = 1_000
 
     init() {
-        let members = [Member(name: "m", incarnation: own), Member(name: peer, incarnation: life)]
+        let members = [Member(name: "m", incarnation: own), Member(name: peer, incarnation: incarnation)]
         handle(.viewChanged(MemberView(version: 1, node: "m", standing: .serving, members: members)))
-        handle(.linkUp(peer, life))
+        handle(.linkUp(peer, incarnation))
         let children = ["c-1", "c-2"].map { Child(id: $0, kind: "Counter", arguments: [1]) }
         handle(.startAsked(OperationID(1), children, StartOptions()))
     }
 
     mutating func receive(_ message: HubMessage) {
-        handle(.received(message, from: peer, life))
+        handle(.received(message, from: peer, incarnation))
         now = now.advanced(by: .milliseconds(300))
         handle(.timePassed)
     }

@@ -95,7 +95,7 @@ struct Summed {
     }
 
     private mutating func sum(_ range: Range<Int>, at place: Int) {
-        let sum = Checksum.of(Array(bytes[range]))
+        let sum = XXHash64.hash(Array(bytes[range]))
         for byte in 0..<8 { bytes[place + byte] = UInt8(truncatingIfNeeded: sum >> (8 * UInt64(byte))) }
     }
 }

@@ -109,7 +109,7 @@ struct Absence {
 
     mutating func isOver(_ claim: Claim, in members: [Member]) -> Bool {
         if members.isEmpty { return false }
-        if members.contains(where: { $0.name == claim.node && $0.incarnation == claim.life }) {
+        if members.contains(where: { $0.name == claim.node && $0.incarnation == claim.incarnation }) {
             seen = claim
             return false
         }

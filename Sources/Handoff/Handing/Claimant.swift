@@ -9,14 +9,14 @@ extension StateHandoff {
     /// Claims waiting items one at a time, oldest first.
     struct Claimant: Sendable {
         private let handoff: StateHandoff
-        private let shelf: any Shelf
+        private let store: any ItemStore
         /// The ids from the last scan, oldest last.
         private var seen: [String] = []
         private var lookedAt: ContinuousClock.Instant?
 
-        init(_ handoff: StateHandoff, _ shelf: any Shelf) {
+        init(_ handoff: StateHandoff, _ store: any ItemStore) {
             self.handoff = handoff
-            self.shelf = shelf
+            self.store = store
         }
 
         /// - Returns: `nil` if no item is available now.
@@ -27,7 +27,7 @@ extension StateHandoff {
                 if isNew { look() }
                 while let id = seen.popLast() {
                     // Skip the call if another claimant has taken the item since the scan.
-                    guard shelf.record(of: id).map(shelf.isFree) ?? false else { continue }
+                    guard store.record(of: id).map(store.isFree) ?? false else { continue }
                     if let item = try await claim(id) { return item }
                 }
                 if isNew { return nil }
@@ -35,25 +35,25 @@ extension StateHandoff {
         }
 
         private mutating func look() {
-            let records = shelf.records
+            let records = store.records
             handoff.unread.keep(only: records)
-            seen = records.filter { shelf.isFree($0.value) && !handoff.unread.contains($0.key) }
+            seen = records.filter { store.isFree($0.value) && !handoff.unread.contains($0.key) }
                 .sorted { $0.value.leftAt > $1.value.leftAt }.map(\.key)
             lookedAt = .now
         }
 
         private func claim(_ id: String) async throws(HandoffError) -> Item? {
-            guard let record = shelf.record(of: id) else { return nil }
+            guard let record = store.record(of: id) else { return nil }
             guard record.version <= handoff.version else {
                 pass(
                     over: id, record,
                     because: "the item has version \(record.version), but this handoff has version \(handoff.version)")
                 return nil
             }
-            guard let (held, bytes) = try await shelf.claim(id) else { return nil }
-            let hold = Hold(held, on: shelf)
+            guard let (held, bytes) = try await store.claim(id) else { return nil }
+            let hold = Hold(held, on: store)
             do {
-                return Item(try handoff.read(bytes, of: held.record, shelf), hold)
+                return Item(try handoff.read(bytes, of: held.record, store), hold)
             } catch {
                 pass(over: id, held.record, because: error.named)
                 hold.letGo(because: error.named)
@@ -64,13 +64,13 @@ extension StateHandoff {
         /// Skips an unreadable item permanently, since a retry would fail the same way.
         private func pass(over id: String, _ record: ItemRecord, because problem: String) {
             handoff.unread.insert(id)
-            shelf.logger.tellUnread(record, of: shelf.label, because: problem)
+            store.logger.tellUnread(record, of: store.label, because: problem)
         }
     }
 
-    private func read(_ bytes: [UInt8], of record: ItemRecord, _ shelf: any Shelf) throws -> Data {
-        guard record.version < version, let migrate else { return try shelf.codec.decode(Data.self, from: bytes) }
-        return try migrate(EncodedData(version: record.version, bytes: bytes, codec: shelf.codec))
+    private func read(_ bytes: [UInt8], of record: ItemRecord, _ store: any ItemStore) throws -> Data {
+        guard record.version < version, let migrate else { return try store.codec.decode(Data.self, from: bytes) }
+        return try migrate(EncodedData(version: record.version, bytes: bytes, codec: store.codec))
     }
 }
 
@@ -81,20 +81,20 @@ extension StateHandoff.Claimant {
     /// - Returns: `nil` once the task is ending or the node has left.
     mutating func nextOrWait() async -> StateHandoff.Item? {
         while !isTaskEnding {
-            let rings = shelf.bell.rings
+            let rings = store.signal.rings
             do throws(HandoffError) {
-                try await shelf.whenReady()
+                try await store.whenReady()
                 // If the task started to end during the claim, dropping the item releases it.
                 if let item = try await next() { return isTaskEnding ? nil : item }
             } catch {
-                guard (try? await shelf.whenReady()) != nil else { return nil }
-                shelf.logger.warning("claiming an item failed, retrying", metadata: ["why": "\(error)"])
+                guard (try? await store.whenReady()) != nil else { return nil }
+                store.logger.warning("claiming an item failed, retrying", metadata: ["why": "\(error)"])
             }
-            let bell = shelf.bell
+            let signal = store.signal
             await withGracefulShutdownHandler {
-                await bell.wait(after: rings, atMost: Self.round)
+                await signal.wait(after: rings, atMost: Self.round)
             } onGracefulShutdown: {
-                bell.ring()
+                signal.ring()
             }
         }
         return nil

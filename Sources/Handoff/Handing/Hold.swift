@@ -5,23 +5,23 @@ internal import Synchronization
 /// Holds the claim on an item, and releases it on deinit unless the item was completed.
 final class Hold: Sendable {
     let item: HeldItem
-    private let shelf: any Shelf
+    private let store: any ItemStore
     private let isOver = Atomic(false)
 
-    init(_ item: HeldItem, on shelf: any Shelf) {
+    init(_ item: HeldItem, on store: any ItemStore) {
         self.item = item
-        self.shelf = shelf
+        self.store = store
     }
 
     deinit { letGo(because: nil) }
 
     func letGo(because problem: String?) {
-        if !isOver.exchange(true, ordering: .acquiringAndReleasing) { shelf.letGo(item, because: problem) }
+        if !isOver.exchange(true, ordering: .acquiringAndReleasing) { store.letGo(item, because: problem) }
     }
 
     func complete() async throws(HandoffError) {
         if isOver.load(ordering: .acquiring) { return }
-        try await shelf.complete(item)
+        try await store.complete(item)
         isOver.store(true, ordering: .releasing)
     }
 }

@@ -6,13 +6,13 @@ public struct LeftItem: Sendable {
     /// How many nodes hold the data: 1 for the local scope and for a single node.
     public let copies: Int
     private let record: ItemRecord
-    private let shelf: any Shelf
+    private let store: any ItemStore
 
-    init(_ placed: Placed, _ record: ItemRecord, _ shelf: any Shelf) {
+    init(_ placed: Placed, _ record: ItemRecord, _ store: any ItemStore) {
         id = placed.id
         copies = placed.copies
         self.record = record
-        self.shelf = shelf
+        self.store = store
     }
 
     /// Waits until a claimant has completed the item.
@@ -21,23 +21,23 @@ public struct LeftItem: Sendable {
     ///   ``HandoffError/Code/expired`` if the item has expired.
     public func completed(within time: Duration) async throws(HandoffError) {
         let end = ContinuousClock.now + time
-        try await shelf.whenReady()
-        while let now = shelf.record(of: id), !now.isCompleted {
+        try await store.whenReady()
+        while let now = store.record(of: id), !now.isCompleted {
             if record.isOverdue, now.claim == nil { throw expired }
             if Task.isCancelled { throw HandoffError(.cancelled, "the waiting task was cancelled") }
             guard ContinuousClock.now < end else {
                 let holder =
                     now.claim.map { "\($0.node) claimed it but has not completed it" } ?? "it is still unclaimed"
                 let problem = now.problem.map { "; it could not be read: \($0)" } ?? ""
-                throw HandoffError(.unclaimed, "\(shelf.label) was not taken over within \(time): \(holder)\(problem)")
+                throw HandoffError(.unclaimed, "\(store.label) was not taken over within \(time): \(holder)\(problem)")
             }
-            await shelf.bell.wait(after: shelf.bell.rings, atMost: .milliseconds(50))
-            try await shelf.whenReady()  // A node that has left gets no more updates.
+            await store.signal.wait(after: store.signal.rings, atMost: .milliseconds(50))
+            try await store.whenReady()  // A node that has left gets no more updates.
         }
-        if record.isOverdue, shelf.record(of: id) == nil { throw expired }
+        if record.isOverdue, store.record(of: id) == nil { throw expired }
     }
 
     private var expired: HandoffError {
-        HandoffError(.expired, "\(shelf.label) expired before it was taken over")
+        HandoffError(.expired, "\(store.label) expired before it was taken over")
     }
 }

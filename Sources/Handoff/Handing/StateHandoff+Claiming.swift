@@ -16,9 +16,9 @@ extension StateHandoff {
     ///
     /// - Throws: ``HandoffError`` if the cluster does not respond. Items claimed so far are offered again.
     public func claimAll() async throws(HandoffError) -> [Item] {
-        let shelf = try shelf.get()
-        try await shelf.whenReady()
-        var claimant = Claimant(self, shelf)
+        let store = try store.get()
+        try await store.whenReady()
+        var claimant = Claimant(self, store)
         var items: [Item] = []
         while let item = try await claimant.next() { items.append(item) }
         return items
@@ -28,9 +28,9 @@ extension StateHandoff {
     ///
     /// - Throws: ``HandoffError`` if the node is no longer running.
     public func waiting() async throws(HandoffError) -> [WaitingItem] {
-        let shelf = try shelf.get()
-        try await shelf.whenReady()
-        return shelf.records.filter { !$0.value.isCompleted }.sorted { $0.value.leftAt < $1.value.leftAt }
+        let store = try store.get()
+        try await store.whenReady()
+        return store.records.filter { !$0.value.isCompleted }.sorted { $0.value.leftAt < $1.value.leftAt }
             .map { WaitingItem($0.key, $0.value) }
     }
 
@@ -69,8 +69,8 @@ extension StateHandoff {
         let handoff: StateHandoff
 
         public func makeAsyncIterator() -> AsyncIterator {
-            switch handoff.shelf {
-            case .success(let shelf): return AsyncIterator(claimant: Claimant(handoff, shelf))
+            switch handoff.store {
+            case .success(let store): return AsyncIterator(claimant: Claimant(handoff, store))
             case .failure(let flaw):
                 Logger(label: "Handoff").error("nothing is available", metadata: ["why": "\(flaw)"])
                 return AsyncIterator(claimant: nil)

@@ -22,7 +22,7 @@ internal import ServiceLifecycle
 /// the claimant dies first, the item is offered again. Handoffs with the same scope and label share their items, and
 /// any number of them may be in use concurrently.
 public struct StateHandoff<Data: Codable & Sendable>: Sendable {
-    let shelf: Result<any Shelf, HandoffError>
+    let store: Result<any ItemStore, HandoffError>
     let version: Int
     let limits: HandoffLimits
     let migrate: (@Sendable (EncodedData) throws -> Data)?
@@ -45,9 +45,9 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
         migrate: (@Sendable (EncodedData) throws -> Data)? = nil
     ) {
         let label = label ?? Label.of(Data.self)
-        shelf = Result { () throws(HandoffError) -> any Shelf in
+        store = Result { () throws(HandoffError) -> any ItemStore in
             try limits.validate()
-            return try scope.shelf(label)
+            return try scope.store(label)
         }
         self.version = version
         self.limits = limits
@@ -77,20 +77,20 @@ public struct StateHandoff<Data: Codable & Sendable>: Sendable {
     ///   other node. ``HandoffError/mayHaveHappened`` says whether the data may have been left anyway.
     @discardableResult
     public func leave(_ data: Data) async throws(HandoffError) -> LeftItem {
-        let shelf = try shelf.get()
+        let store = try store.get()
         let bytes: [UInt8]
-        do { bytes = try shelf.codec.encode(data) } catch {
-            throw HandoffError(.unencodable, "\(shelf.label) cannot be encoded", cause: error)
+        do { bytes = try store.codec.encode(data) } catch {
+            throw HandoffError(.unencodable, "\(store.label) cannot be encoded", cause: error)
         }
         let record = ItemRecord(version: version, byteCount: bytes.count, age: limits.age)
         let isEnding = isTaskEnding
         let placed = try await unstoppable { [limits] () async throws(HandoffError) -> Placed in
-            try await shelf.put(bytes, record, within: limits, isEnding: isEnding)
+            try await store.put(bytes, record, within: limits, isEnding: isEnding)
         }
-        if placed.copies < 2, shelf is ClusterShelf {
-            shelf.logger.warning("the handoff item is only on this node", metadata: ["label": "\(shelf.label)"])
+        if placed.copies < 2, store is ClusterItemStore {
+            store.logger.warning("the handoff item is only on this node", metadata: ["label": "\(store.label)"])
         }
-        return LeftItem(placed, record, shelf)
+        return LeftItem(placed, record, store)
     }
 }
 
@@ -99,12 +99,12 @@ var isTaskEnding: Bool { Task.isCancelled || Task.isShuttingDownGracefully }
 
 /// Where items are shared: within one program or across a cluster.
 public struct HandoffScope: Sendable {
-    let shelf: @Sendable (_ label: String) throws(HandoffError) -> any Shelf
+    let store: @Sendable (_ label: String) throws(HandoffError) -> any ItemStore
 
     /// Shares items within this program. They are lost when it exits.
     public static let local = HandoffScope { label throws(HandoffError) in
         try Label.validate(label)
-        return LocalShelf(label: label)
+        return LocalItemStore(label: label)
     }
 
     /// Shares items across a cluster. With at least two nodes, they survive the loss of any one.
@@ -112,7 +112,7 @@ public struct HandoffScope: Sendable {
         HandoffScope { label throws(HandoffError) in
             try Label.validate(label)
             do throws(HubError) {
-                return try ClusterShelf(label: label, on: node)
+                return try ClusterItemStore(label: label, on: node)
             } catch {
                 throw HandoffError(.invalidSettings, "cannot set up handoff on node \(node.name)", cause: error)
             }

@@ -35,7 +35,7 @@ struct Claim: Codable, Hashable, Sendable {
     /// Unique to this claim.
     var token = String(UInt64.random(in: 0 ... .max), radix: 36)
     var node: NodeName
-    var life: Incarnation
+    var incarnation: Incarnation
 }
 
 /// Wall-clock time, the only clock that separate programs can compare.
@@ -78,7 +78,9 @@ extension ItemRecord {
         ]
         if pageCount > 0 { all[Key.pages] = .integer(Int64(pageCount)) }
         if let claim {
-            all[Key.claim] = .list([.string(claim.token), .string(claim.node.rawValue), .string("\(claim.life)")])
+            all[Key.claim] = .list([
+                .string(claim.token), .string(claim.node.rawValue), .string("\(claim.incarnation)"),
+            ])
         }
         if isCompleted { all[Key.completed] = .bool(true) }
         if let problem { all[Key.problem] = .string(problem) }
@@ -96,10 +98,11 @@ extension ItemRecord {
         byteCount = max(0, Int(clamping: bytes))
         if case .integer(let pages) = metadata[Key.pages] { pageCount = Int(clamping: pages) }
         if case .list(let parts) = metadata[Key.claim], parts.count == 3, case .string(let token) = parts[0],
-            case .string(let node) = parts[1], case .string(let life) = parts[2]
+            case .string(let node) = parts[1], case .string(let incarnation) = parts[2]
         {
             claim = Claim(
-                token: token, node: NodeName(node), life: Incarnation(rawValue: UInt64(life, radix: 16) ?? 0))
+                token: token, node: NodeName(node),
+                incarnation: Incarnation(rawValue: UInt64(incarnation, radix: 16) ?? 0))
         }
         isCompleted = metadata[Key.completed] == .bool(true)
         if case .string(let problem) = metadata[Key.problem] { self.problem = problem }

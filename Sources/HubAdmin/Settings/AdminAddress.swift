@@ -31,7 +31,7 @@ package struct AdminAddress: Codable, Hashable, Sendable {
         files(in: directory).compactMap { file in
             FileManager.default.contents(atPath: file).flatMap { try? JSONDecoder().decode(Self.self, from: $0) }
         }
-        .filter { StatusDirectory.lives($0.process) }
+        .filter { StatusDirectory.isAlive($0.process) }
         .sorted { ($0.cluster, $0.node) < ($1.cluster, $1.node) }
     }
 
@@ -44,7 +44,7 @@ package struct AdminAddress: Codable, Hashable, Sendable {
     func publish(in directory: StatusDirectory) throws {
         for file in Self.files(in: directory) {
             let process = file.split(separator: "/").last.flatMap { Int32($0.prefix { $0 != "-" }) }
-            if let process, !StatusDirectory.lives(process) { unlink(file) }
+            if let process, !StatusDirectory.isAlive(process) { unlink(file) }
         }
         try JSONEncoder().encode(self).write(to: URL(filePath: file(in: directory)), options: .atomic)
     }

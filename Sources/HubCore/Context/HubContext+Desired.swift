@@ -34,20 +34,20 @@ extension HubContext {
         return isStoppedOnPurpose(slot)
     }
 
-    func renewStopsLater() -> Instant { now.advanced(by: settings.registry.tombstoneLife / 4) }
+    func renewStopsLater() -> Instant { now.advanced(by: settings.registry.tombstoneLifetime / 4) }
 
     /// Rewrites the tombstones of declared children before they expire. They are backdated, so a start that has not
     /// reached this node still wins.
     mutating func renewStops() {
         due.add(.declared, at: renewStopsLater())
         guard acts else { return }
-        let life = settings.registry.tombstoneLife
+        let lifetime = settings.registry.tombstoneLifetime
         let present = registry.mint(at: now).time
         for child in settings.declared {
             guard let slot = registry.slot(of: child), isStoppedOnPurpose(slot),
-                present - min(present, registry.since(of: slot).time) >= Self.stampTime(life / 2)
+                present - min(present, registry.since(of: slot).time) >= Self.stampTime(lifetime / 2)
             else { continue }
-            let since = Stamp(time: present - Self.stampTime(life / 8), incarnation: incarnation)
+            let since = Stamp(time: present - Self.stampTime(lifetime / 8), incarnation: incarnation)
             _ = registry.setDesired(
                 .stopped, since: since, for: child, origin: registry.origin(of: slot), at: now, into: &step.actions
             )

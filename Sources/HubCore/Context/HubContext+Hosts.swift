@@ -44,11 +44,11 @@ extension HubContext {
         var active: [Route] = []
         var elsewhere: [Route] = []
         var moved: [Route] = []
-        var told = Epoch.none
+        var ownEpoch = Epoch.none
         var walk = registry.walk(slot)
         while let known = registry.next(&walk) {
             let isOurs = known.node == node || isMember(known)
-            if isOurs { told = max(told, known.copy.epoch) }
+            if isOurs { ownEpoch = max(ownEpoch, known.copy.epoch) }
             guard let route = known.copy.route(on: known.node) else { continue }
             if case .moved = known.copy.status {
                 moved.append(route)
@@ -58,7 +58,7 @@ extension HubContext {
                 elsewhere.append(route)
             }
         }
-        if active.isEmpty, !elsewhere.isEmpty { active = elsewhere.filter { $0.epoch > told } }
+        if active.isEmpty, !elsewhere.isEmpty { active = elsewhere.filter { $0.epoch > ownEpoch } }
         if active.count == 1 { return (active, false) }
         if active.isEmpty { return (moved.max { $0.epoch < $1.epoch }.map { [$0] } ?? [], true) }
         return (active.sorted { $0.epoch > $1.epoch }, false)
@@ -101,7 +101,7 @@ extension HubContext {
         return highest
     }
 
-    mutating func isMember(_ known: KnownCopy) -> Bool { memberLives.contains(known.incarnation) }
+    mutating func isMember(_ known: KnownCopy) -> Bool { memberIncarnations.contains(known.incarnation) }
 
     /// The nodes that run the child or may soon: those with a copy, and the targets of its moves.
     func possibleHosts(of slot: Slot) -> [NodeName] {

@@ -11,7 +11,7 @@ struct HubContext: Hashable, Sendable {
     var registry: Registry
     var view: MemberView?
     /// The incarnations of the members in the view.
-    var memberLives: Set<Incarnation> = []
+    var memberIncarnations: Set<Incarnation> = []
     var otherMembers = 0
     var candidates: Candidates
     /// The cached answers of a custom strategy for children without a recorded placement.
@@ -27,7 +27,7 @@ struct HubContext: Hashable, Sendable {
     var drain: Drain?
     var formerMembers = FormerMembers()
     /// Activations older than this belong to an incarnation that was declared dead.
-    var lifeBegan = Stamp.zero
+    var runBegan = Stamp.zero
     /// When failover stops waiting for members that have not reported their copies.
     var confirmedAnyway = Instant(nanoseconds: .min)
     /// The earliest time to take over the children of unreachable members.
@@ -104,7 +104,7 @@ struct Drain: Hashable, Sendable {
     var isStopping = false
     /// When to give up if still no member accepts children. The delay allows for a member's return to service.
     var stopsAt: Instant?
-    var isTold = false
+    var isReported = false
     /// Whether the node leaves afterwards. If not, children that could not move keep running.
     var leaves = true
     /// Children kept by a node that is not leaving, because no member can take them or the strategy says so.
@@ -112,7 +112,7 @@ struct Drain: Hashable, Sendable {
 
     /// Whether the node is about to exit and rejects new operations. Until then, local callers and instances can start,
     /// change and stop children, which other nodes own.
-    var asksNoMore: Bool { leaves && (isStopping || isTold) }
+    var asksNoMore: Bool { leaves && (isStopping || isReported) }
 }
 
 /// Members that an earlier incarnation of this node knew. They may hold newer state for its children.

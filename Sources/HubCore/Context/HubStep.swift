@@ -60,10 +60,10 @@ struct HubStep: Sendable {
         rest?.finished.append((operation, isRolledBack))
     }
 
-    mutating func answer(_ operation: UInt64, _ told: [ChildAnswer]) {
-        if told.isEmpty { return }
+    mutating func answer(_ operation: UInt64, _ settled: [ChildAnswer]) {
+        if settled.isEmpty { return }
         openRest()
-        rest?.answer(operation, told)
+        rest?.answer(operation, settled)
     }
 
     @inline(__always)
@@ -79,11 +79,11 @@ extension HubStep: Hashable {
 }
 
 extension HubStep.Rest {
-    fileprivate mutating func answer(_ operation: UInt64, _ told: [ChildAnswer]) {
+    fileprivate mutating func answer(_ operation: UInt64, _ settled: [ChildAnswer]) {
         if answers.last?.id == operation {
-            answers[answers.count - 1].answers += told
+            answers[answers.count - 1].answers += settled
         } else {
-            answers.append((operation, told))
+            answers.append((operation, settled))
         }
     }
 }

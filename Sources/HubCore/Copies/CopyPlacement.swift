@@ -44,8 +44,8 @@ package struct CopyPlacement: Sendable {
     ///
     /// - Returns: the new members, which hold no copies, and the times at which to recompute holders.
     package mutating func see(_ view: MemberView, at now: Instant) -> (new: [NodeName], changes: [Instant]) {
-        let lives = Set(members.map(\.incarnation))
-        let new = view.members.filter { $0.name != node && !lives.contains($0.incarnation) }.map(\.name)
+        let incarnations = Set(members.map(\.incarnation))
+        let new = view.members.filter { $0.name != node && !incarnations.contains($0.incarnation) }.map(\.name)
         let names = Set(view.members.map(\.name))
         var changes: Set<Instant> = []
         silent = silent.filter { !names.contains($0.key) && (now < $0.value || !hasQuorum) }

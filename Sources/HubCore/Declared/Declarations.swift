@@ -16,14 +16,14 @@ public struct UndeclaredChildren: Hashable, Sendable {
 
 /// Tracks which members declare which children. A child becomes undeclared when the last of them leaves.
 package struct Declarations: Hashable, Sendable {
-    private var told: [Incarnation: Set<ChildID>] = [:]
+    private var declared: [Incarnation: Set<ChildID>] = [:]
     /// The undeclared children, and when each became so.
     private var left: [ChildID: Instant] = [:]
 
     package init() {}
 
-    package mutating func note(_ children: Set<ChildID>, of life: Incarnation) {
-        told[life] = children
+    package mutating func note(_ children: Set<ChildID>, of incarnation: Incarnation) {
+        declared[incarnation] = children
         for child in children { left[child] = nil }
     }
 
@@ -31,10 +31,10 @@ package struct Declarations: Hashable, Sendable {
     ///
     /// - Returns: whether any child became undeclared.
     package mutating func see(_ others: Set<Incarnation>, besides own: Set<ChildID>, at now: Instant) -> Bool {
-        let gone = told.filter { !others.contains($0.key) }
+        let gone = declared.filter { !others.contains($0.key) }
         guard !gone.isEmpty else { return false }
-        for life in gone.keys { told[life] = nil }
-        let named = told.values.reduce(own) { $0.union($1) }
+        for incarnation in gone.keys { declared[incarnation] = nil }
+        let named = declared.values.reduce(own) { $0.union($1) }
         let news = gone.values.reduce(into: Set<ChildID>()) { $0.formUnion($1) }.subtracting(named)
         for child in news where left[child] == nil { left[child] = now }
         return !news.isEmpty
@@ -44,7 +44,7 @@ package struct Declarations: Hashable, Sendable {
     ///
     /// - Parameter others: the other members. Nothing is returned until all have sent their declarations.
     package mutating func take(after time: Duration, others: Set<Incarnation>, at now: Instant) -> [ChildID] {
-        guard others.allSatisfy({ told[$0] != nil }) else { return [] }
+        guard others.allSatisfy({ declared[$0] != nil }) else { return [] }
         let due = left.filter { $0.value.advanced(by: time) <= now }.keys.sorted()
         for child in due { left[child] = nil }
         return due

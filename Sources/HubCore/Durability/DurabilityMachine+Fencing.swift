@@ -41,7 +41,7 @@ extension DurabilityMachine {
 
     /// A member that has not introduced itself is left out. It may run a release that keeps nothing.
     func reachesAll(_ reach: Reach) -> Bool {
-        audience.allSatisfy { isReached($0, reach) || ($0 != node && roster.told[$0] == nil) }
+        audience.allSatisfy { isReached($0, reach) || ($0 != node && roster.reports[$0] == nil) }
     }
 
     mutating func judgeMore() {
@@ -57,7 +57,7 @@ extension DurabilityMachine {
         guard let place = fences.open.place(of: number), var fence = fences.open.lend(at: place) else { return }
         defer { fences.open.putBack(fence, at: place) }
         guard fence.resolving == nil else { return }
-        for peer in audience where !fence.answered.contains(peer) && (peer == node || roster.told[peer] != nil) {
+        for peer in audience where !fence.answered.contains(peer) && (peer == node || roster.reports[peer] != nil) {
             guard fence.asked.insert(peer).inserted else { continue }
             var question = FenceQuestion(number: number, child: fence.child, epoch: fence.epoch)
             question.known = fence.own?.mark

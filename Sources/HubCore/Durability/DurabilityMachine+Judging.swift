@@ -104,7 +104,7 @@ extension DurabilityMachine {
         let end = fence.began.advanced(by: Limits.copySearch)
         // A keeper that is a member again is missing until it has introduced itself.
         let isArriving = gaps.contains {
-            $0.name != node && placement.present.contains($0.name) && roster.told[$0.name] == nil
+            $0.name != node && placement.present.contains($0.name) && roster.reports[$0.name] == nil
         }
         if now < end, isArriving || !members.isSubset(of: fence.failed) { return .waits(until: end) }
         if settings.neverGuesses || !placement.hasQuorum { return .blocked(why) }
@@ -154,7 +154,7 @@ extension DurabilityMachine {
     func wantedCopies(of child: Child) -> Int {
         if settings.store == .shared { return 1 }
         let configured = child.kind == "" ? 1 : placement.copies(of: child)
-        let earlier = roster.told.values.count { $0.id == nil } + members.lostEarlier.count
+        let earlier = roster.reports.values.count { $0.id == nil } + members.lostEarlier.count
         return max(1, min(max(configured, settings.store == .local ? 2 : 1), roster.mostCopies(besides: earlier)))
     }
 

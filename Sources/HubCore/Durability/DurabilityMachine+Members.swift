@@ -43,7 +43,7 @@ extension DurabilityMachine {
             if isLost, settings.store == .local, roster.isEarlierRelease(member.name) {
                 members.lostEarlier[member.name] = now
             }
-            roster.told[member.name] = nil
+            roster.reports[member.name] = nil
         }
         members.lostEarlier = members.lostEarlier.filter { [now, settings] in
             !new.contains($0.key) && $0.value.duration(to: now) < settings.formerMembersTime
@@ -87,8 +87,8 @@ extension DurabilityMachine {
     }
 
     mutating func heard(_ kinds: Set<ProcessKind>, _ news: RosterNews?, from peer: NodeName, asks: Bool) {
-        let before = roster.told.updateValue(
-            KeeperRoster.Told(id: news?.own.id, replaced: news?.replaced ?? []), forKey: peer)
+        let before = roster.reports.updateValue(
+            KeeperRoster.Report(id: news?.own.id, replaced: news?.replaced ?? []), forKey: peer)
         let isOther = before.map { $0.id != news?.own.id } ?? false
         let isChanged = news.map { roster.merge(era: $0.era, keepers: $0.keepers, retired: $0.retired) } ?? false
         if isOther { arrived(peer) }
@@ -155,7 +155,8 @@ extension DurabilityMachine {
 
     mutating func tellRoster() {
         // One that has not introduced itself may have heard of this node all the same.
-        for member in view?.members ?? [] where roster.told[member.name].map({ $0.id != nil }) ?? settings.sendsCopies {
+        for member in view?.members ?? []
+        where roster.reports[member.name].map({ $0.id != nil }) ?? settings.sendsCopies {
             greet(member.name, asks: false)
         }
     }
@@ -217,7 +218,8 @@ extension DurabilityMachine {
         guard !roster.replaced.isEmpty, placement.hasQuorum else { return }
         let peers = placement.present.filter { $0 != node && !roster.isEarlierRelease($0) }
         let others = peers.filter { peer in roster.keepers.contains { $0.name == peer } }
-        retire(roster.replaced.filter { id in others.allSatisfy { roster.told[$0]?.replaced.contains(id) ?? false } })
+        retire(
+            roster.replaced.filter { id in others.allSatisfy { roster.reports[$0]?.replaced.contains(id) ?? false } })
     }
 
     mutating func giveUpMissing() {

@@ -124,7 +124,7 @@ extension DurabilityMachine {
     func copies(of child: Child, on holders: [NodeName]) -> Int {
         if settings.store == .shared { return 1 }
         // One that has not introduced itself is waited for, so it counts.
-        let counted = ([node] + holders).count { roster.counts($0) || ($0 != node && roster.told[$0] == nil) }
+        let counted = ([node] + holders).count { roster.counts($0) || ($0 != node && roster.reports[$0] == nil) }
         return max(1, min(wantedCopies(of: child), counted))
     }
 
@@ -263,7 +263,7 @@ extension DurabilityMachine {
             flow.isLatestSafe = false
         }
         // Such a member drops the line, and orders states by epoch alone.
-        if roster.told.values.contains(where: { $0.id == nil }) {
+        if roster.reports.values.contains(where: { $0.id == nil }) {
             flow.line?.name(StateLine.Mark(.zero, flow.epoch, turns: .max))
         }
         state.line = flow.line
@@ -304,7 +304,7 @@ extension DurabilityMachine {
         let hasSame = flow.policy.hasState && flow.source.holds(from: flow.same.since, on: peer)
         if peer == node {
             if hasSame { stored(copy.number, .done, &flow) } else { save(copy, flow) }
-        } else if hasSame, !flow.unstored.contains(peer), roster.told[peer]?.id != nil {
+        } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer]?.id != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {
             var copy = copy

@@ -18,7 +18,7 @@ struct KeeperRoster: Hashable, Sendable {
     }
 
     /// What a member has told of itself.
-    struct Told: Hashable, Sendable {
+    struct Report: Hashable, Sendable {
         /// `nil` for a release without fences.
         var id: UInt64?
         var replaced: [UInt64] = []
@@ -33,7 +33,7 @@ struct KeeperRoster: Hashable, Sendable {
     private(set) var retired: [UInt64] = []
     private var names = 0
     private(set) var digest: UInt64 = 0
-    var told: [NodeName: Told] = [:]
+    var reports: [NodeName: Report] = [:]
     /// By the keeper's id.
     var gaps: [UInt64: Gap] = [:]
     /// The gaps that this node has told its members it no longer needs.
@@ -48,12 +48,12 @@ struct KeeperRoster: Hashable, Sendable {
     /// - Parameter others: nodes that hold states and are on no roster.
     func mostCopies(besides others: Int = 0) -> Int { (names + others) / 2 + 1 }
 
-    func id(of node: NodeName) -> UInt64? { node == own.name ? own.id : told[node]?.id }
+    func id(of node: NodeName) -> UInt64? { node == own.name ? own.id : reports[node]?.id }
 
     /// Whether the node, as it runs now, is on the roster.
     func counts(_ node: NodeName) -> Bool { id(of: node).map { keepers.contains(Keeper(node, id: $0)) } ?? false }
 
-    func isEarlierRelease(_ node: NodeName) -> Bool { told[node].map { $0.id == nil } ?? false }
+    func isEarlierRelease(_ node: NodeName) -> Bool { reports[node].map { $0.id == nil } ?? false }
 
     /// - Returns: whether the roster changed.
     @discardableResult

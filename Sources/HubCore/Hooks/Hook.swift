@@ -17,7 +17,7 @@ public struct Hook: Sendable {
 
     package enum Body: Sendable {
         /// Called with the payload of its key; any other is ignored.
-        case told(@Sendable (any Sendable) async throws -> Void)
+        case observing(@Sendable (any Sendable) async throws -> Void)
         case altering(@Sendable (inout Child, ActivationCause) async throws -> Void)
     }
 
@@ -26,11 +26,11 @@ public struct Hook: Sendable {
         _ key: HookKey<Payload>, id: String, priority: Int = 0,
         _ body: @escaping @Sendable (Payload) async throws -> Void
     ) -> Hook {
-        let told: @Sendable (any Sendable) async throws -> Void = { payload in
+        let observing: @Sendable (any Sendable) async throws -> Void = { payload in
             guard let payload = payload as? Payload else { return }
             try await body(payload)
         }
-        return Hook(id: id, priority: priority, key: key.name, body: .told(told))
+        return Hook(id: id, priority: priority, key: key.name, body: .observing(observing))
     }
 
     /// Creates a hook that can change a child's arguments, metadata and tags on its host before each activation.

@@ -16,7 +16,7 @@ public struct FailedTimer: Hashable, Sendable {
     /// A description of the last error.
     public let error: String
 
-    package init(_ timer: KeptTimer, of child: ChildID) {
-        (self.child, name, failures, error) = (child, timer.name, timer.failures.count, timer.failures.last)
+    package init(child: ChildID, name: String, failures: Int, error: String) {
+        (self.child, self.name, self.failures, self.error) = (child, name, failures, error)
     }
 }

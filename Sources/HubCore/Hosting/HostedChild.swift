@@ -263,22 +263,22 @@ extension HostedChild {
     ///
     /// - Parameters:
     ///   - lifeBegan: older activations belong to an incarnation of this node that was declared dead.
-    ///   - lives: the incarnations of the members.
-    package func fact(lifeBegan: Stamp, lives: Set<Incarnation>) -> OwnFact {
+    ///   - members: the incarnations of the members.
+    package func fact(runBegan: Stamp, members: Set<Incarnation>) -> OwnFact {
         switch move {
         case .leaving(let move):
             if move.isCommitted { return .moved(to: move.target, move.epoch) }
-            if move.holdsCallers, epoch.stamp >= lifeBegan { return .moving(to: move.target, move.epoch) }
+            if move.holdsCallers, epoch.stamp >= runBegan { return .moving(to: move.target, move.epoch) }
         case .arriving(let move):
             if phase == .ending || phase == .opening { break }
             return .arriving(
-                move.id, isSourceThere: lives.contains(move.life), isPrepared: move.stage == .prepared)
+                move.id, isSourceThere: members.contains(move.incarnation), isPrepared: move.stage == .prepared)
         case nil: break
         }
         switch phase {
         case .queued, .claiming, .starting, .hidden, .opening: return .starting(epoch)
         case .active:
-            return epoch.stamp < lifeBegan
+            return epoch.stamp < runBegan
                 ? .held(epoch, version: turns, met: met) : .running(epoch, version: turns, met: met)
         case .waiting, .given: return .idle(epoch)
         case .ending: return .ending(epoch)

@@ -9,7 +9,7 @@ extension Hosting {
     mutating func answer(to offer: WaitingOffer, _ hub: inout HubContext) -> MoveMessage? {
         let (child, epoch, makesFirst) = (offer.child, offer.epoch, offer.makesFirst)
         // The source is not in the view yet and will retry.
-        if makesFirst, !hub.memberLives.contains(offer.life) { return nil }
+        if makesFirst, !hub.memberIncarnations.contains(offer.incarnation) { return nil }
         if let slot = hub.registry.slot(of: child), let place = children.place(of: slot),
             let arriving = children[place]?.arriving
         {
@@ -36,7 +36,7 @@ extension Hosting {
         }
         let own = isAboveAllEnded(epoch, &hub) ? epoch : hub.registry.mintEpoch(at: hub.now)
         var hosted = HostedChild(slot: hub.registry.reference(to: slot), epoch: own, cause: .move)
-        hosted.move = .arriving(MoveTarget(epoch, from: offer.source, offer.life))
+        hosted.move = .arriving(MoveTarget(epoch, from: offer.source, offer.incarnation))
         arrivals.removeAll { $0.epoch == epoch }
         host(hosted, slot, &hub)
         return nil
@@ -184,7 +184,7 @@ extension Hosting {
     }
 
     /// Declines the move after the hidden instance failed to start or to apply the state. The source keeps the child.
-    mutating func failedInSecret(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {
+    mutating func declineAfterFailure(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {
         if let instance = instance(place, &hub), let move = child.arriving {
             hub.step.send(.move(.declined(instance.child, move.id)), to: move.source)
         }

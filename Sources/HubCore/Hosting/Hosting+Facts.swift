@@ -14,7 +14,7 @@ extension Hosting {
         switch phase(place) {
         case .queued, .claiming, .starting: return true
         case .active:
-            guard children[place].map({ $0.epoch.stamp >= hub.lifeBegan }) ?? false else { return false }
+            guard children[place].map({ $0.epoch.stamp >= hub.runBegan }) ?? false else { return false }
             let named = hub.owner(of: slot)
             owner = named
             guard named == hub.node else { return false }
@@ -38,7 +38,7 @@ extension Hosting {
         }
         if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
         let hosted = children.place(of: slot).flatMap { children[$0] }
-        let own = hosted?.fact(lifeBegan: hub.lifeBegan, lives: hub.memberLives) ?? .nothing
+        let own = hosted?.fact(runBegan: hub.runBegan, members: hub.memberIncarnations) ?? .nothing
         // A cordoned node also keeps the children that were placed on it.
         let isCordoned = hub.view?[hub.node]?.service == .damped
         let isAtHome = hub.drain == nil && !hub.isEvacuating && (isCordoned || !hub.candidates.movesOnJoin)

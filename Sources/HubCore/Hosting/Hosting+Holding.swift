@@ -10,7 +10,7 @@ extension Hosting {
         guard let hold = hub.hold(of: slot), hold.barsInstances, !hub.settings.handovers.contains(hold.last.kind),
             let child = children[place]
         else { return false }
-        if child.arriving == nil { waitForHold(place, &hub) } else { failedInSecret(place, child, &hub) }
+        if child.arriving == nil { waitForHold(place, &hub) } else { declineAfterFailure(place, child, &hub) }
         return true
     }
 

@@ -369,7 +369,7 @@ extension Hosting {
     }
 
     mutating func declined(
-        _ child: ChildID, _ epoch: Epoch, by peer: NodeName, _ life: Incarnation, _ hub: inout HubContext
+        _ child: ChildID, _ epoch: Epoch, by peer: NodeName, _ incarnation: Incarnation, _ hub: inout HubContext
     ) {
         if let place = leaving(child, under: epoch, to: peer, &hub), let move = children[place]?.leaving {
             switch move.stage {
@@ -381,7 +381,7 @@ extension Hosting {
             case .ending, .arrived: break
             }
         } else if let slot = hub.registry.slot(of: child), let place = children.place(of: slot),
-            let arriving = children[place]?.arriving, arriving.id == epoch, arriving.life == life
+            let arriving = children[place]?.arriving, arriving.id == epoch, arriving.incarnation == incarnation
         {
             // The incarnation must match: a later one declines every old move, and this may be the only copy of the
             // state.

@@ -22,7 +22,7 @@ extension Hosting {
     /// Whether the epoch is above those of all activations that ended here. A node that ran and ended the child may
     /// later be offered it under an older epoch (S2).
     func isAboveAllEnded(_ epoch: Epoch, _ hub: inout HubContext) -> Bool {
-        epoch > children.highestEnded && epoch.stamp > hub.registry.life.birth
+        epoch > children.highestEnded && epoch.stamp > hub.registry.hubRun.birth
     }
 
     /// Delays replicating the desired record until the instance runs or a short timeout passes.
@@ -173,7 +173,7 @@ extension Hosting {
     mutating func startFailed(_ place: UInt32, _ hub: inout HubContext) -> Bool {
         guard let child = children[place] else { return false }
         if child.arriving != nil {
-            failedInSecret(place, child, &hub)
+            declineAfterFailure(place, child, &hub)
             return false
         }
         if child.phase == .ending {

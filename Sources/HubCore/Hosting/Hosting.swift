@@ -65,5 +65,5 @@ struct WaitingOffer: Hashable, Sendable {
     var epoch: Epoch
     var makesFirst: Bool
     var source: NodeName
-    var life: Incarnation
+    var incarnation: Incarnation
 }

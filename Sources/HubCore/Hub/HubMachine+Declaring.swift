@@ -6,15 +6,17 @@
 extension HubMachine {
     /// Schedules a check for undeclared children if a declaring member has left.
     mutating func seeDeclarations() {
-        guard declarations.see(otherLives, besides: Set(hub.settings.declared), at: hub.now) else { return }
+        guard declarations.see(otherIncarnations, besides: Set(hub.settings.declared), at: hub.now) else { return }
         hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time))
     }
 
-    private var otherLives: Set<Incarnation> { hub.memberLives.subtracting(CollectionOfOne(hub.incarnation)) }
+    private var otherIncarnations: Set<Incarnation> {
+        hub.memberIncarnations.subtracting(CollectionOfOne(hub.incarnation))
+    }
 
     /// Every member finds the same children, but only a child's host acts.
     mutating func findUndeclared() {
-        let found = declarations.take(after: hub.settings.undeclared.time, others: otherLives, at: hub.now)
+        let found = declarations.take(after: hub.settings.undeclared.time, others: otherIncarnations, at: hub.now)
         for child in found {
             guard let slot = hub.registry.slot(of: child), hub.registry.desired(of: slot) == .running,
                 let place = hosting.children.place(of: slot), hosting.phase(place) != .given

@@ -65,7 +65,8 @@ extension HubMachine {
     }
 
     mutating func endDrainIfDone() {
-        guard let drain = hub.drain, !drain.isTold, sweep.left == 0, hosting.children.present <= drain.kept.count else {
+        guard let drain = hub.drain, !drain.isReported, sweep.left == 0, hosting.children.present <= drain.kept.count
+        else {
             return
         }
         if !drain.leaves {
@@ -74,7 +75,7 @@ extension HubMachine {
             }
             return endEmptying()
         }
-        hub.drain?.isTold = true
+        hub.drain?.isReported = true
         requests.giveUpAll(&hub)
         hub.step.drainEnded(moved: drain.moved, failed: drain.failed)
     }

@@ -18,8 +18,8 @@ extension HubMachine {
     private mutating func finishMessages(into effects: inout [HubEffect]) {
         // Publish first: a message may complete an operation whose caller then calls the child on this node.
         if !hub.step.rows.isEmpty { effects.append(.publish(exchange(&hub.step.rows, with: []))) }
-        let told = exchange(&registrySends, with: [])
-        if effects.isEmpty { effects = told } else { effects += told }
+        let due = exchange(&registrySends, with: [])
+        if effects.isEmpty { effects = due } else { effects += due }
         for (message, node) in exchange(&hub.step.sends, with: []) { effects.append(.send(message, to: node)) }
     }
 }
@@ -46,7 +46,7 @@ extension HubStep.Rest {
         if !counted.isEmpty { effects.append(.countTurns(counted)) }
         if !stops.isEmpty { effects.append(.stopInstances(stops)) }
         if let records { effects.append(.record(records)) }
-        for (id, told) in answers { effects.append(.answer(OperationID(id), told)) }
+        for (id, due) in answers { effects.append(.answer(OperationID(id), due)) }
         for (id, isRolledBack) in finished { effects.append(.finished(OperationID(id), isRolledBack: isRolledBack)) }
         for note in notes { effects.append(.tell(note)) }
         if let drained { effects.append(.drained(moved: drained.moved, failed: drained.failed)) }

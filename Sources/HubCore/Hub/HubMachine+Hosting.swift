@@ -70,15 +70,16 @@ extension HubMachine {
         if let slot = hosting.endMerging(instance.child, &hub) { look(at: slot) } else { hosting.took(instance, &hub) }
     }
 
-    mutating func heard(_ message: MoveMessage, from peer: NodeName, _ life: Incarnation) {
+    mutating func heard(_ message: MoveMessage, from peer: NodeName, _ incarnation: Incarnation) {
         switch message {
         case .offered(let child, let epoch, let makesFirst):
             guard hub.registry.observe(epoch.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
             consider(
-                WaitingOffer(child: child, epoch: epoch, makesFirst: makesFirst, source: peer, life: life))
+                WaitingOffer(child: child, epoch: epoch, makesFirst: makesFirst, source: peer, incarnation: incarnation)
+            )
         case .accepted(let child, let epoch, let isMade, let takesRecords):
             hosting.accepted(child, epoch, by: peer, (isMade, takesRecords), &hub)
-        case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, life, &hub)
+        case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, incarnation, &hub)
         case .state(let child, let epoch, let state) where state.isRival:
             hosting.received(rival: state, of: child, epoch, from: peer, &hub)
         case .state(let child, let epoch, let state): hosting.received(state, for: child, epoch, &hub)

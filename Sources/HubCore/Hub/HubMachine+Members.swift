@@ -6,9 +6,9 @@ extension HubMachine {
     /// Reports each member that joined or left since the previous view.
     mutating func tellMembers(of next: MemberView) {
         if next.standing == .left { return }
-        let lives = Set(next.members.map(\.incarnation))
-        let left = hub.view?.members.filter { $0.name != hub.node && !lives.contains($0.incarnation) } ?? []
-        let joined = next.members.filter { $0.name != hub.node && !hub.memberLives.contains($0.incarnation) }
+        let incarnations = Set(next.members.map(\.incarnation))
+        let left = hub.view?.members.filter { $0.name != hub.node && !incarnations.contains($0.incarnation) } ?? []
+        let joined = next.members.filter { $0.name != hub.node && !hub.memberIncarnations.contains($0.incarnation) }
         if left.isEmpty, joined.isEmpty { return }
         let news =
             left.map { NodesRedistribution(member: $0, change: .left) }

@@ -9,7 +9,8 @@ extension HubMachine {
         if hub.quorum.see(view, hub.settings.partition, at: hub.now) { leaveToSilent() }
         tellQuorum()
         if !hub.quorum.missesSilent { hub.takeoverFrom = min(hub.takeoverFrom, hub.now) }
-        for member in view.members where member.name != hub.node && !hub.memberLives.contains(member.incarnation) {
+        for member in view.members where member.name != hub.node && !hub.memberIncarnations.contains(member.incarnation)
+        {
             hub.tellCluster(to: member.name)
         }
     }

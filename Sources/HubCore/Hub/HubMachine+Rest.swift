@@ -24,7 +24,7 @@ extension HubMachine {
         case .active:
             if child.move != nil { return "moving" }
             if child.isMerging || child.countedUntil != nil { return "meeting a duplicate" }
-            return child.isSuspended || child.epoch.stamp < hub.lifeBegan ? "being resumed" : nil
+            return child.isSuspended || child.epoch.stamp < hub.runBegan ? "being resumed" : nil
         }
     }
 }

@@ -32,7 +32,8 @@ extension HubMachine {
             }
             hub.traps.releases[member.name] = nil
         }
-        for member in view.members where member.name != hub.node && !hub.memberLives.contains(member.incarnation) {
+        for member in view.members where member.name != hub.node && !hub.memberIncarnations.contains(member.incarnation)
+        {
             hub.tellTraps(to: member.name)
         }
     }

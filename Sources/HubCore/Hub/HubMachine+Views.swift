@@ -29,12 +29,12 @@ extension HubMachine {
         awaitFormerMembers(in: view)
         endEmptying(after: old)
         for member in view.members
-        where !hub.memberLives.contains(member.incarnation) && hub.registry.knowsCopies(of: member.incarnation) {
+        where !hub.memberIncarnations.contains(member.incarnation) && hub.registry.knowsCopies(of: member.incarnation) {
             sweep.newcomers.insert(member.incarnation)
         }
-        let hasJoined = view.members.contains { !hub.memberLives.contains($0.incarnation) }
+        let hasJoined = view.members.contains { !hub.memberIncarnations.contains($0.incarnation) }
         if hub.candidates.rebalances, hasJoined { placer.rebalances = true }
-        hub.memberLives = Set(view.members.map(\.incarnation))
+        hub.memberIncarnations = Set(view.members.map(\.incarnation))
         seeDeclarations()
         hub.otherMembers = view.members.count - (view.contains(hub.node) ? 1 : 0)
         hub.candidates.see(view, isDraining: hub.drain != nil)
@@ -54,7 +54,7 @@ extension HubMachine {
         hub.incarnation = incarnation
         hub.registry.renew(incarnation, at: hub.now, into: &hub.step.actions)
         // An authority's grants stay valid, so no other node can have taken those children over.
-        if hub.settings.authority == .local { hub.lifeBegan = hub.registry.mint(at: hub.now) }
+        if hub.settings.authority == .local { hub.runBegan = hub.registry.mint(at: hub.now) }
         // The members come back into view one by one, and a majority of them may lack a child's host and its replicas.
         delayFailovers(by: Limits.failoverAfterRejoin)
     }

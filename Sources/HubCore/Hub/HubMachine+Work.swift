@@ -60,7 +60,7 @@ extension HubMachine {
             return
         }
         if hosting.isStartingMany, !hub.hasUrgentNews, !hub.registry.peers.isEmpty {
-            let due = flushDue ?? hub.now.advanced(by: Limits.startsTold)
+            let due = flushDue ?? hub.now.advanced(by: Limits.startBatchTime)
             flushDue = due
             if hub.now < due { return }
         }

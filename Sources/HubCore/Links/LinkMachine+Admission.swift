@@ -34,12 +34,12 @@ extension LinkMachine {
             return meetOwnName(id, greeting)
         }
         guard hasRoom(for: greeting.node) else { return [refuse(id, .busy)] }
-        var told = LinkRecord(id: id, lane: greeting.lane, state: .waiting, node: greeting.node)
-        told.incarnation = greeting.incarnation
-        told.claimed = id.isDialed ? link.claimed : greeting.generation
-        told.generation = max(link.claimed, greeting.generation)
-        links[id] = told
-        note(told, greeting, from: host)
+        var greeted = LinkRecord(id: id, lane: greeting.lane, state: .waiting, node: greeting.node)
+        greeted.incarnation = greeting.incarnation
+        greeted.claimed = id.isDialed ? link.claimed : greeting.generation
+        greeted.generation = max(link.claimed, greeting.generation)
+        links[id] = greeted
+        note(greeted, greeting, from: host)
         return decide(id, at: now)
     }
 

@@ -48,14 +48,14 @@ struct MemberRecord: Hashable {
     /// Applies a message header in place, because the record is expensive to copy.
     ///
     /// - Returns: Whether the header has a higher refutation count than the record.
-    mutating func take(_ sender: MembershipMessage.Sender, of life: Life) -> Bool {
-        guard statement.life == life else { return false }
+    mutating func take(_ sender: MembershipMessage.Sender, of memberID: MemberID) -> Bool {
+        guard statement.memberID == memberID else { return false }
         standing = sender.standing
         return sender.refutation > statement.refutation
     }
 
-    var life: Life { statement.life }
-    var isLinked: Bool { link == statement.life.incarnation }
+    var memberID: MemberID { statement.memberID }
+    var isLinked: Bool { link == statement.memberID.incarnation }
 
     var isPresent: Bool {
         switch stage {
@@ -77,8 +77,8 @@ struct MemberRecord: Hashable {
     }
 
     /// Whether only other nodes lost contact with this member, as the other side of a healed partition did.
-    func seemsAlive(despite epitaph: Rumour) -> Bool {
-        isLinked && !isSuspected && (epitaph == .dead(life, .silence) || epitaph == .dead(life, .restarted))
+    func seemsAlive(despite epitaph: MemberUpdate) -> Bool {
+        isLinked && !isSuspected && (epitaph == .dead(memberID, .silence) || epitaph == .dead(memberID, .restarted))
     }
 
     struct EndedLink: Hashable {

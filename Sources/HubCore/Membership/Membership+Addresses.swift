@@ -23,13 +23,13 @@ extension Membership {
     }
 
     /// Records a known peer's address as observed on a connection.
-    mutating func see(_ life: Life, at address: PeerAddress?, isDialed: Bool) {
-        guard let address, var record = records[life.name] else { return }
-        record.sight = Sight(incarnation: life.incarnation, address: address, isCertain: isDialed)
-        records[life.name] = record
-        guard record.life == life, !record.isGone else { return }
-        learn(address, of: life.name)
-        dial(life.name)
+    mutating func see(_ memberID: MemberID, at address: PeerAddress?, isDialed: Bool) {
+        guard let address, var record = records[memberID.name] else { return }
+        record.sight = Sight(incarnation: memberID.incarnation, address: address, isCertain: isDialed)
+        records[memberID.name] = record
+        guard record.memberID == memberID, !record.isGone else { return }
+        learn(address, of: memberID.name)
+        dial(memberID.name)
     }
 
     /// Adopts and gossips an observed address if it improves on the known one.
@@ -44,18 +44,19 @@ extension Membership {
 
     /// Returns the statement with the best observed address, unless it has a configured one.
     func located(_ statement: Statement) -> Statement {
-        guard let record = records[statement.life.name] else { return statement }
+        guard let record = records[statement.memberID.name] else { return statement }
         var located = statement
-        if record.life == statement.life, let known = record.statement.address { _ = located.learn(known) }
-        if let sight = record.sight(of: statement.life) { _ = located.learn(sight.address) }
+        if record.memberID == statement.memberID, let known = record.statement.address { _ = located.learn(known) }
+        if let sight = record.sight(of: statement.memberID) { _ = located.learn(sight.address) }
         return located
     }
 
     /// Marks the observed address as certain if the peer itself reports the same one.
     mutating func compareSight(with statement: Statement) {
-        guard let sight = records[statement.life.name]?.sight(of: statement.life), sight.address == statement.address
+        guard let sight = records[statement.memberID.name]?.sight(of: statement.memberID),
+            sight.address == statement.address
         else { return }
-        records[statement.life.name]?.sight?.isCertain = true
+        records[statement.memberID.name]?.sight?.isCertain = true
     }
 }
 
@@ -63,17 +64,17 @@ extension MemberRecord {
     /// The address that this node dials.
     var place: PeerAddress? {
         guard statement.isAddressShown || statement.address == nil else { return statement.address }
-        return sight(of: life)?.address ?? statement.address
+        return sight(of: memberID)?.address ?? statement.address
     }
 
     /// Whether a refused dial to `address` indicates that the OS process exited.
     func ends(with address: PeerAddress) -> Bool {
         guard statement.isAddressShown || statement.address == nil else { return true }
-        guard let sight = sight(of: life) else { return false }
+        guard let sight = sight(of: memberID) else { return false }
         return sight.address == address && sight.isCertain
     }
 
-    func sight(of life: Life) -> Sight? { sight?.incarnation == life.incarnation ? sight : nil }
+    func sight(of memberID: MemberID) -> Sight? { sight?.incarnation == memberID.incarnation ? sight : nil }
 }
 
 extension Statement {

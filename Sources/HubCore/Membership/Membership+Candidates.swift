@@ -2,12 +2,12 @@
 
 internal import DequeModule
 
-// A node is admitted only after two-way contact, direct or through a relay. Admitting on a rumour alone would let stale
+// A node is admitted only after two-way contact, direct or through a relay. Admitting on an update alone would let stale
 // gossip revive dead nodes, and one-way partitions create unreachable members.
 
 extension Membership {
     mutating func makeCandidate(_ statement: Statement, _ teller: NodeName?) {
-        let name = statement.life.name
+        let name = statement.memberID.name
         if records[name] == nil {
             guard records.count < Limits.peers || forgetOldestDeparted() else { return }
         }
@@ -60,7 +60,7 @@ extension Membership {
             if record.isLinked {
                 send(.greet(number: nextNumber(), own), to: name)
             } else if record.statement.version > 0 {
-                ask(candidacy.tellers, for: record.life, .vouch)
+                ask(candidacy.tellers, for: record.memberID, .vouch)
             }
         }
         candidates.removeAll { records[$0]?.isCandidate != true }
@@ -70,7 +70,7 @@ extension Membership {
     static var candidacyTime: Duration { .seconds(10) }
 
     private mutating func dropCandidate(_ name: NodeName, _ record: MemberRecord) {
-        if record.dialed != nil { disconnect(record.life) }
+        if record.dialed != nil { disconnect(record.memberID) }
         isRosterDirty = true
         guard record.settled == nil, record.target == nil, record.link == nil else {
             records[name]?.stage = .gone(.dead)
@@ -90,7 +90,7 @@ extension Membership {
         rounds.insert(name, at: Int.random(in: nextInRound...max(nextInRound, rounds.count), using: &generator))
         digest ^= record.statement.fingerprint
         comparing.changed(at: now)
-        actions.append(.note(.joined(name, record.life.incarnation)))
+        actions.append(.note(.joined(name, record.memberID.incarnation)))
         spread(.alive(record.statement))
         if !queue.isEmpty, nextGossip == nil { nextGossip = now.advanced(by: settings.gossipInterval / 5) }
         dial(name)
@@ -101,20 +101,20 @@ extension Membership {
 
     // MARK: Greetings
 
-    mutating func greeted(by life: Life, _ number: UInt64, _ statement: Statement) {
-        guard statement.life == life, statement.isAcceptable else { return }
-        hear(statement, from: life.name)
-        if records[life.name]?.claim?.statement.life == life { claimantSpoke(life.name, statement) }
-        send(.greeted(number: number, own), to: life.name)
+    mutating func greeted(by memberID: MemberID, _ number: UInt64, _ statement: Statement) {
+        guard statement.memberID == memberID, statement.isAcceptable else { return }
+        hear(statement, from: memberID.name)
+        if records[memberID.name]?.claim?.statement.memberID == memberID { claimantSpoke(memberID.name, statement) }
+        send(.greeted(number: number, own), to: memberID.name)
     }
 
-    mutating func greetingAnswered(by life: Life, _ number: UInt64, _ statement: Statement) {
-        guard statement.life == life, statement.isAcceptable else { return }
-        hear(statement, from: life.name)
-        guard let record = records[life.name] else { return }
-        if record.claim?.statement.life == life { claimantSpoke(life.name, statement) }
-        guard record.life == life, case .candidate(let candidacy) = record.stage else { return }
-        if number >= candidacy.firstGreeting, number <= lastNumber { admit(life.name) }
+    mutating func greetingAnswered(by memberID: MemberID, _ number: UInt64, _ statement: Statement) {
+        guard statement.memberID == memberID, statement.isAcceptable else { return }
+        hear(statement, from: memberID.name)
+        guard let record = records[memberID.name] else { return }
+        if record.claim?.statement.memberID == memberID { claimantSpoke(memberID.name, statement) }
+        guard record.memberID == memberID, case .candidate(let candidacy) = record.stage else { return }
+        if number >= candidacy.firstGreeting, number <= lastNumber { admit(memberID.name) }
     }
 }
 
@@ -126,31 +126,31 @@ extension Membership {
         _ name: NodeName, _ incarnation: Incarnation, _ address: PeerAddress?, isDialed: Bool = false, at now: Instant
     ) {
         self.now = now
-        let life = Life(name, incarnation)
+        let memberID = MemberID(name, incarnation)
         guard isRunning, name != self.name else { return }
         noteSeed(address, leadsTo: name)
         disowned = nil
         let former = records[name]
         records[name]?.link = incarnation
-        see(life, at: address, isDialed: isDialed)
+        see(memberID, at: address, isDialed: isDialed)
         if !queue.isEmpty, nextGossip == nil { nextGossip = now.advanced(by: settings.gossipInterval / 5) }
-        if let epitaph = endedLives[life] {
+        if let epitaph = endedIncarnations[memberID] {
             send(.news, [epitaph], to: name)
             return
         }
         guard let former else {
-            makeCandidate(.unheard(life, address: address), nil)
-            see(life, at: address, isDialed: isDialed)
+            makeCandidate(.unheard(memberID, address: address), nil)
+            see(memberID, at: address, isDialed: isDialed)
             linked(name, incarnation)
             return
         }
-        if former.life == life {
+        if former.memberID == memberID {
             send(.greet(number: nextNumber(), own), to: name)
         } else if former.isPresent {
-            claim(.unheard(life, address: address), nil)
+            claim(.unheard(memberID, address: address), nil)
             replaced(former, at: address)
         } else {
-            makeCandidate(.unheard(life, address: address), nil)
+            makeCandidate(.unheard(memberID, address: address), nil)
         }
     }
 
@@ -165,7 +165,9 @@ extension Membership {
         guard isRunning, let record = records[name], record.link == incarnation else { return }
         records[name]?.link = nil
         records[name]?.lastEnd = MemberRecord.EndedLink(incarnation: incarnation, end: end)
-        guard record.life.incarnation == incarnation, record.isPresent, record.lastEnd?.isHard != false else { return }
+        guard record.memberID.incarnation == incarnation, record.isPresent, record.lastEnd?.isHard != false else {
+            return
+        }
         probe(name)
     }
 
@@ -177,14 +179,14 @@ extension Membership {
         noteSeed(address, failed: fault)
         if fault == .nameTaken, node != nil { isDisowned() }
         guard fault == .refused, let node, let record = records[node], record.isPresent, !record.isLinked,
-            let last = record.lastEnd, last.isHard, last.incarnation == record.life.incarnation,
+            let last = record.lastEnd, last.isHard, last.incarnation == record.memberID.incarnation,
             record.ends(with: address)
         else { return }
         if record.link == nil {
-            witness(record.life, record.statement.refutation, by: name)
+            witness(record.memberID, record.statement.refutation, by: name)
         } else if address == record.place, record.claim?.statement.address?.host == address.host {
             // The refusal arrived late: a new incarnation on that host is already connected.
-            bury(.dead(record.life, .restarted))
+            bury(.dead(record.memberID, .restarted))
         }
     }
 
@@ -192,14 +194,14 @@ extension Membership {
     /// the new one has its address, or runs on its host while the old address refuses connections. Otherwise this node
     /// counts as one witness.
     private mutating func replaced(_ record: MemberRecord, at address: PeerAddress?) {
-        guard let last = record.lastEnd, last.isHard, last.incarnation == record.life.incarnation else { return }
+        guard let last = record.lastEnd, last.isHard, last.incarnation == record.memberID.incarnation else { return }
         let refused = record.witnesses.contains(name)
         if let address, let former = record.place,
             address == former || (refused && address.host == former.host)
         {
-            bury(.dead(record.life, .restarted))
+            bury(.dead(record.memberID, .restarted))
         } else {
-            witness(record.life, record.statement.refutation, by: name)
+            witness(record.memberID, record.statement.refutation, by: name)
         }
     }
 
@@ -208,7 +210,7 @@ extension Membership {
     ) {
         self.now = now
         guard isRunning, name != self.name else { return }
-        bury(.dead(Life(name, old), .restarted), isSucceeded: true)
+        bury(.dead(MemberID(name, old), .restarted), isSucceeded: true)
         let (address, isDialed) = (records[name]?.place, records[name]?.sight?.isCertain == true)
         if records[name]?.link == old { records[name]?.link = nil }
         linkUp(name, new, address, isDialed: isDialed, at: now)

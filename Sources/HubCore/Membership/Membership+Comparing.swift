@@ -3,7 +3,7 @@
 internal import DequeModule
 
 // Anti-entropy. Every message carries an eight-byte digest of the sender's member table. If digests still differ after
-// gossip has had time to spread, the receiver requests the differences. This repairs a lost rumour within seconds.
+// gossip has had time to spread, the receiver requests the differences. This repairs a lost update within seconds.
 
 /// The times of the last table comparison and the last table change.
 struct Comparing: Hashable {
@@ -34,10 +34,10 @@ extension Membership {
     /// - Returns: The request's sequence number.
     @discardableResult
     mutating func sendComparison(to name: NodeName) -> UInt64 {
-        var known = [MembershipMessage.Known(own.life, version: own.version)]
+        var known = [MembershipMessage.Known(own.memberID, version: own.version)]
         for index in 0..<ring.count {
             guard let statement = records[ring[index]]?.statement else { continue }
-            known.append(MembershipMessage.Known(statement.life, version: statement.version))
+            known.append(MembershipMessage.Known(statement.memberID, version: statement.version))
         }
         let number = nextNumber()
         send(.compare(number: number, Array(known.prefix(Limits.peers))), [], to: name)
@@ -46,33 +46,33 @@ extension Membership {
 
     /// Sends the statements that the requester lacks or has outdated, and the deaths that it missed.
     mutating func sendTable(_ number: UInt64, _ known: [MembershipMessage.Known], to name: NodeName) {
-        var versions: [Life: UInt64] = [:]
-        var rumours: [Rumour] = []
+        var versions: [MemberID: UInt64] = [:]
+        var updates: [MemberUpdate] = []
         for one in known {
-            versions[one.life] = one.version
-            if let epitaph = endedLives[one.life] { rumours.append(epitaph) }
+            versions[one.memberID] = one.version
+            if let epitaph = endedIncarnations[one.memberID] { updates.append(epitaph) }
         }
-        if versions[own.life] ?? 0 < own.version { rumours.append(.alive(own)) }
+        if versions[own.memberID] ?? 0 < own.version { updates.append(.alive(own)) }
         for index in 0..<ring.count {
-            guard let statement = records[ring[index]]?.statement, statement.life.name != name else { continue }
-            if versions[statement.life] ?? 0 < statement.version { rumours.append(.alive(statement)) }
+            guard let statement = records[ring[index]]?.statement, statement.memberID.name != name else { continue }
+            if versions[statement.memberID] ?? 0 < statement.version { updates.append(.alive(statement)) }
         }
-        sendParts(number, rumours, to: name)
+        sendParts(number, updates, to: name)
     }
 
-    private mutating func sendParts(_ number: UInt64, _ rumours: [Rumour], to name: NodeName) {
+    private mutating func sendParts(_ number: UInt64, _ updates: [MemberUpdate], to name: NodeName) {
         // Any two consecutive parts together exceed `most`, which keeps the count within `Limits.tableParts`.
-        let total = rumours.reduce(0) { $0 + $1.roughBytes }
+        let total = updates.reduce(0) { $0 + $1.roughBytes }
         let most = max(Limits.tablePartBytes, total / (Limits.tableParts / 2 - 1))
-        var parts: [[Rumour]] = [[]]
+        var parts: [[MemberUpdate]] = [[]]
         var bytes = 0
-        for rumour in rumours {
-            bytes += rumour.roughBytes
+        for update in updates {
+            bytes += update.roughBytes
             if bytes > most, !parts[parts.count - 1].isEmpty {
                 parts.append([])
-                bytes = rumour.roughBytes
+                bytes = update.roughBytes
             }
-            parts[parts.count - 1].append(rumour)
+            parts[parts.count - 1].append(update)
         }
         for (index, part) in parts.enumerated() {
             send(.table(number: number, part: UInt64(index), parts: UInt64(parts.count)), part, to: name)

@@ -61,22 +61,22 @@ extension Membership {
         for name in claimed { records[name]?.claim?.since = now }
     }
 
-    func verdict(on life: Life) -> MembershipMessage.Verdict {
-        guard let record = records[life.name], record.life == life, record.isPresent, !isJoining else {
+    func verdict(on memberID: MemberID) -> MembershipMessage.Verdict {
+        guard let record = records[memberID.name], record.memberID == memberID, record.isPresent, !isJoining else {
             return .unknown
         }
         if case .unsure = phase { return .memberInDoubt }
         return .member
     }
 
-    mutating func judged(_ number: UInt64, _ verdict: MembershipMessage.Verdict, by life: Life) {
+    mutating func judged(_ number: UInt64, _ verdict: MembershipMessage.Verdict, by memberID: MemberID) {
         guard case .unsure(var doubt) = phase, number >= doubt.firstNumber, number <= lastNumber,
-            records[life.name]?.life == life
+            records[memberID.name]?.memberID == memberID
         else { return }
         switch verdict {
         case .member: endDoubt()
         case .memberInDoubt:
-            if !doubt.companions.contains(life.name) { doubt.companions.append(life.name) }
+            if !doubt.companions.contains(memberID.name) { doubt.companions.append(memberID.name) }
             phase = .unsure(doubt)
             sweepDoubt()
         case .unknown: break

@@ -7,19 +7,20 @@ internal import DequeModule
 extension Membership {
     /// Records that a member saw this incarnation's OS process exit. Death takes two witnesses, or one in a cluster of
     /// two.
-    mutating func witness(_ life: Life, _ refutation: UInt64, by witness: NodeName) {
-        guard var record = records[life.name], record.life == life, record.isPresent, witness != life.name,
+    mutating func witness(_ memberID: MemberID, _ refutation: UInt64, by witness: NodeName) {
+        guard var record = records[memberID.name], record.memberID == memberID, record.isPresent,
+            witness != memberID.name,
             refutation >= record.statement.refutation, witness == name || records[witness]?.isPresent == true,
             !record.witnesses.contains(witness)
         else { return }
         record.witnesses.append(witness)
-        records[life.name] = record
+        records[memberID.name] = record
         if isProof(record.witnesses) {
-            bury(.dead(life, record.claim == nil ? .processEnded : .restarted))
+            bury(.dead(memberID, record.claim == nil ? .processEnded : .restarted))
             return
         }
-        spread(.ended(life, refutation: refutation, by: witness))
-        confirm(life, refutation, by: witness)
+        spread(.ended(memberID, refutation: refutation, by: witness))
+        confirm(memberID, refutation, by: witness)
     }
 
     /// Whether there are enough witnesses. A joining node does not know the cluster size, so it always needs two.
@@ -28,12 +29,12 @@ extension Membership {
     }
 
     /// Marks an incarnation as permanently ended.
-    mutating func bury(_ epitaph: Rumour, isSucceeded: Bool = false) {
-        let life = epitaph.life
-        guard endedLives.add(epitaph) else { return }
+    mutating func bury(_ epitaph: MemberUpdate, isSucceeded: Bool = false) {
+        let memberID = epitaph.memberID
+        guard endedIncarnations.add(epitaph) else { return }
         spread(epitaph)
-        guard let record = records[life.name], record.life == life, !record.isGone else { return }
-        let name = life.name
+        guard let record = records[memberID.name], record.memberID == memberID, !record.isGone else { return }
+        let name = memberID.name
         let state: Roster.State = if case .left = epitaph { .left } else { .dead }
         records[name]?.stage = .gone(state)
         records[name]?.claim = nil
@@ -50,44 +51,46 @@ extension Membership {
             note(epitaph)
         }
         suspects.removeAll { $0 == name }
-        pendingProbes.removeAll { $0.life == life && $0.purpose == .health }
+        pendingProbes.removeAll { $0.memberID == memberID && $0.purpose == .health }
         depart(record, isSucceeded: isSucceeded)
         touch(name, isAtOnce: state == .left)
         if let claim = record.claim { makeCandidate(claim.statement, claim.teller) }
     }
 
-    private mutating func note(_ epitaph: Rumour) {
-        let life = epitaph.life
+    private mutating func note(_ epitaph: MemberUpdate) {
+        let memberID = epitaph.memberID
         switch epitaph {
-        case .dead(_, let cause): actions.append(.note(.died(life.name, life.incarnation, cause)))
+        case .dead(_, let cause): actions.append(.note(.died(memberID.name, memberID.incarnation, cause)))
         case .outranked(_, let by, _):
-            actions.append(.note(.nameClash(life.name, by, life.incarnation)))
-            actions.append(.note(.died(life.name, life.incarnation, .nameTaken)))
-        default: actions.append(.note(.wentAway(life.name, life.incarnation)))
+            actions.append(.note(.nameClash(memberID.name, by, memberID.incarnation)))
+            actions.append(.note(.died(memberID.name, memberID.incarnation, .nameTaken)))
+        default: actions.append(.note(.wentAway(memberID.name, memberID.incarnation)))
         }
     }
 
     /// Notifies an ended incarnation that is still connected, and schedules the disconnect.
     private mutating func depart(_ record: MemberRecord, isSucceeded: Bool) {
-        departed.removeAll { $0 == record.life.name }
-        departed.append(record.life.name)
+        departed.removeAll { $0 == record.memberID.name }
+        departed.append(record.memberID.name)
         if departed.count > Limits.departedShown { _ = forgetOldestDeparted() }
         guard !isSucceeded else { return }
-        if record.isLinked, let epitaph = endedLives[record.life] { send(.news, [epitaph], to: record.life.name) }
+        if record.isLinked, let epitaph = endedIncarnations[record.memberID] {
+            send(.news, [epitaph], to: record.memberID.name)
+        }
         let patience = record.isLinked ? settings.suspicionMaximum : .zero
         let due = max(now.advanced(by: patience), farewells.last?.due ?? now)
-        farewells.append(Farewell(due: due, life: record.life))
+        farewells.append(Farewell(due: due, memberID: record.memberID))
     }
 
     /// Resends the death notice to a few dead nodes that are still connected, in case it was lost.
     mutating func remindDead() {
-        var told = 0
-        for farewell in farewells where told < Limits.lostDials {
-            guard let record = records[farewell.life.name], record.life == farewell.life, record.isLinked,
-                let epitaph = endedLives[record.life]
+        var reminded = 0
+        for farewell in farewells where reminded < Limits.lostDials {
+            guard let record = records[farewell.memberID.name], record.memberID == farewell.memberID, record.isLinked,
+                let epitaph = endedIncarnations[record.memberID]
             else { continue }
-            send(.news, [epitaph], to: record.life.name)
-            told += 1
+            send(.news, [epitaph], to: record.memberID.name)
+            reminded += 1
         }
     }
 
@@ -95,27 +98,29 @@ extension Membership {
         guard let first = farewells.first, first.due <= now else { return }
         while let farewell = farewells.first, farewell.due <= now {
             farewells.removeFirst()
-            let (life, record) = (farewell.life, records[farewell.life.name])
-            guard record == nil || record?.life == life || record?.link == life.incarnation else { continue }
-            disconnect(life)
-            if let record, !record.isGone { dial(life.name) }  // Its successor.
+            let (memberID, record) = (farewell.memberID, records[farewell.memberID.name])
+            guard record == nil || record?.memberID == memberID || record?.link == memberID.incarnation else {
+                continue
+            }
+            disconnect(memberID)
+            if let record, !record.isGone { dial(memberID.name) }  // Its successor.
         }
         // Dial after all disconnects, because a disconnect cancels the dial to that name.
         dialLost()
     }
 
     /// Closes the connections to an incarnation and stops dialing its name until the next `dial`.
-    mutating func disconnect(_ life: Life) {
-        actions.append(.disconnect(life))
-        records[life.name]?.dialed = nil
-        lostDials.removeAll { $0 == life.name }
+    mutating func disconnect(_ memberID: MemberID) {
+        actions.append(.disconnect(memberID))
+        records[memberID.name]?.dialed = nil
+        lostDials.removeAll { $0 == memberID.name }
     }
 
     /// Redials dead nodes indefinitely, a few at a time, because they may be alive behind a partition.
     mutating func dialLost() {
         let lost = departed.filter { name in
             guard let record = records[name], case .gone(.dead) = record.stage else { return false }
-            return record.place != nil && !isOutranked(record.life)
+            return record.place != nil && !isOutranked(record.memberID)
         }
         for name in lost.reversed() where lostDials.count < Limits.lostDials && !lostDials.contains(name) {
             lostDials.append(name)
@@ -124,7 +129,7 @@ extension Membership {
         guard lost.count > lostDials.count, lostDialsSince.advanced(by: Self.lostDialTime) < now else { return }
         lostDialsSince = now
         let oldest = lostDials.removeFirst()
-        if let record = records[oldest] { disconnect(record.life) }
+        if let record = records[oldest] { disconnect(record.memberID) }
         let waiting = lost.filter { !lostDials.contains($0) && $0 != oldest }
         if let next = waiting.randomElement(using: &generator) {
             lostDials.append(next)
@@ -134,8 +139,8 @@ extension Membership {
 
     private static var lostDialTime: Duration { .seconds(10) }
 
-    private func isOutranked(_ life: Life) -> Bool {
-        if case .outranked = endedLives[life] { true } else { false }
+    private func isOutranked(_ memberID: MemberID) -> Bool {
+        if case .outranked = endedIncarnations[memberID] { true } else { false }
     }
 
     /// Makes room for another record.
@@ -143,7 +148,7 @@ extension Membership {
         for name in departed {
             guard let record = records[name], record.isGone, record.settled == nil, record.link == nil else { continue }
             departed.removeAll { $0 == name }
-            if record.dialed != nil { disconnect(record.life) }
+            if record.dialed != nil { disconnect(record.memberID) }
             lostDials.removeAll { $0 == name }
             records[name] = nil
             return true
@@ -158,13 +163,13 @@ extension Membership {
     /// Handles another incarnation that claims a member's name. If both respond, the younger one loses (S14). If the
     /// member does not respond, it is declared dead and the claimant joins.
     mutating func claim(_ statement: Statement, _ teller: NodeName?) {
-        let name = statement.life.name
-        guard var record = records[name], record.life != statement.life else { return }
-        if record.claim?.statement.life == statement.life {
+        let name = statement.memberID.name
+        guard var record = records[name], record.memberID != statement.memberID else { return }
+        if record.claim?.statement.memberID == statement.memberID {
             if statement.version > record.claim?.statement.version ?? 0 { records[name]?.claim?.statement = statement }
             return
         }
-        let isLinked = record.link == statement.life.incarnation
+        let isLinked = record.link == statement.memberID.incarnation
         guard record.claim == nil || isLinked else { return }
         record.claim = Claim(statement: statement, teller: teller, since: now, nextTry: now)
         records[name] = record
@@ -186,17 +191,17 @@ extension Membership {
         else { return }
         if record.statement.outranks(claim.statement) {
             records[name]?.claim = nil
-            let epitaph = Rumour.outranked(
-                claim.statement.life, by: record.life.incarnation, born: record.statement.born)
+            let epitaph = MemberUpdate.outranked(
+                claim.statement.memberID, by: record.memberID.incarnation, born: record.statement.born)
             note(epitaph)
-            if endedLives.add(epitaph) { spread(epitaph) }
-            if record.link == claim.statement.life.incarnation {
+            if endedIncarnations.add(epitaph) { spread(epitaph) }
+            if record.link == claim.statement.memberID.incarnation {
                 send(.news, [epitaph], to: name)
                 let due = max(now.advanced(by: settings.leaveTime), farewells.last?.due ?? now)
-                farewells.append(Farewell(due: due, life: claim.statement.life))
+                farewells.append(Farewell(due: due, memberID: claim.statement.memberID))
             }
         } else {
-            bury(.outranked(record.life, by: claim.statement.life.incarnation, born: claim.statement.born))
+            bury(.outranked(record.memberID, by: claim.statement.memberID.incarnation, born: claim.statement.born))
         }
     }
 
@@ -227,12 +232,12 @@ extension Membership {
             }
             guard claim.nextTry <= now else { continue }
             records[name]?.claim?.nextTry = now.advanced(by: settings.probeInterval)
-            if record.link == claim.statement.life.incarnation {
+            if record.link == claim.statement.memberID.incarnation {
                 send(.greet(number: nextNumber(), own), to: name)
             } else if let teller = claim.teller {
-                ask([teller], for: claim.statement.life, .claimant)
+                ask([teller], for: claim.statement.memberID, .claimant)
             }
-            probeIncumbent(record.life)
+            probeIncumbent(record.memberID)
             decideClaim(name)
         }
         claimed.removeAll { records[$0]?.claim == nil }

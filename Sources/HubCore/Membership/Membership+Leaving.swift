@@ -79,8 +79,8 @@ extension Membership {
     }
 
     /// Handles a member's leave announcement.
-    mutating func left(_ life: Life, _ number: UInt64) {
-        bury(.left(life))
-        send(.noted(number: number), to: life.name)
+    mutating func left(_ memberID: MemberID, _ number: UInt64) {
+        bury(.left(memberID))
+        send(.noted(number: number), to: memberID.name)
     }
 }

@@ -48,25 +48,28 @@ extension Membership {
     /// Probes a member unless a probe is already pending.
     mutating func probe(_ name: NodeName) {
         guard let record = records[name], record.isPresent else { return }
-        guard !pendingProbes.contains(where: { $0.life == record.life && $0.purpose == .health }) else { return }
-        launch(record.life, .health, isLinked: record.isLinked)
+        guard !pendingProbes.contains(where: { $0.memberID == record.memberID && $0.purpose == .health }) else {
+            return
+        }
+        launch(record.memberID, .health, isLinked: record.isLinked)
     }
 
-    mutating func probeIncumbent(_ life: Life) {
-        guard let record = records[life.name], record.isPresent else { return }
-        guard !pendingProbes.contains(where: { $0.life == life && $0.purpose == .incumbent }) else { return }
-        launch(life, .incumbent, isLinked: record.isLinked)
+    mutating func probeIncumbent(_ memberID: MemberID) {
+        guard let record = records[memberID.name], record.isPresent else { return }
+        guard !pendingProbes.contains(where: { $0.memberID == memberID && $0.purpose == .incumbent }) else { return }
+        launch(memberID, .incumbent, isLinked: record.isLinked)
     }
 
-    private mutating func launch(_ life: Life, _ purpose: PendingProbe.Purpose, isLinked: Bool) {
+    private mutating func launch(_ memberID: MemberID, _ purpose: PendingProbe.Purpose, isLinked: Bool) {
         guard pendingProbes.count < Limits.probesUnderWay else { return }
         let number = nextNumber()
         let scale = 1 + localHealth
         var pending = PendingProbe(
-            number: number, life: life, purpose: purpose, ends: now.advanced(by: settings.probeInterval * scale))
+            number: number, memberID: memberID, purpose: purpose, ends: now.advanced(by: settings.probeInterval * scale)
+        )
         if isLinked {
             pending.directUntil = now.advanced(by: settings.probeTimeout * scale)
-            send(.probe(number: number), to: life.name)
+            send(.probe(number: number), to: memberID.name)
         } else {
             askOthers(&pending)
         }
@@ -75,22 +78,22 @@ extension Membership {
 
     private mutating func askOthers(_ pending: inout PendingProbe) {
         pending.directUntil = nil
-        let others = chooseLinked(settings.indirectProbes, except: pending.life.name)
+        let others = chooseLinked(settings.indirectProbes, except: pending.memberID.name)
         pending.asked = others.count
-        for other in others { send(.ask(number: pending.number, pending.life), to: other) }
+        for other in others { send(.ask(number: pending.number, pending.memberID), to: other) }
     }
 
     /// Probes an incarnation indirectly through the given members.
-    mutating func ask(_ tellers: [NodeName], for life: Life, _ purpose: PendingProbe.Purpose) {
+    mutating func ask(_ tellers: [NodeName], for memberID: MemberID, _ purpose: PendingProbe.Purpose) {
         let linked = tellers.filter { records[$0]?.isLinked == true }
         guard !linked.isEmpty, pendingProbes.count < Limits.probesUnderWay,
-            !pendingProbes.contains(where: { $0.life == life && $0.purpose == purpose })
+            !pendingProbes.contains(where: { $0.memberID == memberID && $0.purpose == purpose })
         else { return }
         var pending = PendingProbe(
-            number: nextNumber(), life: life, purpose: purpose,
+            number: nextNumber(), memberID: memberID, purpose: purpose,
             ends: now.advanced(by: settings.probeInterval * (1 + localHealth)))
         pending.asked = linked.count
-        for teller in linked { send(.ask(number: pending.number, life), to: teller) }
+        for teller in linked { send(.ask(number: pending.number, memberID), to: teller) }
         pendingProbes.append(pending)
     }
 }
@@ -98,24 +101,26 @@ extension Membership {
 // MARK: - Answers
 
 extension Membership {
-    mutating func relay(_ number: UInt64, _ subject: Life, for origin: NodeName) {
-        if subject == own.life { return send(.reached(number: number), to: origin) }
-        if let epitaph = endedLives[subject] { return send(.missed(number: number), [epitaph], to: origin) }
+    mutating func relay(_ number: UInt64, _ subject: MemberID, for origin: NodeName) {
+        if subject == own.memberID { return send(.reached(number: number), to: origin) }
+        if let epitaph = endedIncarnations[subject] { return send(.missed(number: number), [epitaph], to: origin) }
         guard records[subject.name]?.link == subject.incarnation, pendingProbes.count < Limits.probesUnderWay else {
             return send(.missed(number: number), to: origin)
         }
         let pending = PendingProbe(
-            number: nextNumber(), life: subject, purpose: .relay(origin: origin, number: number),
+            number: nextNumber(), memberID: subject, purpose: .relay(origin: origin, number: number),
             ends: now.advanced(by: settings.probeTimeout))
         pendingProbes.append(pending)
         send(.probe(number: pending.number), to: subject.name)
     }
 
-    mutating func answered(_ number: UInt64, by life: Life, clock: UInt64?) {
-        guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.life == life }) else { return }
+    mutating func answered(_ number: UInt64, by memberID: MemberID, clock: UInt64?) {
+        guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.memberID == memberID }) else {
+            return
+        }
         let pending = pendingProbes.remove(at: index)
         // A delayed reply would look like a clock that is behind.
-        if let clock, let timeout = pending.directUntil, now <= timeout { checkClock(clock, of: life.name) }
+        if let clock, let timeout = pending.directUntil, now <= timeout { checkClock(clock, of: memberID.name) }
         if case .relay(let origin, let number) = pending.purpose {
             send(.reached(number: number), to: origin)
         } else {
@@ -147,15 +152,15 @@ extension Membership {
 
     private mutating func succeeded(_ pending: PendingProbe) {
         localHealth = max(0, localHealth - 1)
-        let name = pending.life.name
+        let name = pending.memberID.name
         switch pending.purpose {
         case .vouch:
-            if records[name]?.life == pending.life { admit(name) }
+            if records[name]?.memberID == pending.memberID { admit(name) }
         case .claimant:
-            guard let claim = records[name]?.claim, claim.statement.life == pending.life else { return }
+            guard let claim = records[name]?.claim, claim.statement.memberID == pending.memberID else { return }
             claimantSpoke(name, claim.statement)
         case .incumbent:
-            guard records[name]?.life == pending.life else { return }
+            guard records[name]?.memberID == pending.memberID else { return }
             records[name]?.claim?.incumbentAnswered = true
             decideClaim(name)
         case .health, .relay: break
@@ -189,10 +194,10 @@ extension Membership {
             // Lifeguard penalizes every missing negative acknowledgement. Here one that arrives is enough, so that a
             // node does not consider itself slow when a partition hides half of its relays.
             if pending.missed == 0 { localHealth = min(Limits.localHealth, localHealth + 1) }
-            accuse(pending.life)
+            accuse(pending.memberID)
             // This node may be isolated. Probe all members now, to find out before they take over its children.
             if pending.missed == 0, localHealth == 1 {
-                for place in 0..<ring.count where ring[place] != pending.life.name { probe(ring[place]) }
+                for place in 0..<ring.count where ring[place] != pending.memberID.name { probe(ring[place]) }
             }
         }
     }

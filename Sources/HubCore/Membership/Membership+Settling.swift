@@ -74,7 +74,7 @@ extension Membership {
     /// Records why an incarnation left the view.
     private mutating func noteDeparture(of member: Member) {
         let way: Departure.Way =
-            switch endedLives[Life(member.name, member.incarnation)] {
+            switch endedIncarnations[MemberID(member.name, member.incarnation)] {
             case .left: .left
             case .dead(_, .silence), nil: .silent
             default: .ended
@@ -112,8 +112,8 @@ extension Membership {
         record.returns = []
         let lasted = dampingTime(after: record.damping)
         record.damping = Damping(until: now.advanced(by: lasted), lasted: lasted)
-        if !damped.contains(record.life.name) { damped.append(record.life.name) }
-        actions.append(.note(.damped(record.life.name, lasted)))
+        if !damped.contains(record.memberID.name) { damped.append(record.memberID.name) }
+        actions.append(.note(.damped(record.memberID.name, lasted)))
         armSweep()
     }
 

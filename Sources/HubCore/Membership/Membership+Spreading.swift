@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Gossip. Rumours are piggybacked on other messages, and also sent periodically until the queue is empty.
+// Gossip. Updates are piggybacked on other messages, and also sent periodically until the queue is empty.
 
 extension Membership {
     mutating func send(_ body: MembershipMessage.Body, to name: NodeName) {
@@ -8,53 +8,57 @@ extension Membership {
         if case .answer(let number) = body, number.isMultiple(of: Limits.probesPerClockCheck) {
             sender.wallMilliseconds = now.wallMilliseconds
         }
-        actions.append(.send(MembershipMessage(sender: sender, body: body, rumours: rumours(for: name)), to: name))
+        actions.append(.send(MembershipMessage(sender: sender, body: body, updates: updates(for: name)), to: name))
     }
 
-    /// Sends exactly these rumours, without piggybacking any from the queue.
-    mutating func send(_ body: MembershipMessage.Body, _ rumours: [Rumour], to name: NodeName) {
+    /// Sends exactly these updates, without piggybacking any from the queue.
+    mutating func send(_ body: MembershipMessage.Body, _ updates: [MemberUpdate], to name: NodeName) {
         let sender = MembershipMessage.Sender(refutation: own.refutation, standing: standing, digest: digest)
-        actions.append(.send(MembershipMessage(sender: sender, body: body, rumours: rumours), to: name))
+        actions.append(.send(MembershipMessage(sender: sender, body: body, updates: updates), to: name))
     }
 
-    mutating func spread(_ rumour: Rumour) {
+    mutating func spread(_ update: MemberUpdate) {
         guard isRunning else { return }
-        queue.add(rumour)
+        queue.add(update)
         if nextGossip == nil { nextGossip = now.advanced(by: settings.gossipInterval / 5) }
     }
 
-    /// The rumours to piggyback. A suspect always receives its own suspicion, so that it can refute it.
-    private mutating func rumours(for name: NodeName) -> [Rumour] {
-        var rumours: [Rumour] = []
+    /// The updates to piggyback. A suspect always receives its own suspicion, so that it can refute it.
+    private mutating func updates(for name: NodeName) -> [MemberUpdate] {
+        var updates: [MemberUpdate] = []
         if let record = records[name], case .suspected(let suspicion) = record.stage, record.isLinked {
-            rumours.append(
-                .suspected(record.life, refutation: suspicion.refutation, by: suspicion.confirmers.first ?? self.name))
+            updates.append(
+                .suspected(
+                    record.memberID, refutation: suspicion.refutation, by: suspicion.confirmers.first ?? self.name))
         }
-        guard !queue.isEmpty else { return rumours }
-        var queue = RumourQueue()
+        guard !queue.isEmpty else { return updates }
+        var queue = MemberUpdateQueue()
         swap(&queue, &self.queue)
-        queue.take(into: &rumours, repeats: repeats, isTrue: isStillTrue)
+        queue.take(into: &updates, repeats: repeats, isTrue: isStillTrue)
         swap(&queue, &self.queue)
-        return rumours
+        return updates
     }
 
-    /// How often each node retransmits a rumour so that it reaches all members with high probability.
+    /// How often each node retransmits an update so that it reaches all members with high probability.
     private var repeats: Int {
         settings.gossipRepeats * (Int.bitWidth - (ring.count + 1).leadingZeroBitCount)
     }
 
-    private func isStillTrue(_ rumour: Rumour) -> Bool {
-        switch rumour {
+    private func isStillTrue(_ update: MemberUpdate) -> Bool {
+        switch update {
         case .alive(let statement):
-            if statement.life.name == name { return statement == own }
-            guard let record = records[statement.life.name] else { return false }
+            if statement.memberID.name == name { return statement == own }
+            guard let record = records[statement.memberID.name] else { return false }
             return record.isPresent && record.statement == statement
-        case .suspected(let life, let refutation, _):
-            guard let record = records[life.name], record.life == life, case .suspected(let suspicion) = record.stage
+        case .suspected(let memberID, let refutation, _):
+            guard let record = records[memberID.name], record.memberID == memberID,
+                case .suspected(let suspicion) = record.stage
             else { return false }
             return suspicion.refutation == refutation
-        case .ended(let life, let refutation, let by):
-            guard let record = records[life.name], record.life == life, record.isPresent else { return false }
+        case .ended(let memberID, let refutation, let by):
+            guard let record = records[memberID.name], record.memberID == memberID, record.isPresent else {
+                return false
+            }
             return record.statement.refutation <= refutation && record.witnesses.contains(by)
         case .dead, .outranked, .left:
             return true
@@ -66,7 +70,7 @@ extension Membership {
         guard !queue.isEmpty else { return }
         let targets = chooseLinked(settings.gossipFanout)
         for target in targets {
-            let news = rumours(for: target)
+            let news = updates(for: target)
             if !news.isEmpty { send(.news, news, to: target) }
         }
         if !queue.isEmpty, !targets.isEmpty { nextGossip = now.advanced(by: settings.gossipInterval) }

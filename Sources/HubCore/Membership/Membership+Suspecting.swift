@@ -4,14 +4,15 @@
 
 extension Membership {
     /// Suspects a member after direct and indirect probes failed.
-    mutating func accuse(_ life: Life) {
-        guard let record = records[life.name], record.life == life, record.isPresent else { return }
-        confirm(life, record.statement.refutation, by: name)
+    mutating func accuse(_ memberID: MemberID) {
+        guard let record = records[memberID.name], record.memberID == memberID, record.isPresent else { return }
+        confirm(memberID, record.statement.refutation, by: name)
     }
 
     /// Records an accuser's failed probe. Each independent accuser shortens the suspicion timeout.
-    mutating func confirm(_ life: Life, _ refutation: UInt64, by accuser: NodeName) {
-        guard var record = records[life.name], record.life == life, record.isPresent, accuser != life.name,
+    mutating func confirm(_ memberID: MemberID, _ refutation: UInt64, by accuser: NodeName) {
+        guard var record = records[memberID.name], record.memberID == memberID, record.isPresent,
+            accuser != memberID.name,
             refutation >= record.statement.refutation, accuser == name || records[accuser]?.isPresent == true
         else { return }
         record.statement.refutation = refutation
@@ -20,17 +21,17 @@ extension Membership {
             guard !isEnough, !suspicion.confirmers.contains(accuser) else { return }
             suspicion.confirmers.append(accuser)
             record.stage = .suspected(suspicion)
-            records[life.name] = record
+            records[memberID.name] = record
         } else {
             suspect(record, refutation, by: accuser)
         }
-        spread(.suspected(life, refutation: refutation, by: accuser))
+        spread(.suspected(memberID, refutation: refutation, by: accuser))
     }
 
     private mutating func suspect(_ record: MemberRecord, _ refutation: UInt64, by accuser: NodeName) {
         var record = record
-        let name = record.life.name
-        if !record.isSuspected { actions.append(.note(.suspected(name, record.life.incarnation))) }
+        let name = record.memberID.name
+        if !record.isSuspected { actions.append(.note(.suspected(name, record.memberID.incarnation))) }
         let pause = settings.suspicionMinimum / 4
         record.stage = .suspected(
             Suspicion(
@@ -60,7 +61,7 @@ extension Membership {
         if record.isSuspected {
             record.stage = .alive
             suspects.removeAll { $0 == name }
-            actions.append(.note(.cleared(name, record.life.incarnation)))
+            actions.append(.note(.cleared(name, record.memberID.incarnation)))
             isRosterDirty = true
         }
         records[name] = record
@@ -74,7 +75,7 @@ extension Membership {
             let hasAsked = suspicion.confirmers.contains(self.name)
             let isOver = suspicion.since.advanced(by: patience(suspicion)) <= now
             if hasAsked, isOver {
-                bury(.dead(record.life, .silence))
+                bury(.dead(record.memberID, .silence))
             } else if !hasAsked, suspicion.checkAt <= now || isOver {
                 probe(name)
             }

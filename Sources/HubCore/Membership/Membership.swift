@@ -19,7 +19,7 @@ package struct Membership: Hashable, Sendable {
     /// The node advertises that it is draining, but remains a member.
     var isCordoned = false
     /// Earlier incarnations of this OS process.
-    var formerLives: Deque<Incarnation> = []
+    var formerIncarnations: Deque<Incarnation> = []
     var phase = Phase.idle
     var seeds: [Seed] = []
 
@@ -27,10 +27,10 @@ package struct Membership: Hashable, Sendable {
     var records: [NodeName: MemberRecord] = [:]
     /// The other members, including suspects.
     var ring: Ring
-    var endedLives: EndedLives
+    var endedIncarnations: EndedIncarnations
     /// A hash of the statements of all members.
     var digest: UInt64
-    var queue = RumourQueue()
+    var queue = MemberUpdateQueue()
     var nextGossip: Instant?
     var comparing = Comparing()
 
@@ -78,22 +78,22 @@ package struct Membership: Hashable, Sendable {
     ) {
         self.settings = settings
         generator = SeededGenerator(seed: seed)
-        let life = Life(name, incarnation)
+        let memberID = MemberID(name, incarnation)
         own = Statement(
-            life: life, born: Stamp(time: 0, incarnation: incarnation),
+            memberID: memberID, born: Stamp(time: 0, incarnation: incarnation),
             traits: traits.isAcceptable ? traits : NodeTraits())
         ring = Ring(of: name)
-        endedLives = EndedLives(most: settings.deadRemembered)
+        endedIncarnations = EndedIncarnations(most: settings.deadRemembered)
         digest = own.fingerprint
     }
 
-    package var name: NodeName { own.life.name }
-    package var incarnation: Incarnation { own.life.incarnation }
+    package var name: NodeName { own.memberID.name }
+    package var incarnation: Incarnation { own.memberID.incarnation }
 
     /// A scheduled disconnect from an ended incarnation, delayed so that the node can learn of its death.
     struct Farewell: Hashable {
         var due: Instant
-        var life: Life
+        var memberID: MemberID
     }
 
     struct Disowned: Hashable {
@@ -157,7 +157,7 @@ extension Membership {
         guard case .idle = phase else { return }
         digest ^= own.fingerprint
         own.address = address
-        own.born = Stamp(time: now.wallMilliseconds &* 65_536, incarnation: own.life.incarnation)
+        own.born = Stamp(time: now.wallMilliseconds &* 65_536, incarnation: own.memberID.incarnation)
         digest ^= own.fingerprint
         lastTick = now
         phase = .joining(Joining(since: now))
@@ -229,16 +229,16 @@ extension Membership {
 
     /// Takes an unused incarnation after this node was declared dead.
     mutating func renew() {
-        let old = own.life
+        let old = own.memberID
         var next = Incarnation(rawValue: generator.next())
-        while next.rawValue == 0 || next == old.incarnation || formerLives.contains(next) {
+        while next.rawValue == 0 || next == old.incarnation || formerIncarnations.contains(next) {
             next = Incarnation(rawValue: generator.next())
         }
-        formerLives.append(old.incarnation)
-        if formerLives.count > Limits.formerLives { formerLives.removeFirst() }
-        _ = endedLives.add(.dead(old, .restarted))
+        formerIncarnations.append(old.incarnation)
+        if formerIncarnations.count > Limits.formerIncarnations { formerIncarnations.removeFirst() }
+        _ = endedIncarnations.add(.dead(old, .restarted))
         digest ^= own.fingerprint
-        own.life.incarnation = next
+        own.memberID.incarnation = next
         own.succeeds = old.incarnation
         own.refutation = 0
         digest ^= own.fingerprint

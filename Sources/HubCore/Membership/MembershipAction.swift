@@ -6,7 +6,7 @@ package enum MembershipAction: Hashable, Sendable {
     case connect(NodeName, PeerAddress)
     case dialSeed(PeerAddress)
     case forgetSeed(PeerAddress)
-    case disconnect(Life)
+    case disconnect(MemberID)
     case renew(Incarnation)
     case viewChanged(MemberView)
     case rosterChanged(Roster)

@@ -6,12 +6,12 @@ package struct MembershipMessage: Hashable, Sendable {
     package var sender: Sender
     package var body: Body
     /// Piggybacked gossip, or the contents of a table.
-    package var rumours: [Rumour]
+    package var updates: [MemberUpdate]
 
-    package init(sender: Sender, body: Body, rumours: [Rumour] = []) {
+    package init(sender: Sender, body: Body, updates: [MemberUpdate] = []) {
         self.sender = sender
         self.body = body
-        self.rumours = rumours
+        self.updates = updates
     }
 
     /// The header of every message.
@@ -37,12 +37,12 @@ package struct MembershipMessage: Hashable, Sendable {
         /// Acknowledges a probe.
         case answer(number: UInt64)
         /// Requests an indirect probe of this incarnation.
-        case ask(number: UInt64, Life)
+        case ask(number: UInt64, MemberID)
         /// The indirect probe succeeded.
         case reached(number: UInt64)
         /// A negative acknowledgement: the relay got no reply or has no connection to the target.
         case missed(number: UInt64)
-        /// Carries only rumours.
+        /// Carries only updates.
         case news
         /// Introduces the sender on a new connection.
         case greet(number: UInt64, Statement)
@@ -59,17 +59,17 @@ package struct MembershipMessage: Hashable, Sendable {
         /// Asks, after a long pause, whether the sender is still a member.
         case doubt(number: UInt64)
         case verdict(number: UInt64, Verdict)
-        /// A body from a newer version. The message's rumours still apply.
+        /// A body from a newer version. The message's updates still apply.
         case unknown(UInt8)
     }
 
     /// An incarnation in the sender's table, and the version of its statement.
     package struct Known: Hashable, Sendable {
-        package var life: Life
+        package var memberID: MemberID
         package var version: UInt64
 
-        package init(_ life: Life, version: UInt64) {
-            self.life = life
+        package init(_ memberID: MemberID, version: UInt64) {
+            self.memberID = memberID
             self.version = version
         }
     }

@@ -14,11 +14,11 @@ package struct MembershipSettings: Hashable, Sendable {
     package var suspicionMaximum = Limits.suspicionMaximum
     /// The confirmations that shorten a suspicion to its minimum.
     package var confirmations = Limits.suspicionConfirmations
-    /// The time between gossip rounds while rumours are queued.
+    /// The time between gossip rounds while updates are queued.
     package var gossipInterval = Limits.gossipInterval
     /// The number of recipients per gossip round.
     package var gossipFanout = Limits.gossipFanout
-    /// Retransmissions per rumour, multiplied by the logarithm of the cluster size.
+    /// Retransmissions per update, multiplied by the logarithm of the cluster size.
     package var gossipRepeats = Limits.gossipRepeats
     /// Differing tables are compared at least this often, even while they keep changing.
     package var antiEntropyInterval = Limits.antiEntropyInterval

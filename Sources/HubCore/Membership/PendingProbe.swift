@@ -16,7 +16,7 @@ struct PendingProbe: Hashable {
     }
 
     let number: UInt64
-    let life: Life
+    let memberID: MemberID
     let purpose: Purpose
     /// When the direct probe times out; `nil` for indirect and relayed probes.
     var directUntil: Instant?

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One incarnation of a node.
-package struct Life: Hashable, Comparable, Sendable {
+package struct MemberID: Hashable, Comparable, Sendable {
     package var name: NodeName
     package var incarnation: Incarnation
 
@@ -19,7 +19,7 @@ package struct Life: Hashable, Comparable, Sendable {
 ///
 /// The incarnation identifies one membership of the node. The refutation count overrides suspicions within it.
 package struct Statement: Hashable, Sendable {
-    package var life: Life
+    package var memberID: MemberID
     /// When the OS process started. In a name clash, the older node wins.
     package var born: Stamp
     /// The previous incarnation of the same OS process. This statement proves that it has ended.
@@ -41,16 +41,16 @@ package struct Statement: Hashable, Sendable {
     /// The hubs that are moving their children away before they stop, sorted.
     package var endingHubs: [HubID] = []
 
-    package init(life: Life, born: Stamp, address: PeerAddress? = nil, traits: NodeTraits = NodeTraits()) {
-        self.life = life
+    package init(memberID: MemberID, born: Stamp, address: PeerAddress? = nil, traits: NodeTraits = NodeTraits()) {
+        self.memberID = memberID
         self.born = born
         self.address = address
         self.traits = traits
     }
 
     /// A placeholder for a connected node that has not sent its statement yet.
-    static func unheard(_ life: Life, address: PeerAddress?) -> Self {
-        var statement = Statement(life: life, born: .zero, address: address)
+    static func unheard(_ memberID: MemberID, address: PeerAddress?) -> Self {
+        var statement = Statement(memberID: memberID, born: .zero, address: address)
         statement.isAddressShown = address != nil
         statement.version = 0
         return statement
@@ -58,7 +58,7 @@ package struct Statement: Hashable, Sendable {
 
     var member: Member {
         var member = Member(
-            name: life.name, incarnation: life.incarnation, traits: traits, hubs: hubs,
+            name: memberID.name, incarnation: memberID.incarnation, traits: traits, hubs: hubs,
             service: isDraining ? .draining : isClosed ? .damped : .inService, address: address)
         member.isClosed = isClosed
         member.endingHubs = endingHubs
@@ -75,7 +75,7 @@ extension Statement {
     /// Whether all fields are within limits, so that a peer cannot exhaust memory or overflow a counter (S16).
     var isAcceptable: Bool {
         version > 0 && version <= Limits.membershipCount && refutation <= Limits.membershipCount
-            && hubs.count <= Limits.hubsPerNode && traits.isAcceptable && succeeds != life.incarnation
+            && hubs.count <= Limits.hubsPerNode && traits.isAcceptable && succeeds != memberID.incarnation
             && zip(hubs, hubs.dropFirst()).allSatisfy(<) && endingHubs.allSatisfy(hubs.contains)
             && (address?.port ?? 1) > 0
             && (address?.host.hasNoControlCharacters ?? true)
@@ -83,7 +83,7 @@ extension Statement {
 
     /// An upper estimate of the encoded size.
     var roughBytes: Int {
-        var bytes = 96 + life.name.rawValue.utf8.count + (address?.host.utf8.count ?? 0)
+        var bytes = 96 + memberID.name.rawValue.utf8.count + (address?.host.utf8.count ?? 0)
         bytes += (traits.zone?.utf8.count ?? 0) + 2
         for hub in hubs + endingHubs { bytes += hub.rawValue.utf8.count + 2 }
         for label in traits.labels { bytes += label.key.utf8.count + label.value.utf8.count + 4 }
@@ -91,10 +91,10 @@ extension Statement {
     }
 
     /// This statement's contribution to the table digest.
-    var fingerprint: UInt64 { life.fingerprint(version) }
+    var fingerprint: UInt64 { memberID.fingerprint(version) }
 }
 
-extension Life {
+extension MemberID {
     func fingerprint(_ version: UInt64) -> UInt64 {
         let name = XXHash64.hash(name.rawValue, seed: incarnation.rawValue)
         return (name ^ (version &* 0x9E37_79B1_85EB_CA87)) &* 0xC2B2_AE3D_27D4_EB4F

@@ -4,7 +4,7 @@
 package struct MoveTarget: Hashable, Sendable {
     package let source: NodeName
     /// The source's incarnation.
-    package let life: Incarnation
+    package let incarnation: Incarnation
     /// The move's id, an epoch minted by the source. The instance uses a different epoch if this node has since ended
     /// an activation that may have been this child's.
     package let id: Epoch
@@ -40,10 +40,10 @@ package struct MoveTarget: Hashable, Sendable {
         case take(HandedState)
     }
 
-    package init(_ id: Epoch, from source: NodeName, _ life: Incarnation) {
+    package init(_ id: Epoch, from source: NodeName, _ incarnation: Incarnation) {
         self.id = id
         self.source = source
-        self.life = life
+        self.incarnation = incarnation
     }
 
     /// The initializer returned.

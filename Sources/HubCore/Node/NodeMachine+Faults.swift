@@ -4,7 +4,7 @@
 // methods come with the next event.
 extension NodeMachine {
     /// Acts as if a member had reported the end of an incarnation.
-    package mutating func learn(_ epitaph: Rumour, at now: Instant) {
+    package mutating func learn(_ epitaph: MemberUpdate, at now: Instant) {
         guard membership.isRunning else { return }
         membership.now = now
         membership.hear(epitaph, from: name)

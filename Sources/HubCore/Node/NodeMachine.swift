@@ -67,7 +67,7 @@ extension NodeEffect {
         case .connect(let name, let address): self = .connect(name, address)
         case .dialSeed(let address): self = .dialSeed(address)
         case .forgetSeed(let address): self = .forgetSeed(address)
-        case .disconnect(let life): self = .disconnect(life.name, life.incarnation)
+        case .disconnect(let memberID): self = .disconnect(memberID.name, memberID.incarnation)
         case .renew(let incarnation): self = .renew(incarnation)
         case .viewChanged(let view): self = .viewChanged(view)
         case .rosterChanged(let roster): self = .rosterChanged(roster)

@@ -64,24 +64,24 @@ extension AskedOperation {
     ///
     /// - Parameter fault: the failure to report for an unanswered child.
     package mutating func tell(_ fault: (ChildID) -> ChildFault) -> [ChildAnswer] {
-        var told: [ChildAnswer] = []
+        var settled: [ChildAnswer] = []
         if phase == .givingUp, let chunk = open.popLast() {
             for (place, item) in chunk.items.enumerated() where item != .done {
                 let index = index(chunk: chunk.number, place: UInt8(place))
                 let id = work.id(at: index)
-                told.append(ChildAnswer(id, .failed(fault(id)), at: index))
+                settled.append(ChildAnswer(id, .failed(fault(id)), at: index))
             }
-            return told
+            return settled
         }
         let last = min(next + Limits.operationChunk, work.count)
         for index in next..<last {
             let id = work.id(at: index)
             let outcome = phase == .telling ? fate(index, fault) : .failed(fault(id))
-            told.append(ChildAnswer(id, outcome, at: index))
+            settled.append(ChildAnswer(id, outcome, at: index))
         }
         next = last
         if next == work.count { phase = .over }
-        return told
+        return settled
     }
 
     /// A child's final outcome in an operation that rolls back on failure.

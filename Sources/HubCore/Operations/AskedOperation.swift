@@ -151,7 +151,7 @@ extension AskedOperation {
             if isFirst { chunk.waiting += 1 }
             if isAsked, !isFirst, !work.isUndo {
                 let answer = ChildAnswer(work.id(at: place), .failed(.duplicate), at: place)
-                if let told = settle(answer, at: place) { duplicates.append(told) }
+                if let settled = settle(answer, at: place) { duplicates.append(settled) }
             }
         }
         next = last

@@ -17,7 +17,7 @@ package struct Candidates: Sendable {
     private var base: Choice
     /// The kinds that some members cannot run.
     private var narrowed: [ProcessKind: Narrowed] = [:]
-    private var lives: [NodeName: Incarnation] = [:]
+    private var incarnations: [NodeName: Incarnation] = [:]
     /// Members that keep their children, whether or not they accept new ones.
     private var staying: Set<NodeName> = []
     /// Members that this node keeps out of placement because it saw them flap. Other nodes may not.
@@ -88,16 +88,16 @@ package struct Candidates: Sendable {
         leavesOutStranded =
             !stranded.isEmpty && members.contains { $0.traits.weight > 0 && !stranded.contains($0.name) }
         if leavesOutStranded { members.removeAll { stranded.contains($0.name) } }
-        lives = [:]
+        incarnations = [:]
         changes += 1
         staying = []
         for member in view.members {
-            lives[member.name] = member.incarnation
+            incarnations[member.name] = member.incarnation
             if member.service != .draining, !(isDraining && member.name == view.node) { staying.insert(member.name) }
         }
         if leavesOutStranded { staying.subtract(stranded) }
-        loads = loads.filter { lives[$0.key] != nil }
-        let living = Set(lives.values)
+        loads = loads.filter { incarnations[$0.key] != nil }
+        let living = Set(incarnations.values)
         narrowed = narrowed.mapValues { Narrowed(lacking: $0.lacking.intersection(living)) }
             .filter { !$0.value.lacking.isEmpty }
         flapping = view.members.filter { $0.service == .damped && !$0.isClosed }.map(PlacementView.Candidate.init)
@@ -109,7 +109,7 @@ package struct Candidates: Sendable {
     ///
     /// - Returns: whether this is new information.
     package mutating func note(_ node: NodeName, _ incarnation: Incarnation, lacks kind: ProcessKind) -> Bool {
-        guard lives[node] == incarnation else { return false }
+        guard incarnations[node] == incarnation else { return false }
         if narrowed.count >= Limits.kindsPerHub, narrowed[kind] == nil { return false }
         if plainKind == kind { plainKind = nil }
         narrowed[kind]?.choice = nil
@@ -117,8 +117,8 @@ package struct Candidates: Sendable {
     }
 
     package func lacks(_ kind: ProcessKind, _ node: NodeName) -> Bool {
-        guard let lives = lives[node] else { return false }
-        return narrowed[kind]?.lacking.contains(lives) ?? false
+        guard let incarnations = incarnations[node] else { return false }
+        return narrowed[kind]?.lacking.contains(incarnations) ?? false
     }
 
     /// The kinds that an incarnation is known to lack, sorted.
@@ -135,7 +135,7 @@ package struct Candidates: Sendable {
         }
         if let choice = known.choice { return choice }
         var view = base.view
-        view.members.removeAll { member in lives[member.name].map(known.lacking.contains) ?? false }
+        view.members.removeAll { member in incarnations[member.name].map(known.lacking.contains) ?? false }
         let narrow = Choice(view)
         narrowed[kind]?.choice = narrow
         return narrow
@@ -229,7 +229,7 @@ extension Candidates {
 
     /// Records a member's load, clamped to 0...1.
     package mutating func note(load: Double, of node: NodeName) {
-        guard lives[node] != nil, load.isFinite else { return }
+        guard incarnations[node] != nil, load.isFinite else { return }
         loads[node] = min(max(load, 0), 1)
     }
 }
@@ -237,7 +237,7 @@ extension Candidates {
 /// Equality compares only the candidates, because strategies are not equatable.
 extension Candidates: Hashable {
     package static func == (left: Self, right: Self) -> Bool {
-        left.base == right.base && left.lives == right.lives
+        left.base == right.base && left.incarnations == right.incarnations
             && left.narrowed.mapValues(\.lacking) == right.narrowed.mapValues(\.lacking)
     }
     package func hash(into hasher: inout Hasher) { hasher.combine(base.view.version) }

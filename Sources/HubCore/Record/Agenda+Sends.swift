@@ -215,7 +215,7 @@ extension Agenda {
         }
     }
 
-    package mutating func toldToForget(_ send: EndedSend, _ delivery: Delivery, at wall: WallTime) {
+    package mutating func noteForgetSent(_ send: EndedSend, _ delivery: Delivery, at wall: WallTime) {
         courier.underWay -= 1
         courier.watched.remove(send.key)
         guard var known = state.endedSends[send.key] else { return }

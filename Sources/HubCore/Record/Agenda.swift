@@ -73,7 +73,7 @@ package struct Agenda: Sendable {
         package var sends: [KeptSend] = []
         /// Tell the hooks, and then call ``Agenda/reported(_:at:)``.
         package var abandoned: [KeptSend] = []
-        /// Call each receiver with ``Once/forget(_:)``, and report with ``Agenda/toldToForget(_:_:at:)``.
+        /// Call each receiver with ``Once/forget(_:)``, and report with ``Agenda/noteForgetSent(_:_:at:)``.
         package var ended: [EndedSend] = []
         /// Run an empty turn, so that a snapshot follows, and report with ``Agenda/touched(isRun:at:)``.
         package var touches = false

@@ -62,7 +62,7 @@ struct Slice: Hashable, Sendable {
     /// The index of the local slice.
     static var own: UInt16 { 0 }
 
-    var life: HubLife
+    var hubRun: HubRun
     var state = State.live
     /// All changes up to this number are applied. For the local slice, the last number assigned.
     var number: UInt64 = 0

@@ -204,7 +204,7 @@ extension Registry {
                 laySleeper(slot, desiredEntry.stamp, at: now)
                 break
             }
-            let due = now.advanced(by: settings.tombstoneLife)
+            let due = now.advanced(by: settings.tombstoneLifetime)
             tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):

@@ -15,7 +15,7 @@ extension Registry {
     ) {
         guard hasNews else { return }
         hasNews = false
-        chooseTold(at: now)
+        chooseDirectPeers(at: now)
         var place = 0
         while place < peers.count {
             guard mayLack(place), peers[place].flights.count < Limits.windowMessages,
@@ -30,7 +30,7 @@ extension Registry {
             }
             if !sendDelta(place, isAwaited, at: now, budget: &budget, into: &actions) { place += 1 }
         }
-        noteTold()
+        noteReleased()
         trimLog()
         if isCollectable(at: now) { isCollecting = true }
         if hasNews || isCollecting { actions.append(.continueWork) }
@@ -39,7 +39,7 @@ extension Registry {
     /// A quick check for unsent changes. After most events there are none.
     private func mayLack(_ place: Int) -> Bool {
         !peers[place].isSuperseded
-            && (peers[place].isTold
+            && (peers[place].getsChangesDirectly
                 && (peers[place].own.sent < slices[Int(peers[place].own.slice)].number
                     || peers[place].desiredSent < log.last)
                 || !peers[place].relays.isEmpty || !peers[place].passing.isEmpty)
@@ -56,7 +56,7 @@ extension Registry {
         var receivers = [place]
         // Alternate between relayed and local changes.
         var passed = lastNumber % 2 == 0 ? addOthers(to: &delta, for: place, room: &room) : []
-        if delta.isEmpty, peers[place].isTold {
+        if delta.isEmpty, peers[place].getsChangesDirectly {
             receivers += abreast(of: place, room.rows)
             addOwn(to: &delta, for: receivers, room: &room, at: now)
         }
@@ -69,7 +69,7 @@ extension Registry {
         delta.number = nextNumber()
         let rows = delta.desiredEntries.count + (delta.slice?.rows.count ?? 0) + delta.loose.count
         delta.isPatient = !isAwaited && rows <= Limits.patientRows && receivers.allSatisfy(hasFewUnderWay)
-        let relay = delta.slice.flatMap { $0.life == life ? nil : liveSlice(of: $0.life) }.map { UInt16($0) }
+        let relay = delta.slice.flatMap { $0.hubRun == hubRun ? nil : liveSlice(of: $0.hubRun) }.map { UInt16($0) }
         let message = message(.delta(delta))
         actions.reserveCapacity(actions.count + receivers.count)
         for receiver in receivers {
@@ -96,7 +96,7 @@ extension Registry {
         guard own.whole == nil, own.sent >= slices[Int(own.slice)].trimmed, desiredSent >= log.trimmed
         else { return [] }
         return peers.indices.dropFirst(place + 1).filter { other in
-            !peers[other].isSuperseded && peers[other].isTold && peers[other].desiredSent == desiredSent
+            !peers[other].isSuperseded && peers[other].getsChangesDirectly && peers[other].desiredSent == desiredSent
                 && peers[other].own.isAbreast(of: own)
                 && peers[other].flights.count < Limits.windowMessages
                 && settings.windowRows - peers[other].rowsInFlight >= rows
@@ -183,7 +183,7 @@ extension Registry {
     private mutating func trimLog() {
         guard log.count > 0 else { return }
         var held = settings.passesOn ? sentEntries : log.last
-        for place in peers.indices where !peers[place].isSuperseded && peers[place].isTold {
+        for place in peers.indices where !peers[place].isSuperseded && peers[place].getsChangesDirectly {
             held = min(held, peers[place].desiredAcknowledged)
         }
         log.trim(upTo: held)
@@ -257,7 +257,7 @@ extension Registry {
             stream = SliceStream(slice: stream.slice, whole: top, restarted: lastNumber)
         }
         var range = SliceRange(
-            life: slices[slice].life, from: stream.sent, to: stream.sent, top: top, trimmed: trimmed, rows: [])
+            hubRun: slices[slice].hubRun, from: stream.sent, to: stream.sent, top: top, trimmed: trimmed, rows: [])
         if fill(&range, from: slices[slice].removals, stream: &stream, room: &room) {
             range.to = top
             stream.whole = nil

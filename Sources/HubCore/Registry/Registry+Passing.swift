@@ -20,15 +20,15 @@ extension Registry {
     package mutating func choose(_ recipients: [[NodeName]], among members: [Member], at now: Instant) {
         needsChoice = false
         let places = Dictionary(uniqueKeysWithValues: zip(members.map(\.name), members.indices))
-        var told: Set<NodeName> = []
+        var reached: Set<NodeName> = []
         let own = places[node].map { place in
-            recipients[place].filter { $0 != node && places[$0] != nil && told.insert($0).inserted }
+            recipients[place].filter { $0 != node && places[$0] != nil && reached.insert($0).inserted }
         }
         fanout = own.map { $0.count + peers.count { $0.isMember && $0.passesOn == false } }
         let ways = recipients.map { $0.compactMap { places[$0] } }
         for place in peers.indices {
             // A node that is not yet in its own view sends to all peers.
-            peers[place].isRecipient = own == nil || told.contains(peers[place].name)
+            peers[place].isRecipient = own == nil || reached.contains(peers[place].name)
             peers[place].next = []
             guard let author = places[peers[place].name], let teller = places[node] else { continue }
             peers[place].next = Self.next(from: author, by: teller, along: ways).map { members[$0].name }
@@ -53,15 +53,15 @@ extension Registry {
     /// The members to which `node` relays an author's changes: its children in the breadth-first tree rooted at the
     /// author. All nodes compute the same tree, so each member receives a change once.
     private static func next(from author: Int, by node: Int, along ways: [[Int]]) -> [Int] {
-        var isTold = [Bool](repeating: false, count: ways.count)
+        var getsChangesDirectly = [Bool](repeating: false, count: ways.count)
         var order = [author]
-        isTold[author] = true
+        getsChangesDirectly[author] = true
         var place = 0
         while place < order.count {
             let teller = order[place]
             let before = order.count
-            for other in ways[teller] where !isTold[other] {
-                isTold[other] = true
+            for other in ways[teller] where !getsChangesDirectly[other] {
+                getsChangesDirectly[other] = true
                 order.append(other)
             }
             if teller == node { return Array(order[before...]) }
@@ -90,18 +90,18 @@ extension Registry {
     /// repair the gaps if the strategy omits a member or a node fails to relay.
     func nextRound(_ place: Int, at now: Instant) -> Instant {
         guard !isNear(place) else { return now.advanced(by: settings.antiEntropy) }
-        let turn = 1 + Mix.finish(lastNumber ^ life.birth.time) % UInt64(peers.count)
+        let turn = 1 + Mix.finish(lastNumber ^ hubRun.birth.time) % UInt64(peers.count)
         return now.advanced(by: settings.antiEntropy * Int(turn))
     }
 
     /// Updates which peers get changes directly. A new direct peer starts at the position last sent to the others.
-    mutating func chooseTold(at now: Instant) {
+    mutating func chooseDirectPeers(at now: Instant) {
         guard settings.passesOn else { return }
         for place in peers.indices {
-            let isTold = isNear(place) || peers[place].isDirect(at: now)
-            guard peers[place].isTold != isTold else { continue }
-            peers[place].isTold = isTold
-            if isTold { beginToTell(place) }
+            let getsChangesDirectly = isNear(place) || peers[place].isDirect(at: now)
+            guard peers[place].getsChangesDirectly != getsChangesDirectly else { continue }
+            peers[place].getsChangesDirectly = getsChangesDirectly
+            if getsChangesDirectly { beginToTell(place) }
         }
     }
 
@@ -109,7 +109,7 @@ extension Registry {
         peers[place].base = sentEntries
         peers[place].desiredSent = sentEntries
         peers[place].desiredAcknowledged = sentEntries
-        peers[place].own = fromEnd(SliceStream(slice: Slice.own, acknowledged: toldCopies, restarted: lastNumber))
+        peers[place].own = fromEnd(SliceStream(slice: Slice.own, acknowledged: releasedCopies, restarted: lastNumber))
     }
 
     /// Seeks to the acknowledged position from the tail, which is much closer than the head.
@@ -120,11 +120,11 @@ extension Registry {
     }
 
     /// Records how far the local log and slice are released to direct recipients.
-    mutating func noteTold() {
+    mutating func noteReleased() {
         guard settings.passesOn else { return }
         sentEntries = max(sentEntries, log.trimmed)
         while let index = log.row(sentEntries + 1), !desiredEntries[index].isWithheld { sentEntries += 1 }
-        toldCopies = slices[Int(Slice.own)].number
+        releasedCopies = slices[Int(Slice.own)].number
     }
 }
 
@@ -152,12 +152,12 @@ extension Registry {
     }
 
     /// Relays the new rows of a slice.
-    mutating func pass(_ life: HubLife, after number: UInt64, from place: Int) {
-        guard let slice = liveSlice(of: life), slices[slice].number > number,
-            peer(life.incarnation).map({ peers[$0].isExchanged }) ?? true  // otherwise the rows are new only here
+    mutating func pass(_ hubRun: HubRun, after number: UInt64, from place: Int) {
+        guard let slice = liveSlice(of: hubRun), slices[slice].number > number,
+            peer(hubRun.incarnation).map({ peers[$0].isExchanged }) ?? true  // otherwise the rows are new only here
         else { return }
-        for receiver in receivers(of: life.incarnation, from: place) {
-            addStream(of: life, after: number, for: receiver)
+        for receiver in receivers(of: hubRun.incarnation, from: place) {
+            addStream(of: hubRun, after: number, for: receiver)
         }
     }
 

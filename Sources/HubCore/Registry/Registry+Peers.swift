@@ -17,7 +17,7 @@ extension Registry {
             guard addPeer(member.name, member.incarnation, at: now) != nil else { continue }
             peers[peers.count - 1].isMember = true
         }
-        loseFormerLives(isUnheardLater: true)
+        loseFormerRuns(isUnheardLater: true)
         if firstMet == nil, peers.contains(where: \.isMember) { firstMet = now }
         // A departed member may have sent some of its entries to only a few peers.
         needsChoice = settings.passesOn
@@ -54,8 +54,8 @@ extension Registry {
         _ incarnation: Incarnation, at now: Instant, into actions: inout [RegistryAction]
     ) {
         clock.become(incarnation)
-        life = HubLife(node: node, birth: clock.mint(at: now))
-        slices[Int(Slice.own)].life = life
+        hubRun = HubRun(node: node, birth: clock.mint(at: now))
+        slices[Int(Slice.own)].hubRun = hubRun
         isCaughtUp = false
         for place in peers.indices { restart(place, at: now) }
     }
@@ -131,7 +131,7 @@ extension Registry {
     /// the newer incarnation, a later view adds it again.
     ///
     /// - Parameter isUnheardLater: whether a member that has sent nothing yet counts as the newer incarnation.
-    private mutating func loseFormerLives(isUnheardLater: Bool) {
+    private mutating func loseFormerRuns(isUnheardLater: Bool) {
         for place in peers.indices.reversed() where !peers[place].isMember {
             let (name, birth) = (peers[place].name, peers[place].birth ?? .zero)
             guard let member = peers.first(where: { $0.isMember && $0.name == name }) else { continue }
@@ -171,16 +171,17 @@ extension Registry {
 
     mutating func loseSlices(of name: NodeName, where isLost: (Incarnation) -> Bool) {
         for slice in slices.indices.dropFirst()
-        where slices[slice].state == .live && slices[slice].life.node == name && isLost(slices[slice].life.incarnation)
+        where slices[slice].state == .live && slices[slice].hubRun.node == name
+            && isLost(slices[slice].hubRun.incarnation)
         {
             lose(slice: slice)
         }
     }
 
     /// Drops the slices of a restarted hub's earlier runs, even if peers still relay them.
-    mutating func loseSlices(before life: HubLife) {
-        for slice in slices.indices.dropFirst() where slices[slice].state == .live && slices[slice].life.precedes(life)
-        {
+    mutating func loseSlices(before hubRun: HubRun) {
+        for slice in slices.indices.dropFirst()
+        where slices[slice].state == .live && slices[slice].hubRun.precedes(hubRun) {
             lose(slice: slice)
         }
     }
@@ -204,15 +205,15 @@ extension Registry {
         guard let known = peers[place].birth else {
             peers[place].birth = birth
             // A message queued since before the view changed may be from an older incarnation.
-            loseFormerLives(isUnheardLater: false)
-            loseSlices(before: HubLife(node: name, birth: birth))
+            loseFormerRuns(isUnheardLater: false)
+            loseSlices(before: HubRun(node: name, birth: birth))
             return peer(incarnation)
         }
         if known == birth { return place }
         guard known < birth else { return nil }
         restart(place, at: now)
         peers[place].birth = birth
-        loseSlices(before: HubLife(node: name, birth: birth))
+        loseSlices(before: HubRun(node: name, birth: birth))
         return place
     }
 
@@ -224,7 +225,7 @@ extension Registry {
         actions.append(.becameReady)
     }
 
-    func message(_ body: RegistryMessage.Body) -> RegistryMessage { RegistryMessage(birth: life.birth, body: body) }
+    func message(_ body: RegistryMessage.Body) -> RegistryMessage { RegistryMessage(birth: hubRun.birth, body: body) }
 
     mutating func nextNumber() -> UInt64 {
         lastNumber += 1

@@ -273,8 +273,8 @@ extension Registry {
     package var ownCopies: Int { slices[Int(Slice.own)].count }
 
     func held(_ place: UInt32) -> KnownCopy {
-        let life = slices[Int(copies[place].slice)].life
-        return KnownCopy(node: life.node, incarnation: life.incarnation, copy: copy(place))
+        let hubRun = slices[Int(copies[place].slice)].hubRun
+        return KnownCopy(node: hubRun.node, incarnation: hubRun.incarnation, copy: copy(place))
     }
 
     @inline(__always)

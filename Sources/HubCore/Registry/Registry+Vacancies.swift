@@ -20,7 +20,7 @@ struct Vacancy: Hashable, Sendable {
 extension Registry {
     /// A member took its copy out of its slice.
     mutating func noteVacancy(_ slot: Slot, in slice: Int, at now: Instant) {
-        let host = slices[slice].life.incarnation
+        let host = slices[slice].hubRun.incarnation
         guard desiredEntries[slot.index].state == .running, desiredEntries[slot.index].firstCopy == .none,
             peers.contains(where: { $0.isMember && $0.incarnation == host })
         else { return }
@@ -71,9 +71,9 @@ extension Registry {
     /// Resolves a host's vacancies after exchange `round` completed, or after the host left.
     mutating func fillVacancies(of host: Incarnation, before round: UInt64 = .max) {
         guard hasVacancies(of: host) else { return }
-        let told = vacancies.filter { $0.host == host && $0.after < round }
+        let passed = vacancies.filter { $0.host == host && $0.after < round }
         vacancies.removeAll { $0.host == host && $0.after < round }
-        for vacancy in told { reconsider(vacancy) }
+        for vacancy in passed { reconsider(vacancy) }
     }
 
     mutating func workOnVacancies(at now: Instant) {

@@ -12,7 +12,7 @@ internal import DequeModule
 package struct Registry: Sendable {
     package let node: NodeName
     /// The local hub run.
-    package internal(set) var life: HubLife
+    package internal(set) var hubRun: HubRun
     package let settings: RegistrySettings
     var clock: StampClock
 
@@ -54,7 +54,7 @@ package struct Registry: Sendable {
     package internal(set) var needsChoice = false
     /// How far the local log and the local slice are released to direct recipients.
     var sentEntries: UInt64 = 0
-    var toldCopies: UInt64 = 0
+    var releasedCopies: UInt64 = 0
     /// Incarnations that left the settled view. Messages cannot add them again.
     var gone: Deque<Incarnation> = []
     /// Oldest first.
@@ -104,8 +104,8 @@ package struct Registry: Sendable {
         self.settings = settings
         self.clock = clock ?? StampClock(incarnation: incarnation)
         self.clock.become(incarnation)
-        life = HubLife(node: node, birth: self.clock.mint(at: now))
-        slices = [Slice(life: life)]
+        hubRun = HubRun(node: node, birth: self.clock.mint(at: now))
+        slices = [Slice(hubRun: hubRun)]
     }
 
     /// The sum of the work counters of all tables.
@@ -136,7 +136,7 @@ extension Registry {
 
 extension Registry: Hashable {
     package func hash(into hasher: inout Hasher) {
-        hasher.combine(life)
+        hasher.combine(hubRun)
         hasher.combine(digest)
         hasher.combine(slices)
     }

@@ -31,7 +31,7 @@ package struct RegistryMessage: Hashable, Sendable {
         /// The exchange with this number has compared everything and is done.
         case completed(round: UInt64, horizon: Stamp)
         /// Requests a slice from this number on.
-        case sliceWanted(HubLife, from: UInt64)
+        case sliceWanted(HubRun, from: UInt64)
         /// The sender cannot reach this member, and asks the receiver to relay its changes through an exchange.
         case relayAsked(NodeName)
         /// A message that only a newer version knows; it is dropped.
@@ -86,7 +86,7 @@ package struct Delta: Hashable, Sendable {
 
 /// The rows of a slice whose latest change is above `from` and at most `to`.
 package struct SliceRange: Hashable, Sendable {
-    package var life: HubLife
+    package var hubRun: HubRun
     package var from: UInt64
     package var to: UInt64
     /// The last number of the slice when this was written.
@@ -96,8 +96,8 @@ package struct SliceRange: Hashable, Sendable {
     /// Ordered by number.
     package var rows: [SliceRow]
 
-    package init(life: HubLife, from: UInt64, to: UInt64, top: UInt64, trimmed: UInt64, rows: [SliceRow]) {
-        self.life = life
+    package init(hubRun: HubRun, from: UInt64, to: UInt64, top: UInt64, trimmed: UInt64, rows: [SliceRow]) {
+        self.hubRun = hubRun
         self.from = from
         self.to = to
         self.top = top
@@ -138,15 +138,15 @@ package struct Receipt: Hashable, Sendable {
 }
 
 package struct SlicePosition: Hashable, Sendable {
-    package var life: HubLife
+    package var hubRun: HubRun
     package var number: UInt64
     /// Whether the range left a gap, so that the sender must rewind to `number`.
     package var isGap: Bool
     /// Whether `number` is the progress of a resync that the sender can continue.
     package var isWhole: Bool
 
-    package init(life: HubLife, number: UInt64, isGap: Bool, isWhole: Bool) {
-        self.life = life
+    package init(hubRun: HubRun, number: UInt64, isGap: Bool, isWhole: Bool) {
+        self.hubRun = hubRun
         self.number = number
         self.isGap = isGap
         self.isWhole = isWhole
@@ -180,13 +180,13 @@ package struct Summary: Hashable, Sendable {
 }
 
 package struct SliceSummary: Hashable, Sendable {
-    package var life: HubLife
+    package var hubRun: HubRun
     package var number: UInt64
     /// The slice's hash at `number`.
     package var hash: UInt64
 
-    package init(life: HubLife, number: UInt64, hash: UInt64) {
-        self.life = life
+    package init(hubRun: HubRun, number: UInt64, hash: UInt64) {
+        self.hubRun = hubRun
         self.number = number
         self.hash = hash
     }

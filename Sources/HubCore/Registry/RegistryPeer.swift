@@ -37,7 +37,7 @@ struct RegistryPeer: Hashable, Sendable {
     /// The members to which this node relays the peer's changes.
     var next: [NodeName] = []
     /// Whether local changes are sent to the peer directly instead of through relays.
-    var isTold = true
+    var getsChangesDirectly = true
     /// Changes are sent directly until this instant and up to `directMark`, regardless of the strategy.
     var directUntil = Instant(nanoseconds: .min)
     var directMark: UInt64 = 0

@@ -5,7 +5,7 @@ package struct RegistrySettings: Hashable, Sendable {
     /// The interval between full exchanges with a member.
     package var antiEntropy: Duration = Limits.antiEntropyInterval
     /// How long a tombstone is kept, on the holder's monotonic clock.
-    package var tombstoneLife: Duration = Limits.tombstoneLife
+    package var tombstoneLifetime: Duration = Limits.tombstoneLifetime
     /// Above this count, the oldest tombstones are collected early, once they are replicated.
     package var tombstones: Int = Limits.tombstones
     /// Unacknowledged entries kept in the local log. A member that lags further needs an exchange.

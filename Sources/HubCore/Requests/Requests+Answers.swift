@@ -49,7 +49,7 @@ extension Requests {
             let answers = seeAnswers(of: &operation, number, &hub)
             asked.put(operation, number)
             guard answers.didAny else { continue }
-            hub.step.answer(number, answers.told)
+            hub.step.answer(number, answers.settled)
             progressed(number, &hub)
         }
         return true
@@ -63,8 +63,8 @@ extension Requests {
     /// Dequeues the consecutive answers of one operation and returns those that can be reported.
     mutating func seeAnswers(
         of operation: inout AskedOperation, _ number: UInt64, _ hub: inout HubContext
-    ) -> (told: [ChildAnswer], didAny: Bool) {
-        var told: [ChildAnswer] = []
+    ) -> (settled: [ChildAnswer], didAny: Bool) {
+        var settled: [ChildAnswer] = []
         var didAny = false
         while hub.budget > 0, unseen.first?.operation == number, let item = unseen.popFirst() {
             hub.budget -= 1
@@ -75,9 +75,9 @@ extension Requests {
                 continue
             }
             didAny = true
-            if let answer = operation.seen(chunk: item.chunk, place: item.place) { told.append(answer) }
+            if let answer = operation.seen(chunk: item.chunk, place: item.place) { settled.append(answer) }
         }
-        return (told, didAny)
+        return (settled, didAny)
     }
 
     /// Whether this node's readers see the outcome or a later state.
@@ -147,13 +147,13 @@ extension Requests {
     mutating func tellEnd(_ number: UInt64, _ hub: inout HubContext) {
         guard var operation = asked.take(number) else { return }
         let key = operation.key
-        var told = operation.tell { .deadlinePassed(accepted: isAccepted($0, by: key, &hub)) }
-        for place in told.indices where told[place].outcome == .failed(.rolledBack) {
-            if let outcome = spared(told[place].place, by: operation, &hub) { told[place].outcome = outcome }
+        var settled = operation.tell { .deadlinePassed(accepted: isAccepted($0, by: key, &hub)) }
+        for place in settled.indices where settled[place].outcome == .failed(.rolledBack) {
+            if let outcome = spared(settled[place].place, by: operation, &hub) { settled[place].outcome = outcome }
         }
-        hub.budget -= told.count
-        if !awaited.isEmpty { for answer in told { forget(answer.child, awaitedBy: number) } }
-        if !operation.work.isUndo { hub.step.answer(number, told) }  // a rollback has no caller
+        hub.budget -= settled.count
+        if !awaited.isEmpty { for answer in settled { forget(answer.child, awaitedBy: number) } }
+        if !operation.work.isUndo { hub.step.answer(number, settled) }  // a rollback has no caller
         let isOver = operation.phase == .over
         asked.put(operation, number)
         if isOver { finish(number, &hub) } else { runnable.append(number) }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A hash that is the same on every machine and in every version: placement and digests depend on it. Not for secrets.
+/// A hash that is the same on every machine and in every version: placement, digests and the checksums of files
+/// depend on it. It detects damage, not tampering.
 ///
 /// XXH64 after Yann Collet, *xxHash fast digest algorithm*, version 0.1.1.
 package enum XXHash64 {
-    private static let prime1: UInt64 = 0x9E37_79B1_85EB_CA87
-    private static let prime2: UInt64 = 0xC2B2_AE3D_27D4_EB4F
-    private static let prime3: UInt64 = 0x1656_67B1_9E37_79F9
-    private static let prime4: UInt64 = 0x85EB_CA77_C2B2_AE63
-    private static let prime5: UInt64 = 0x27D4_EB2F_1656_67C5
+    private static var prime1: UInt64 { 0x9E37_79B1_85EB_CA87 }
+    private static var prime2: UInt64 { 0xC2B2_AE3D_27D4_EB4F }
+    private static var prime3: UInt64 { 0x1656_67B1_9E37_79F9 }
+    private static var prime4: UInt64 { 0x85EB_CA77_C2B2_AE63 }
+    private static var prime5: UInt64 { 0x27D4_EB2F_1656_67C5 }
 
     package static func hash(_ text: String, seed: UInt64 = 0) -> UInt64 {
         var text = text
@@ -40,17 +41,25 @@ package enum XXHash64 {
     }
 
     /// Four lanes of eight bytes each, as far as whole stripes go.
+    ///
+    /// Reads aligned words through a pointer, so that a large state takes milliseconds even in a debug build.
     private static func stripes(of bytes: UnsafeRawBufferPointer, _ seed: UInt64, _ offset: inout Int) -> UInt64 {
-        var first = seed &+ prime1 &+ prime2
-        var second = seed &+ prime2
-        var third = seed
-        var fourth = seed &- prime1
-        while offset + 32 <= bytes.count {
-            first = round(first, word(bytes, offset))
-            second = round(second, word(bytes, offset + 8))
-            third = round(third, word(bytes, offset + 16))
-            fourth = round(fourth, word(bytes, offset + 24))
-            offset += 32
+        guard let start = bytes.baseAddress, Int(bitPattern: start).isMultiple(of: 8) else {
+            return Array(bytes).withUnsafeBytes { stripes(of: $0, seed, &offset) }
+        }
+        let count = bytes.count / 32 * 4
+        offset = count * 8
+        var (first, second) = (seed &+ prime1 &+ prime2, seed &+ prime2)
+        var (third, fourth) = (seed, seed &- prime1)
+        start.withMemoryRebound(to: UInt64.self, capacity: count) { words in
+            var place = 0
+            while place < count {
+                first = round(first, words[place])
+                second = round(second, words[place &+ 1])
+                third = round(third, words[place &+ 2])
+                fourth = round(fourth, words[place &+ 3])
+                place = place &+ 4
+            }
         }
         let sum = rotate(first, 1) &+ rotate(second, 7) &+ rotate(third, 12) &+ rotate(fourth, 18)
         return merge(merge(merge(merge(sum, first), second), third), fourth)
@@ -60,8 +69,10 @@ package enum XXHash64 {
         (hash ^ round(0, lane)) &* prime1 &+ prime4
     }
 
+    @inline(__always)
     private static func round(_ lane: UInt64, _ input: UInt64) -> UInt64 {
-        rotate(lane &+ input &* prime2, 31) &* prime1
+        let sum = lane &+ input &* prime2
+        return ((sum &<< 31) | (sum &>> 33)) &* prime1
     }
 
     private static func avalanche(_ word: UInt64) -> UInt64 {

@@ -174,7 +174,7 @@ package enum Limits {
     package static let startsWithheld: Duration = .milliseconds(20)
     package static let fewStarts = 16
     /// How long registry updates are batched while many children are starting.
-    package static let startsTold: Duration = .milliseconds(2)
+    package static let startBatchTime: Duration = .milliseconds(2)
     /// Initializers running concurrently on one node.
     package static let parallelStarts = 256
     /// Initializers that may wait for the hub without counting toward `parallelStarts`.
@@ -416,11 +416,11 @@ package enum Limits {
     package static let gossipInterval: Duration = .milliseconds(50)
     package static let gossipFanout = 3
     package static let gossipRepeats = 3
-    /// Rumours piggybacked on one message.
-    package static let rumoursPerMessage = 12
-    package static let rumourBytesPerMessage = 1_200
-    /// Rumours queued for gossip. On overflow, the most often sent are dropped first.
-    package static let rumours = 4_096
+    /// Updates piggybacked on one message.
+    package static let memberUpdatesPerMessage = 12
+    package static let memberUpdateBytesPerMessage = 1_200
+    /// Updates queued for gossip. On overflow, the most often sent are dropped first.
+    package static let updates = 4_096
     /// The approximate size of one part of a member table. Parts grow if there would be more than `tableParts`.
     package static let tablePartBytes = 64 << 10
     package static let tableParts = 256
@@ -440,10 +440,10 @@ package enum Limits {
     /// A node warns when a peer's wall clock differs from its own by more than this.
     package static let clockSkewWarning: Duration = .seconds(5)
     package static let clockWarningInterval: Duration = .seconds(60)
-    /// Dead incarnations that are remembered, so that a late rumour cannot revive them.
+    /// Dead incarnations that are remembered, so that a late update cannot revive them.
     package static let deadRemembered = 4_096
     /// Previous incarnations of itself that a node remembers.
-    package static let formerLives = 64
+    package static let formerIncarnations = 64
     /// Nodes that died or left and are still shown to operators.
     package static let departedShown = 64
     /// Dead nodes whose addresses are kept, because they may live on the other side of a split.
@@ -480,7 +480,7 @@ package enum Limits {
     // The registry.
     /// Distinct kinds among the desired children of one hub.
     package static let kindsPerHub = 4_096
-    package static let tombstoneLife: Duration = .seconds(24 * 3_600)
+    package static let tombstoneLifetime: Duration = .seconds(24 * 3_600)
     /// Tombstones per hub. On overflow, the oldest are collected early.
     package static let tombstones = 1 << 20
     /// Local log entries that a member may lag behind before it needs a full exchange.

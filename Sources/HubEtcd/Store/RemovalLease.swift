@@ -12,7 +12,7 @@ final class RemovalLease: Sendable {
     /// For a user other than root, etcd checks the permission for every key on a lease at each put to it.
     static let capacity = 256
     private static let day: Int64 = 86_400
-    private static let life = 31 * day
+    private static let lifetime = 31 * day
     private let base: String
     private let last = Mutex<(id: String, end: ContinuousClock.Instant, keys: Int)?>(nil)
 
@@ -28,11 +28,11 @@ final class RemovalLease: Sendable {
             return lease.id
         }
         if let known { return known }
-        let lease: EtcdLeaseMessage = try await client.send("lease/grant", EtcdLeaseMessage(seconds: Self.life))
+        let lease: EtcdLeaseMessage = try await client.send("lease/grant", EtcdLeaseMessage(seconds: Self.lifetime))
         guard let id = lease.id else { throw EtcdFault(message: "no lease was granted") }
         let seconds = Int64(date.timeIntervalSince1970)
         let note = EtcdStep.put(key(at: seconds) + Data("/\(id)".utf8), id, lease: id)
-        let overdue = EtcdStep.get(from: Data(base.utf8), to: key(at: seconds - Self.life), limit: 16)
+        let overdue = EtcdStep.get(from: Data(base.utf8), to: key(at: seconds - Self.lifetime), limit: 16)
         let answer: EtcdTransaction.Answer = try await client.send("kv/txn", EtcdTransaction(success: [note, overdue]))
         last.withLock { $0 = (id, now + .seconds(Self.day), count) }
         // Another node may have been faster. What fails is found again with the next lease.

@@ -27,11 +27,11 @@ package struct Campaign {
     }
 
     package func plan(of seed: UInt64) -> Plan {
-        var chance = Chance.climate.stream(of: ~seed)
+        var chance = Chance.conditions.stream(of: ~seed)
         let count = nodes.lowerBound + chance.index(below: nodes.count)
         var plan = PlanMaker.plan(seed: seed, nodes: count, duration: duration, profile: profile)
-        if hasGossip { plan.climate.hubs.drawGossip(of: seed) }
-        if !hasHubs { plan.climate.hubs = HubClimate() }
+        if hasGossip { plan.conditions.hubs.drawGossip(of: seed) }
+        if !hasHubs { plan.conditions.hubs = HubConditions() }
         return plan
     }
 

@@ -13,7 +13,8 @@ package struct RunResult: Sendable {
     /// The command that reproduces this run.
     package var replay: String {
         let profile = plan.profile.map { " --profile \($0.rawValue)" } ?? ""
-        let hubs = plan.climate.hubs.hubs == 0 ? " --without-hubs" : plan.climate.hubs.hasGossip ? " --gossip" : ""
+        let hubs =
+            plan.conditions.hubs.hubs == 0 ? " --without-hubs" : plan.conditions.hubs.hasGossip ? " --gossip" : ""
         return "phub-sim --seed \(plan.seed) --nodes \(plan.nodes) --seconds \(plan.duration / .seconds(1))\(profile)"
             + hubs
     }

@@ -16,8 +16,8 @@ package enum Traffic {
     ///   - span: the measurement period.
     package static func measure(nodes: Int, warmth: Time = .seconds(40), span: Time = .seconds(20)) -> Row {
         var plan = Plan(seed: 1, nodes: nodes, duration: warmth + span)
-        plan.climate.startSpread = .seconds(5)
-        plan.climate.seeds = .three
+        plan.conditions.startSpread = .seconds(5)
+        plan.conditions.seeds = .three
         return measure(plan, warmth: warmth, span: span)
     }
 
@@ -30,12 +30,12 @@ package enum Traffic {
         nodes: Int, fanout: Int?, isBusy: Bool, warmth: Time = .seconds(20), span: Time = .seconds(30)
     ) -> Row {
         var plan = Plan(seed: 1, nodes: nodes, duration: warmth + span)
-        plan.climate.seeds = .three
-        plan.climate.hubs.hubs = 1
-        plan.climate.hubs.clients = isBusy ? 1 : 0
-        plan.climate.hubs.children = nodes * 20
-        (plan.climate.hubs.batch, plan.climate.hubs.largeBatch) = (1, 1)
-        if let fanout { plan.climate.hubs.settings.synchronization = .gossip(fanout: fanout) }
+        plan.conditions.seeds = .three
+        plan.conditions.hubs.hubs = 1
+        plan.conditions.hubs.clients = isBusy ? 1 : 0
+        plan.conditions.hubs.children = nodes * 20
+        (plan.conditions.hubs.batch, plan.conditions.hubs.largeBatch) = (1, 1)
+        if let fanout { plan.conditions.hubs.settings.synchronization = .gossip(fanout: fanout) }
         return measure(plan, warmth: warmth, span: span)
     }
 

@@ -5,7 +5,7 @@ package import HubCore
 /// Independent random streams, one per purpose, so that an extra draw from one does not affect the others.
 package enum Chance: UInt64 {
     /// The world's configuration.
-    case climate = 1
+    case conditions = 1
     /// Which faults happen, and when.
     case faults = 2
     /// Network delays.

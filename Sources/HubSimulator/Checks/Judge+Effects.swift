@@ -61,8 +61,8 @@ extension Judge {
     func sent(_ message: NodeMessage, bytes: Int, by node: SimulatedNode, at now: Time) {
         guard case .membership(let membership) = message else { return }
         if case .table = membership.body { return }
-        if membership.rumours.count > Limits.rumoursPerMessage {
-            fail(.bounds, node.seat, "\(membership.rumours.count) rumours in one message (S16)", at: now)
+        if membership.updates.count > Limits.memberUpdatesPerMessage {
+            fail(.bounds, node.seat, "\(membership.updates.count) rumours in one message (S16)", at: now)
         }
     }
 
@@ -173,7 +173,9 @@ extension Judge {
     private func checkDeath(
         of incarnation: Incarnation, _ cause: MembershipNote.DeathCause, _ node: SimulatedNode, at now: Time
     ) {
-        if let time = goneWell[incarnation], now >= excusedUntil, plan.climate.lossPerMillion == 0, isCalm(from: time) {
+        if let time = goneWell[incarnation], now >= excusedUntil, plan.conditions.lossPerMillion == 0,
+            isCalm(from: time)
+        {
             return fail(.leaving, node.seat, "\(incarnation) left in good order and is called dead", at: now)
         }
         guard isAlive(incarnation), let owner = owners[incarnation] else { return }

@@ -43,7 +43,7 @@ final class Judge {
 
     init(_ plan: Plan, seats: Int) {
         self.plan = plan
-        bounds = Bounds(plan.climate)
+        bounds = Bounds(plan.conditions)
         witnesses = Array(repeating: Witness(), count: seats)
     }
 
@@ -69,7 +69,7 @@ final class Judge {
         if excusedUntil > now { excusedUntil = now + Self.aftermath }
     }
 
-    /// How long rumours keep circulating after a fault.
+    /// How long updates keep circulating after a fault.
     private static let aftermath: Time = .seconds(15)
 
     func struck(by fault: Fault, at now: Time) {
@@ -88,7 +88,7 @@ final class Judge {
     /// A short, isolated pause must not get a process declared dead.
     private func paused(_ seat: Int, for span: Time?, _ fault: Planned, at now: Time) {
         let isShort = span.map { $0 <= Plan.shortPause } ?? false
-        let isUsual = plan.climate.membership == Climate().membership && plan.climate.slowNode == nil
+        let isUsual = plan.conditions.membership == Conditions().membership && plan.conditions.slowNode == nil
         if !isShort || !isUsual || now - witnesses[seat].pausedLast < .seconds(5) { excuse(until: fault.lasts) }
         witnesses[seat].pausedLast = fault.end
     }
@@ -127,7 +127,7 @@ final class Judge {
     /// The process resumed after a pause.
     func wentOn(_ node: SimulatedNode, after span: Time, at now: Time) {
         let seat = node.seat
-        let patience = Time(plan.climate.membership.pauseTime)
+        let patience = Time(plan.conditions.membership.pauseTime)
         guard span > patience + patience / 10, witnesses[seat].isServing, (witnesses[seat].view?.members.count ?? 0) > 1
         else { return }
         witnesses[seat].mustDoubt = true

@@ -85,7 +85,7 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// How long things may take in a world of this climate.
+/// How long things may take in a world with these conditions.
 package struct Bounds: Hashable, Sendable {
     /// From the end of the last fault until all views agree.
     package var agreement: Time
@@ -98,27 +98,28 @@ package struct Bounds: Hashable, Sendable {
     package var settled: Time
     /// From the end of the last fault until every child is placed correctly and all nodes know.
     package var hubs: Time
-    /// Whether the climate is mild enough to ask for detection in time.
+    /// Whether the conditions are mild enough to ask for detection in time.
     package var areStrict: Bool
 
-    init(_ climate: Climate) {
-        let trip = 2 * (climate.delay + climate.jitter) + climate.driverPause
-        let settle = Time(climate.membership.settleTime)
-        let slowness: Time = climate.slowNode == nil ? 0 : .seconds(2)
-        let lateness = climate.latePerMillion > 0 ? climate.lateness : 0
+    init(_ conditions: Conditions) {
+        let trip = 2 * (conditions.delay + conditions.jitter) + conditions.driverPause
+        let settle = Time(conditions.membership.settleTime)
+        let slowness: Time = conditions.slowNode == nil ? 0 : .seconds(2)
+        let lateness = conditions.latePerMillion > 0 ? conditions.lateness : 0
         agreement =
-            .seconds(5) + settle + Time(climate.links.dialBackoffMaximum) + 10 * trip + slowness + lateness
-        hubs = agreement + .seconds(6) + 20 * trip + Self.hubDelay(climate.hubs)
+            .seconds(5) + settle + Time(conditions.links.dialBackoffMaximum) + 10 * trip + slowness + lateness
+        hubs = agreement + .seconds(6) + 20 * trip + Self.hubDelay(conditions.hubs)
         suspected = .seconds(2) + 4 * trip
         dead = .seconds(5) + 4 * trip
         ended = .seconds(1) + 8 * trip
         settled = settle + .milliseconds(300) + 2 * trip + slowness
-        let hasUsualSettings = climate.membership == Climate().membership && climate.links == Climate().links
-        areStrict = hasUsualSettings && climate.slowNode == nil && climate.lossPerMillion <= 10_000
+        let hasUsualSettings =
+            conditions.membership == Conditions().membership && conditions.links == Conditions().links
+        areStrict = hasUsualSettings && conditions.slowNode == nil && conditions.lossPerMillion <= 10_000
     }
 
     /// Extra time for a slow authority, slow initializers and low start concurrency.
-    private static func hubDelay(_ climate: HubClimate) -> Time {
-        (climate.isAuthoritySlow ? .seconds(5) : 0) + (climate.settings.parallelStarts < 16 ? .seconds(6) : 0)
+    private static func hubDelay(_ conditions: HubConditions) -> Time {
+        (conditions.isAuthoritySlow ? .seconds(5) : 0) + (conditions.settings.parallelStarts < 16 ? .seconds(6) : 0)
     }
 }

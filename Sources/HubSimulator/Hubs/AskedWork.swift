@@ -24,7 +24,7 @@ struct AskedWork {
     /// How often a delay was excused.
     var excuses = 0
     /// The members at the time of the request.
-    var lives: [MemberLife] = []
+    var runNumbers: [MemberRun] = []
     /// The started children that may stop themselves.
     var isFleeting: Set<ChildID> = []
 
@@ -58,35 +58,35 @@ struct AskedWork {
 }
 
 /// Identifies one run of a hub on a member.
-struct MemberLife: Hashable {
+struct MemberRun: Hashable {
     var name: NodeName
     var incarnation: Incarnation
     /// The hub's run number.
-    var life: Int?
+    var runNumber: Int?
 }
 
 // MARK: - Requests
 
 extension HostedHub {
     func beginRequests() {
-        guard world.plan.climate.hubs.clients > 0, seat < world.plan.nodes else { return }
+        guard world.plan.conditions.hubs.clients > 0, seat < world.plan.nodes else { return }
         nextRequest = now.advanced(by: .milliseconds(Int64(chance.below(2_000))))
     }
 
     /// Issues a random operation from this node.
     func request() {
-        let climate = world.plan.climate.hubs
+        let conditions = world.plan.conditions.hubs
         guard !world.isClosing, !isLeaving else { return nextRequest = nil }
-        nextRequest = now.advanced(by: .nanoseconds(chance.within(.milliseconds(10)...climate.pace * 2)))
+        nextRequest = now.advanced(by: .nanoseconds(chance.within(.milliseconds(10)...conditions.pace * 2)))
         if !(settings.partition is Divergence), chance.below(1_000) == 0, !world.losesNothing {
             return resetClusterSize()
         }
-        let deadline = Duration.nanoseconds(chance.within(.milliseconds(200)...HubClimate.longestDeadline))
-        if chance.below(100) == 0, !world.losesNothing { return requestMuch(climate, deadline) }
-        let count = 1 + chance.index(below: climate.batch)
-        if climate.isEachIDUsedOnce { return requestOnce(count, climate, deadline) }
-        let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: climate.children))") }
-        if climate.areChildrenKept { return requestMove(of: ids, deadline) }
+        let deadline = Duration.nanoseconds(chance.within(.milliseconds(200)...HubConditions.longestDeadline))
+        if chance.below(100) == 0, !world.losesNothing { return requestMuch(conditions, deadline) }
+        let count = 1 + chance.index(below: conditions.batch)
+        if conditions.isEachIDUsedOnce { return requestOnce(count, conditions, deadline) }
+        let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: conditions.children))") }
+        if conditions.areChildrenKept { return requestMove(of: ids, deadline) }
         switch chance.below(100) {
         case ..<55: start(ids.map { draw($0) }, drawOptions(deadline))
         case ..<85: stop(ids, StopOptions(deadline: deadline))
@@ -101,17 +101,17 @@ extension HostedHub {
         if chance.below(3) > 0 {
             return move(ids[0], to: Seats.name(chance.index(below: world.plan.nodes)), deadline: deadline)
         }
-        if world.plan.climate.hubs.idle != nil { return ids.forEach(lookUp) }
+        if world.plan.conditions.hubs.idle != nil { return ids.forEach(lookUp) }
         let kinds: [Behaviour] = [.ok, .ok, .ok, .slow, .lazy, world.losesNothing ? .ok : .rare]
         start(ids.map { Child(id: $0, kind: chance.pick(kinds).kind) }, StartOptions(deadline: deadline))
     }
 
     /// Starts children with fresh ids, or permanently stops some that any node started.
-    private func requestOnce(_ count: Int, _ climate: HubClimate, _ deadline: Duration) {
+    private func requestOnce(_ count: Int, _ conditions: HubConditions, _ deadline: Duration) {
         var living = world.sessions[id] ?? []
         defer { world.sessions[id] = living }
-        if living.isEmpty || (living.count < climate.children && chance.below(100) < 60) {
-            let ids = (0..<count).map { ChildID("s\(lastOperation)-\(life)-\($0)") }
+        if living.isEmpty || (living.count < conditions.children && chance.below(100) < 60) {
+            let ids = (0..<count).map { ChildID("s\(lastOperation)-\(runNumber)-\($0)") }
             living += ids
             return start(ids.map { draw($0) }, drawOptions(deadline))
         }
@@ -123,8 +123,8 @@ extension HostedHub {
         stop(ids, StopOptions(deadline: deadline))
     }
 
-    private func requestMuch(_ climate: HubClimate, _ deadline: Duration) {
-        let ids = (0..<climate.largeBatch).map { ChildID("l\($0)") }
+    private func requestMuch(_ conditions: HubConditions, _ deadline: Duration) {
+        let ids = (0..<conditions.largeBatch).map { ChildID("l\($0)") }
         if chance.below(2) == 0 {
             start(ids.map { Child(id: $0, kind: Behaviour.ok.kind) }, drawOptions(deadline))
         } else {
@@ -179,7 +179,7 @@ extension HostedHub {
         var work = AskedWork(
             sort: sort, children: children, key: RequestID(caller: machine.incarnation, sequence: lastOperation),
             askedAt: world.now, deadline: deadline, overdueAt: overdueAt, isAlone: false)
-        work.lives = memberLives()
+        work.runNumbers = memberIncarnations()
         world.desiredEntries.asked(&work, of: self)
         operations[lastOperation] = work
         later(.overdue(lastOperation), after: deadline + Time(Limits.operationGrace))
@@ -228,7 +228,7 @@ extension HostedHub {
             if !Behaviour(kind).isSteady { return }
             // While the answer waited for others, the original or a later host may have died, or the instance may have
             // lost a conflict.
-            if work.lives != memberLives() || world.isSuperseded(answer.child, route, on: self) { return }
+            if work.runNumbers != memberIncarnations() || world.isSuperseded(answer.child, route, on: self) { return }
             complain(.lookup, "\(answer.child) was started and readers do not see where (S12)")
         case .stopped:
             if rows[answer.child] == nil { return }
@@ -252,13 +252,15 @@ extension HostedHub {
     }
 
     /// The members that this hub sees, as they are.
-    private func memberLives() -> [MemberLife] {
+    private func memberIncarnations() -> [MemberRun] {
         // In view order, which is by name.
-        var lives = view?.members.map { MemberLife(name: $0.name, incarnation: $0.incarnation) } ?? []
+        var runNumbers = view?.members.map { MemberRun(name: $0.name, incarnation: $0.incarnation) } ?? []
         for hub in world.hubs(of: id) {
-            if let place = lives.firstIndex(where: { $0.name == hub.name }) { lives[place].life = hub.life }
+            if let place = runNumbers.firstIndex(where: { $0.name == hub.name }) {
+                runNumbers[place].runNumber = hub.runNumber
+            }
         }
-        return lives
+        return runNumbers
     }
 
     func finished(_ number: UInt64, isRolledBack: Bool) {

@@ -103,18 +103,18 @@ struct CallBook {
 
     /// In a lossless world, checks that all answers of a child come from one linear history (S4).
     mutating func answers(_ number: Int, from state: State, on hub: HostedHub) {
-        var told = state
-        while told > 0, increments[told].call != number { told = increments[told].before }
+        var reached = state
+        while reached > 0, increments[reached].call != number { reached = increments[reached].before }
         let key = calls[number].key
         if hub.world.mayFork {
-            if told > 0 { acknowledged[key, default: []].insert(told) }
+            if reached > 0 { acknowledged[key, default: []].insert(reached) }
             return
         }
         let last = answered[key] ?? 0
-        if !contains(max(last, told), min(last, told)) {
-            hub.complain(.lost, "\(key.child) answers from state \(told), and did from \(last) of another line (S4)")
+        if !contains(max(last, reached), min(last, reached)) {
+            hub.complain(.lost, "\(key.child) answers from state \(reached), and did from \(last) of another line (S4)")
         }
-        answered[key] = max(last, told)
+        answered[key] = max(last, reached)
     }
 
     /// In a lossless world, checks that the surviving state includes every answered call.
@@ -170,7 +170,7 @@ struct CallBook {
             }
             record.state = state
         }
-        if record.holders != [hub.life] { record.holders = [hub.life] }
+        if record.holders != [hub.runNumber] { record.holders = [hub.runNumber] }
         records[key] = record
     }
 
@@ -195,12 +195,12 @@ struct CallBook {
     /// A hidden instance received the state.
     mutating func took(_ state: State, of child: ChildID, on hub: HostedHub) {
         let key = HubChild(hub: hub.id, child: child)
-        if records[key]?.state == state { records[key]?.holders.insert(hub.life) }
+        if records[key]?.state == state { records[key]?.holders.insert(hub.runNumber) }
     }
 
     /// A hidden instance that received the state ended without serving.
     mutating func dropped(_ child: ChildID, on hub: HostedHub) {
-        records[HubChild(hub: hub.id, child: child)]?.holders.remove(hub.life)
+        records[HubChild(hub: hub.id, child: child)]?.holders.remove(hub.runNumber)
     }
 
     /// Allows the child's state so far to be lost, because it was stopped or ended by itself.
@@ -212,8 +212,8 @@ struct CallBook {
     /// A hub ended. States that only it held are lost.
     mutating func died(_ hub: HostedHub) {
         let newest = last
-        for (key, record) in records where record.holders.contains(hub.life) {
-            records[key]?.holders.remove(hub.life)
+        for (key, record) in records where record.holders.contains(hub.runNumber) {
+            records[key]?.holders.remove(hub.runNumber)
             if record.holders.count == 1 { records[key]?.loses = newest }
         }
     }

@@ -30,7 +30,7 @@ struct DesiredBook {
 
     struct Certain {
         var version: DesiredChild.Version
-        var lives: [Int]
+        var runNumbers: [Int]
     }
 
     /// How long a request may stay in flight.
@@ -97,12 +97,12 @@ struct DesiredBook {
             let isKept = work.keeps && held.count < holders && held.keepers >= holders
             if isUnchanged, !isKept { held.check(holders, hub, answer) }
             // With short-lived tombstones, a horizon may cover a record that some nodes have not received.
-            let isSafe = !hub.world.forgetsSoon || held.lives.count == registries.count(where: \.isLiving)
-            if held.isHighest, isSafe { record.running = Certain(version: held.version, lives: held.lives) }
+            let isSafe = !hub.world.forgetsSoon || held.runNumbers.count == registries.count(where: \.isLiving)
+            if held.isHighest, isSafe { record.running = Certain(version: held.version, runNumbers: held.runNumbers) }
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
             held.check(holders, hub, answer)
-            if held.isHighest { record.stopped = Certain(version: held.version, lives: held.lives) }
+            if held.isHighest { record.stopped = Certain(version: held.version, runNumbers: held.runNumbers) }
             if held.isHighest { checkStopped(answer.child, hub) }
         case .changed(let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), held.isPermanent else {
@@ -171,14 +171,14 @@ struct DesiredBook {
         for desiredEntry in kept.desiredEntries where !desiredEntry.isRunning {
             let key = HubChild(hub: hub.id, child: desiredEntry.id)
             guard let stopped = records[key]?.stopped, desiredEntry.version >= stopped.version else { continue }
-            records[key]?.stopped?.lives.append(hub.life)
+            records[key]?.stopped?.runNumbers.append(hub.runNumber)
         }
     }
 
     /// Checks that no holder of an acknowledged stop's tombstone activates the child.
     func ordered(_ instance: InstanceID, on hub: HostedHub) {
         guard let stopped = records[HubChild(hub: hub.id, child: instance.child)]?.stopped,
-            stopped.lives.contains(hub.life)
+            stopped.runNumbers.contains(hub.runNumber)
         else { return }
         hub.complain(.resurrection, "\(instance.child) was stopped, and is activated again (S9)")
     }
@@ -196,7 +196,7 @@ struct DesiredBook {
 
 /// The current or final registry of one run of a hub.
 struct HubRegistry {
-    var life: Int
+    var runNumber: Int
     var isLiving: Bool
     var members: Int
     let holder: any MachineHolder
@@ -223,7 +223,7 @@ private struct Holding {
     /// It does not end by itself.
     var isPermanent: Bool
     /// The live holders.
-    var lives: [Int] = []
+    var runNumbers: [Int] = []
     /// Includes holders that ended recently.
     var count = 0
     /// Hubs that also desire the child, under any stamp.
@@ -250,7 +250,7 @@ private struct Holding {
             }
             if held >= version { count += 1 }
             if held >= version || (isRunning && desiredEntry?.isRunning ?? false) { keepers += 1 }
-            if held >= version, known.isLiving { lives.append(known.life) }
+            if held >= version, known.isLiving { runNumbers.append(known.runNumber) }
             if held > version, known.isLiving { isHighest = false }
         }
     }
@@ -263,8 +263,8 @@ private struct Holding {
         if holders > count {
             hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)")
         }
-        let told = (hub.world.plan.climate.hubs.settings.synchronization as? Gossip).map { max(2, $0.fanout) }
-        if count < min(smallestView / 2 + 1, told ?? .max) {
+        let fanout = (hub.world.plan.conditions.hubs.settings.synchronization as? Gossip).map { max(2, $0.fanout) }
+        if count < min(smallestView / 2 + 1, fanout ?? .max) {
             hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)")
         }
     }

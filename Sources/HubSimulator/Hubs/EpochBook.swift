@@ -36,8 +36,8 @@ struct EpochBook {
         }
         let now = hub.world.now
         if instance.epoch > entry.highest {
-            (entry.highest, entry.highestAt, entry.highestOn) = (instance.epoch, now, hub.life)
-        } else if entry.highestOn == hub.life || (now - entry.highestAt > Self.margin && !hub.world.hasJumps) {
+            (entry.highest, entry.highestAt, entry.highestOn) = (instance.epoch, now, hub.runNumber)
+        } else if entry.highestOn == hub.runNumber || (now - entry.highestAt > Self.margin && !hub.world.hasJumps) {
             hub.complain(.epochs, "\(instance.child) is activated under \(instance.epoch) after \(entry.highest) (S2)")
         }
         children[key] = entry

@@ -6,7 +6,7 @@ internal import HubCore
 struct HookBook {
     /// Each child's activation that was reported as started but not as ended.
     private(set) var active: [ChildID: Epoch] = [:]
-    private var told: Set<InstanceID> = []
+    private var reported: Set<InstanceID> = []
     /// Children dropped because a collected tombstone covers them.
     private(set) var dropped: Set<ChildID> = []
 
@@ -14,7 +14,7 @@ struct HookBook {
         switch note {
         case .activated(let instance, let activation, let cause):
             hub.world.marks.reach(.cause(cause))
-            guard told.insert(instance).inserted else {
+            guard reported.insert(instance).inserted else {
                 return hub.complain(.hooks, "\(instance.child) under \(instance.epoch) is activated twice (S13)")
             }
             if let old = active.updateValue(instance.epoch, forKey: instance.child) {

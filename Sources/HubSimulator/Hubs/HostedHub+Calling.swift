@@ -36,12 +36,12 @@ extension HostedHub {
         guard !world.isClosing, !isLeaving else { return nextCalls = nil }
         nextCalls = now.advanced(by: .nanoseconds(callChance.within(.milliseconds(20)...(.milliseconds(1_000)))))
         guard isInformed, calls.count < 64 else { return }
-        for _ in 0..<world.plan.climate.callers {
+        for _ in 0..<world.plan.conditions.callers {
             guard let child = world.someChild(of: id, &callChance) else { continue }
-            if world.plan.climate.hubs.hasRecords { subscribe(to: child) }
-            if world.plan.climate.hubs.idle != nil, rows[child] == nil {
+            if world.plan.conditions.hubs.hasRecords { subscribe(to: child) }
+            if world.plan.conditions.hubs.idle != nil, rows[child] == nil {
                 lookUp(child)
-            } else if world.plan.climate.hubs.hasRecords, callChance.below(3) == 0 {
+            } else if world.plan.conditions.hubs.hasRecords, callChance.below(3) == 0 {
                 call(child, world.calls.begin(child, of: self), for: .key(attempts: 3))
             } else {
                 call(child)

@@ -31,7 +31,7 @@ enum DurabilityQuestion {
 
 extension HostedHub {
     func makeDurability() {
-        guard var made = world.plan.climate.hubs.durability(of: seat, settings) else { return }
+        guard var made = world.plan.conditions.hubs.durability(of: seat, settings) else { return }
         world.meddler?.change(&made)
         // The simulation has one thread, and the hub outlives its machine.
         nonisolated(unsafe) unowned(unsafe) let hub = self
@@ -39,7 +39,9 @@ extension HostedHub {
             guard case .desired(let kind, _, _, _)? = hub.rows[child] else { return nil }
             return ListedChild(kind: kind, route: hub.routes[child]?.route)
         }
-        if world.plan.climate.hubs.hasRecords, world.plan.climate.hubs.idle != nil { later(.readsIndex, after: 0) }
+        if world.plan.conditions.hubs.hasRecords, world.plan.conditions.hubs.idle != nil {
+            later(.readsIndex, after: 0)
+        }
     }
 
     func tell(_ event: DurabilityEvent) { if durability != nil { durabilityInbox.append(event) } }
@@ -86,7 +88,7 @@ extension HostedHub {
         case .release(let number, let tickets, let loss): for ticket in tickets { release(ticket, of: number, loss) }
         case .merge(let number, _, let mine, let theirs):
             var merged: HandedState?
-            if world.plan.climate.hubs.merges {
+            if world.plan.conditions.hubs.merges {
                 let state = world.calls.merge(theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine))
                 merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
             }
@@ -312,10 +314,10 @@ extension HostedHub {
     func lookedUp(_ child: ChildID, _ recovery: Recovery) {
         waking.remove(child)
         guard case .found(let copy) = recovery, !isLeaving else { return }
-        var options = StartOptions(deadline: .nanoseconds(HubClimate.longestDeadline), existing: .keep)
+        var options = StartOptions(deadline: .nanoseconds(HubConditions.longestDeadline), existing: .keep)
         options.sleepers[child] = copy?.epoch
         var origin = Child(id: child, kind: Behaviour.ok.kind)
-        origin.idle = world.plan.climate.hubs.idle
+        origin.idle = world.plan.conditions.hubs.idle
         start([copy?.child ?? origin], options)
     }
 }

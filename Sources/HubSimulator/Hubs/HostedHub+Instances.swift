@@ -39,8 +39,8 @@ extension HostedHub {
         case .wakes(let key): wake(key)
         case .drains:
             isDraining = true
-            post(.drainAsked(deadline: world.plan.climate.hubs.drainDeadline))
-        case .empties: post(.emptyAsked(deadline: world.plan.climate.hubs.drainDeadline))
+            post(.drainAsked(deadline: world.plan.conditions.hubs.drainDeadline))
+        case .empties: post(.emptyAsked(deadline: world.plan.conditions.hubs.drainDeadline))
         case .authorityAnswers: authorityAnswers()
         case .overdue(let number): checkOverdue(number)
         case .places(let question):

@@ -42,7 +42,7 @@ extension HostedHub {
     var wall: WallTime { Int64(clamping: now.wallMilliseconds) * 1_000_000 }
 
     func makeRecord(for behaviour: Behaviour) -> SimulatedRecord? {
-        guard world.plan.climate.hubs.hasRecords, durability != nil, behaviour.handsOver else { return nil }
+        guard world.plan.conditions.hubs.hasRecords, durability != nil, behaviour.handsOver else { return nil }
         var settings = AgendaSettings()
         (settings.isSynchronous, settings.events) = (true, EventRetention(count: 40))
         let agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
@@ -165,7 +165,7 @@ extension HostedHub {
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
         let delivery: Delivery = end == .answered ? .committed : .missed("failed", .unknown)
         // The runtime's call would wake a sleeper.
-        if end != .answered, world.plan.climate.hubs.idle != nil { lookUp(ongoing.child) }
+        if end != .answered, world.plan.conditions.hubs.idle != nil { lookUp(ongoing.child) }
         switch purpose {
         case .key(let attempts):
             if end == .failed(.unknown), attempts > 0 {
@@ -175,7 +175,7 @@ extension HostedHub {
             change(agendaOf: number) { $0.delivered(send, delivery, at: now, wall: wall) }
             wakeAgenda(number, after: 0)
         case .forget(let ended, let number):
-            change(agendaOf: number) { $0.toldToForget(ended, delivery, at: wall) }
+            change(agendaOf: number) { $0.noteForgetSent(ended, delivery, at: wall) }
             wakeAgenda(number, after: 0)
         }
     }

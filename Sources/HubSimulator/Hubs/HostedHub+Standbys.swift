@@ -48,7 +48,7 @@ extension HostedHub {
 
     /// Offers the standby to an instance that is being made.
     func promoteStandby(for number: UInt64) {
-        guard world.plan.climate.hubs.copies > 1, let child = instances[number]?.order.child else { return }
+        guard world.plan.conditions.hubs.copies > 1, let child = instances[number]?.order.child else { return }
         let ticket = resident.mint()
         promoting[ticket] = child.id
         tell(.promotionAsked(ticket, child, isWanted: instances[number]?.handed != nil))
@@ -62,7 +62,7 @@ extension HostedHub {
 
     /// At rest, no standby is left without a copy.
     func checkStandbys(of isQuiet: (ChildID) -> Bool) {
-        guard world.plan.climate.hubs.idle == nil else { return }
+        guard world.plan.conditions.hubs.idle == nil else { return }
         for child in standbys.keys.map(\.child).sorted()
         where isQuiet(child) && durability?.replica(of: child) == nil && durabilityInbox.isEmpty {
             return complain(.contract, "\(child) has a standby and no copy")

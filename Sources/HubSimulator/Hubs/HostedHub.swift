@@ -9,7 +9,7 @@ final class HostedHub: MachineHolder {
     /// Unsafe for speed on the hot path. The world and its nodes outlive every hub.
     unowned(unsafe) let node: SimulatedNode
     /// Identifies this run within the world.
-    let life: Int
+    let runNumber: Int
     unowned(unsafe) let world: HubWorld
     unowned(unsafe) let resident: HubResident
     let settings: HubSettings
@@ -90,21 +90,21 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var isAuthorityLost = false
 
     init(
-        _ id: HubID, on resident: HubResident, node: SimulatedNode, life: Int, world: HubWorld, seed: UInt64,
+        _ id: HubID, on resident: HubResident, node: SimulatedNode, runNumber: Int, world: HubWorld, seed: UInt64,
         clock: StampClock? = nil
     ) {
         self.id = id
         self.resident = resident
-        self.life = life
+        self.runNumber = runNumber
         self.world = world
         self.node = node
-        var settings = world.plan.climate.hubs.hubSettings(of: node.seat)
+        var settings = world.plan.conditions.hubs.hubSettings(of: node.seat)
         // Production hubs know their kinds, but a missing kind may also surface only at start.
         let kinds = Set(Behaviour.kinds(on: node.seat))
         if world.plan.seed % 2 == 0 { settings.kinds = kinds }
         world.meddler?.change(&settings)
         self.settings = settings
-        storePlan = StorePlan(isShared: world.plan.climate.hubs.store == .shared)
+        storePlan = StorePlan(isShared: world.plan.conditions.hubs.store == .shared)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(settings.partition)
         load = BatchLoad(nodes: world.plan.nodes)
@@ -251,7 +251,7 @@ extension HostedHub {
         case .ask(let action): asked(action)
         case .place(let question): later(.places(question), after: chance.within(1_000...(.milliseconds(20))))
         case .drained where isDraining && durability != nil:
-            let end = now.advanced(by: world.plan.climate.hubs.drainDeadline)
+            let end = now.advanced(by: world.plan.conditions.hubs.drainDeadline)
             ask(.evacuation) { .evacuationAsked($0, by: end, needsPeers: false) }
         case .drained:
             hasDrained = isDraining
@@ -300,7 +300,7 @@ extension HostedHub {
         if durability != nil { showDurability(changed) }
         changed.takeAll { row in
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
-            if durability == nil, world.plan.climate.callers == 0 { return }
+            if durability == nil, world.plan.conditions.callers == 0 { return }
             routes.publish(row)
             if !feeds.isEmpty { lookAtFeed(of: row.child) }
             if !calls.isEmpty { routeChanged(of: row.child) }

@@ -15,9 +15,9 @@ extension HubResident {
     /// Detects pauses from gaps in time, which excuse late work.
     func look(at now: Instant) {
         if let lastSeen, lastSeen.duration(to: now) > .milliseconds(500) { runsSince = now }
-        if let lastPulse, lastPulse.duration(to: now) > world.plan.climate.membership.pauseTime { isPresumed = true }
+        if let lastPulse, lastPulse.duration(to: now) > world.plan.conditions.membership.pauseTime { isPresumed = true }
         lastSeen = now
-        if world.plan.climate.callers == 0 { return }
+        if world.plan.conditions.callers == 0 { return }
         for hub in hubs { hub.now = max(hub.now, now) }
     }
 

@@ -78,8 +78,8 @@ final class HubResident: Resident {
         hand(over: &orders)
     }
 
-    func received(_ message: HubMessage, for hub: HubID, from peer: NodeName, _ life: Incarnation) {
-        self[hub]?.post(.received(message, from: peer, life))
+    func received(_ message: HubMessage, for hub: HubID, from peer: NodeName, _ incarnation: Incarnation) {
+        self[hub]?.post(.received(message, from: peer, incarnation))
     }
 
     private func drive(at now: Instant, into orders: inout [ResidentOrder]) {
@@ -125,7 +125,7 @@ extension HubResident {
             if isLeaving { return }
             isLeaving = true
             drain(at: now)
-            leavesAt = hubs.isEmpty ? now : now.advanced(by: world.plan.climate.hubs.drainDeadline)
+            leavesAt = hubs.isEmpty ? now : now.advanced(by: world.plan.conditions.hubs.drainDeadline)
         case .request(let number):
             // An idle hub's clock is stale.
             for hub in hubs { hub.now = max(hub.now, now) }
@@ -136,19 +136,20 @@ extension HubResident {
     private func start(_ id: HubID, at now: Instant) {
         guard self[id] == nil, !isLeaving else { return }
         let hub = HostedHub(
-            id, on: self, node: node, life: world.newLife(), world: world, seed: world.chance.next(), clock: clocks[id])
+            id, on: self, node: node, runNumber: world.newRunNumber(), world: world, seed: world.chance.next(),
+            clock: clocks[id])
         hub.now = now
         hub.lastOperation = lastOperation
         hub.beginRequests()
-        if world.plan.climate.callers > 0, node.seat < world.plan.nodes { hub.nextCalls = now }
+        if world.plan.conditions.callers > 0, node.seat < world.plan.nodes { hub.nextCalls = now }
         hubs.append(hub)
         hubs.sort { $0.id < $1.id }
         if hub.settings.registry.isRecorded, let (records, members) = hub.directory.recalled {
-            hub.post(.recalled(records, members: world.plan.climate.hubs.store == .shared ? [] : members))
+            hub.post(.recalled(records, members: world.plan.conditions.hubs.store == .shared ? [] : members))
             world.desiredEntries.recalled(records, by: hub)
         }
         hub.makeDurability()
-        if world.plan.climate.hubs.store != .none { hub.tell(.recalled(hub.store.durability)) }
+        if world.plan.conditions.hubs.store != .none { hub.tell(.recalled(hub.store.durability)) }
         for (peer, incarnation, _) in links { hub.post(.linkUp(peer, incarnation)) }
         if let view { see(view, hub) }
     }

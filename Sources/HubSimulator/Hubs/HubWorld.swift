@@ -23,7 +23,7 @@ final class HubWorld {
     private let areChildrenKept: Bool
 
     @exclusivity(unchecked) private var residents: [HubResident?]
-    @exclusivity(unchecked) private var lastLife = 0
+    @exclusivity(unchecked) private var lastRun = 0
     /// The final registries of recently ended hubs.
     @exclusivity(unchecked) private var remains: [(hub: HubID, at: Time, registry: HubRegistry)] = []
 
@@ -63,7 +63,7 @@ final class HubWorld {
         chance = Chance.hubs.stream(of: ~plan.seed)
         residents = Array(repeating: nil, count: plan.seats)
         let isSomeClockSet = plan.faults.contains { if case .jump = $0.fault { true } else { false } }
-        hasJumps = isSomeClockSet || plan.climate.wallSpread > 50
+        hasJumps = isSomeClockSet || plan.conditions.wallSpread > 50
         areChildrenKept =
             plan.profile == .moves || plan.profile?.keepsState == true
             || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
@@ -77,8 +77,8 @@ final class HubWorld {
 
     /// Whether tombstones may expire during a partition.
     var forgetsSoon: Bool {
-        let settings = plan.climate.hubs.settings.registry
-        return settings.tombstoneLife < .seconds(3_600) || settings.tombstones < 1_000
+        let settings = plan.conditions.hubs.settings.registry
+        return settings.tombstoneLifetime < .seconds(3_600) || settings.tombstones < 1_000
     }
 
     /// With short-lived tombstones, a horizon can overtake a start in flight, which is then dropped.
@@ -122,7 +122,7 @@ final class HubWorld {
 
     /// Detects live, previously serving nodes that do not see each other and so may run the same children.
     func lookForDivision(of id: HubID) {
-        guard plan.climate.callers > 0 else { return }
+        guard plan.conditions.callers > 0 else { return }
         let serving = hubs(of: id).filter { $0.servesSince.map { $0 < now - .seconds(2) } ?? false }
         let isDivided = serving.contains { one in serving.contains { !one.sees($0) } }
         if isDivided || areIslands(hubs(of: id)) { dividedUntil[id] = now + .seconds(20) }
@@ -143,7 +143,8 @@ final class HubWorld {
 
     /// Whether only graceful joins, leaves and moves happened recently, so no call may fail.
     var isSmooth: Bool {
-        areChildrenKept && !plan.climate.hubs.isAuthoritySlow && plan.climate.hubs.idle == nil && areExchangesQuick
+        areChildrenKept && !plan.conditions.hubs.isAuthoritySlow && plan.conditions.hubs.idle == nil
+            && areExchangesQuick
             && max(troubledUntil, roughUntil) < now - .seconds(15)
     }
 
@@ -155,12 +156,12 @@ final class HubWorld {
 
     /// Picks a child to call; it may have been stopped.
     func someChild(of id: HubID, _ chance: inout SeededGenerator) -> ChildID? {
-        let climate = plan.climate.hubs
+        let conditions = plan.conditions.hubs
         if !plan.requests.isEmpty {
             let request = chance.pick(plan.requests)
             return ChildID(chance.pick(request.children))
         }
-        guard climate.isEachIDUsedOnce else { return ChildID("c\(chance.index(below: climate.children))") }
+        guard conditions.isEachIDUsedOnce else { return ChildID("c\(chance.index(below: conditions.children))") }
         let living = sessions[id] ?? []
         return living.isEmpty ? nil : chance.pick(living)
     }
@@ -171,15 +172,16 @@ final class HubWorld {
 
     /// Whether registry exchanges finish before members stop waiting for them.
     var areExchangesQuick: Bool {
-        let climate = plan.climate
-        return climate.lossPerMillion == 0 && climate.latePerMillion == 0 && climate.slowNode == nil
-            && climate.delay + climate.jitter <= .milliseconds(4) && climate.hubs.settings.registry.messageRows >= 16
+        let conditions = plan.conditions
+        return conditions.lossPerMillion == 0 && conditions.latePerMillion == 0 && conditions.slowNode == nil
+            && conditions.delay + conditions.jitter <= .milliseconds(4)
+            && conditions.hubs.settings.registry.messageRows >= 16
     }
 
     /// The hubs that a process runs from its start.
     func usual(of node: SimulatedNode) -> [HubID] {
-        let climate = plan.climate.hubs
-        return node.seat % climate.everySeat == 0 ? (0..<climate.hubs).map(Self.name) : []
+        let conditions = plan.conditions.hubs
+        return node.seat % conditions.everySeat == 0 ? (0..<conditions.hubs).map(Self.name) : []
     }
     static func name(_ number: Int) -> HubID { HubID("hub-\(number)") }
 
@@ -199,9 +201,9 @@ final class HubWorld {
         return living
     }
 
-    func newLife() -> Int {
-        lastLife += 1
-        return lastLife
+    func newRunNumber() -> Int {
+        lastRun += 1
+        return lastRun
     }
 
     /// The process of a seat ended.
@@ -218,7 +220,8 @@ final class HubWorld {
         for call in hub.calls.values { calls.end(call.number, .forgotten, on: hub) }
         calls.died(hub)
         remains.removeAll { $0.at + .seconds(15) < now }
-        let registry = HubRegistry(life: hub.life, isLiving: false, members: 0, holder: HubRemains(hub.machine))
+        let registry = HubRegistry(
+            runNumber: hub.runNumber, isLiving: false, members: 0, holder: HubRemains(hub.machine))
         remains.append((hub.id, now, registry))
     }
 
@@ -230,7 +233,7 @@ final class HubWorld {
             guard let hub = resident?[id] else { continue }
             let members = min(
                 hub.view?.members.count ?? 0, hub.smallerView.until > now ? hub.smallerView.count : .max)
-            all.append(HubRegistry(life: hub.life, isLiving: true, members: members, holder: hub))
+            all.append(HubRegistry(runNumber: hub.runNumber, isLiving: true, members: members, holder: hub))
         }
         // Iterate by index to avoid large copies.
         for place in remains.indices where remains[place].hub == id && remains[place].at + .seconds(15) >= now {

@@ -25,22 +25,24 @@ struct KnownRoutes {
         return row.isComing ? .coming(route) : .route(route)
     }
 
-    mutating func publish(_ told: ReadRow) {
-        guard case .desired(_, _, _, let hosts) = told.content else {
-            rows[told.child]?.isDesired = false
-            if rows[told.child]?.own == nil { rows[told.child] = nil }
+    mutating func publish(_ published: ReadRow) {
+        guard case .desired(_, _, _, let hosts) = published.content else {
+            rows[published.child]?.isDesired = false
+            if rows[published.child]?.own == nil { rows[published.child] = nil }
             return
         }
-        var row = rows[told.child] ?? Row()
+        var row = rows[published.child] ?? Row()
         row.isDesired = true
-        if !Self.isBetter(row, than: hosts.first, told.isComing) { row.set(hosts.first, isComing: told.isComing) }
-        rows[told.child] = row
+        if !Self.isBetter(row, than: hosts.first, published.isComing) {
+            row.set(hosts.first, isComing: published.isComing)
+        }
+        rows[published.child] = row
     }
 
-    private static func isBetter(_ row: Row, than told: Route?, _ isComing: Bool) -> Bool {
+    private static func isBetter(_ row: Row, than published: Route?, _ isComing: Bool) -> Bool {
         guard let known = row.route else { return false }
-        guard let told else { return row.own != nil }
-        return told.epoch < known.epoch || (told.epoch == known.epoch && isComing && !row.isComing)
+        guard let published else { return row.own != nil }
+        return published.epoch < known.epoch || (published.epoch == known.epoch && isComing && !row.isComing)
     }
 
     /// Records a newer activation from a reply.

@@ -189,7 +189,9 @@ extension HostedHub {
     /// Where the hub's registry is recorded.
     var directory: SimulatedStore { world.stores.store(of: id, on: seat) }
 
-    var store: SimulatedStore { world.stores.store(of: id, on: world.plan.climate.hubs.store == .shared ? nil : seat) }
+    var store: SimulatedStore {
+        world.stores.store(of: id, on: world.plan.conditions.hubs.store == .shared ? nil : seat)
+    }
 
     func askStore(_ request: StoreRequest, for ticket: StoreTicket) {
         do {
@@ -226,7 +228,7 @@ extension HostedHub {
 
     /// How long a request takes; `nil` if it fails. During an outage the store fails, or only hangs.
     private func storeTime() -> Time? {
-        if world.plan.climate.hubs.areStoresFaulty, !world.isClosing, !isStoreAway, storeChance.below(400) == 0 {
+        if world.plan.conditions.hubs.areStoresFaulty, !world.isClosing, !isStoreAway, storeChance.below(400) == 0 {
             let outage = storeChance.within(.milliseconds(100)...(.seconds(3)))
             world.troubled(until: world.now + outage + Time(Limits.storeRetry * 4))
             world.marks.reach(.storeFault)
@@ -245,12 +247,12 @@ extension HostedHub {
 
     func write(_ batch: [StoreWrite], _ isKept: Bool, _ isAcknowledged: Bool) {
         var answers: [StoreKey: StoreAnswer] = [:]
-        let mayTear = !isAcknowledged && world.plan.climate.hubs.hasRecords
+        let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
         for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
             answers[write.key] = store.write(write)
             if case .piece = write.key { world.marks.reach(.record(.piece)) }
         }
-        if world.plan.climate.hubs.hasRecords { checkJournals() }
+        if world.plan.conditions.hubs.hasRecords { checkJournals() }
         guard isAcknowledged else {
             let failure = storePlan.failed("away", hurries: isLeaving)
             for answer in failure.answers { tell(answer) }
@@ -275,7 +277,7 @@ extension HostedHub {
             guard let copy = store.state(of: child, at: 0) else {
                 return complain(.lost, "the stored journal of \(child) lacks a piece")
             }
-            if world.plan.climate.hubs.store == .shared, let needed = StoredForm.hint(for: copy, of: child),
+            if world.plan.conditions.hubs.store == .shared, let needed = StoredForm.hint(for: copy, of: child),
                 !hints.contains(where: { $0.child == child && $0.time <= max(needed.time, WakeHint.time(of: wall)) })
             {
                 return complain(.lost, "\(child) is stored without the hint that wakes it")

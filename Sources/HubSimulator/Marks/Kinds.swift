@@ -104,7 +104,7 @@ extension NodeMessage {
     }
 }
 
-extension Rumour {
+extension MemberUpdate {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case alive, suspected, ended, dead, outranked, left
     }

@@ -7,7 +7,7 @@ package enum Mark: Hashable, Sendable {
     case event(NodeEvent.Kind)
     case effect(NodeEffect.Kind)
     case message(NodeMessage.Kind)
-    case rumour(Rumour.Kind)
+    case update(MemberUpdate.Kind)
     case verdict(MembershipMessage.Verdict)
     case note(MembershipNote.Kind)
     case death(MembershipNote.DeathCause)
@@ -97,7 +97,7 @@ package enum CallStep: UInt8, CaseIterable, Sendable {
 extension Mark: CaseIterable {
     package static let allCases: [Mark] =
         NodeEvent.Kind.allCases.map(Mark.event) + NodeEffect.Kind.allCases.map(Mark.effect)
-        + NodeMessage.Kind.allCases.map(Mark.message) + Rumour.Kind.allCases.map(Mark.rumour)
+        + NodeMessage.Kind.allCases.map(Mark.message) + MemberUpdate.Kind.allCases.map(Mark.update)
         + MembershipMessage.Verdict.allCases.map(Mark.verdict) + MembershipNote.Kind.allCases.map(Mark.note)
         + MembershipNote.DeathCause.allCases.map(Mark.death) + LinkEnd.allCases.map(Mark.linkEnd)
         + DialFault.Kind.allCases.map(Mark.dialFault) + StandingStep.allCases.map(Mark.standing)
@@ -141,7 +141,7 @@ extension Mark: CaseIterable {
         case .shape: 10
         case .travel: 11
         case .call: 12
-        case .rumour: 13
+        case .update: 13
         case .verdict: 14
         case .check: 15
         case .hubEvent: 16
@@ -177,7 +177,7 @@ extension Mark: CaseIterable {
         case .shape(let shape): shape.rawValue
         case .travel(let travel): travel.rawValue
         case .call(let step): step.rawValue
-        case .rumour(let kind): kind.rawValue
+        case .update(let kind): kind.rawValue
         case .verdict(let verdict): verdict.rawValue
         case .check(let check): check.rawValue
         case .hubEvent(let kind): kind.rawValue
@@ -219,7 +219,7 @@ extension Mark: CustomStringConvertible {
         case .shape(let shape): "shape \(shape)"
         case .travel(let travel): "message \(travel)"
         case .call(let step): "call \(step)"
-        case .rumour(let kind): "rumour \(kind)"
+        case .update(let kind): "rumour \(kind)"
         case .verdict(let verdict): "verdict \(verdict)"
         case .check(let check): "check \(check)"
         case .hubEvent(let kind): "hub event \(kind)"

@@ -15,7 +15,7 @@ protocol Resident: AnyObject {
     var nextTick: Instant? { get }
 
     /// Delivers a hub message, or drops it if that hub does not run here.
-    func received(_ message: HubMessage, for hub: HubID, from peer: NodeName, _ life: Incarnation)
+    func received(_ message: HubMessage, for hub: HubID, from peer: NodeName, _ incarnation: Incarnation)
 }
 
 package enum ResidentEvent {

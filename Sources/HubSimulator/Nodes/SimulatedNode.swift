@@ -21,7 +21,7 @@ final class SimulatedNode {
     @exclusivity(unchecked) var clock: NodeClock
     @exclusivity(unchecked) var state = State.stopped
     /// Counts the processes that had the seat.
-    @exclusivity(unchecked) var life: UInt32 = 0
+    @exclusivity(unchecked) var boot: UInt32 = 0
     /// In the past unless the process is paused.
     @exclusivity(unchecked) var pausedUntil: Time = 0
     @exclusivity(unchecked) var pausedSince: Time = 0

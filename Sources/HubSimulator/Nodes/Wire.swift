@@ -44,7 +44,7 @@ struct WireEnd {
 
     var seat: Int
     /// Which process of the seat.
-    var life: UInt32
+    var boot: UInt32
     var id: LinkID
     var phase = Phase.connecting
     var handshake: Handshake?

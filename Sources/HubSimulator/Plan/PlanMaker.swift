@@ -32,8 +32,8 @@ package struct PlanMaker {
     private init(seed: UInt64, nodes: Int, duration: Time, profile: Profile?) {
         plan = Plan(seed: seed, nodes: nodes, duration: duration, profile: profile)
         chance = Chance.faults.stream(of: seed)
-        plan.climate = ClimateMaker.climate(seed: seed, nodes: nodes, profile: profile)
-        weights = Self.weights(of: profile, hasStore: plan.climate.hubs.store != .none, using: &chance)
+        plan.conditions = ConditionsMaker.conditions(seed: seed, nodes: nodes, profile: profile)
+        weights = Self.weights(of: profile, hasStore: plan.conditions.hubs.store != .none, using: &chance)
     }
 
     private static func weights(
@@ -89,14 +89,15 @@ package struct PlanMaker {
     /// Each fault ends, and its node returns, before the next one starts.
     private mutating func drawOneAtATime() {
         // The simulated authority has no leases, so it cannot fence a returning node.
-        if plan.climate.hubs.isAuthoritySlow {
+        if plan.conditions.hubs.isAuthoritySlow {
             weights.removeAll { [.pause, .isolation, .relapse].contains($0.trouble) }
         }
         var time = within(10...14)
         while time < plan.duration {
             draw(chance.pick(weights).trouble, at: time)
             time =
-                latest + within(8...12) + (plan.profile != .forks && plan.climate.hubs.store != .none ? .seconds(8) : 0)
+                latest + within(8...12)
+                + (plan.profile != .forks && plan.conditions.hubs.store != .none ? .seconds(8) : 0)
         }
         plan.faults.sort { $0.time < $1.time }
     }

@@ -45,7 +45,7 @@ package struct Plan: Hashable, Sendable {
     package var duration: Time
     /// `nil` if the seed drew a mixture of its own.
     package var profile: Profile?
-    package var climate = Climate()
+    package var conditions = Conditions()
     /// In the order of their times.
     package var faults: [Planned] = []
     /// What callers of a scenario ask of the first hub, in the order of their times.

@@ -51,35 +51,35 @@ struct ScenarioReader {
     private var hubs: Int?
     private var callers = 0
     private var isAuthoritySlow = false
-    private var tombstoneLife: Time?
+    private var tombstoneLifetime: Time?
     private var addressesAreShown: Bool?
     private var distance: Time?
 
     var finished: Plan {
         var plan = Plan(seed: seed, nodes: nodes, duration: duration, profile: profile)
-        if isDrawn { plan.climate = ClimateMaker.climate(seed: seed, nodes: nodes, profile: profile) }
-        if let startSpread { plan.climate.startSpread = startSpread }
+        if isDrawn { plan.conditions = ConditionsMaker.conditions(seed: seed, nodes: nodes, profile: profile) }
+        if let startSpread { plan.conditions.startSpread = startSpread }
         if let distance {
-            plan.climate.delay = distance
-            plan.climate.membership = MembershipSettings(roundTrip: .nanoseconds(2 * distance))
+            plan.conditions.delay = distance
+            plan.conditions.membership = MembershipSettings(roundTrip: .nanoseconds(2 * distance))
         }
-        if callers > 0 { plan.climate.callers = callers }
-        if let addressesAreShown { plan.climate.addressesAreShown = addressesAreShown }
+        if callers > 0 { plan.conditions.callers = callers }
+        if let addressesAreShown { plan.conditions.addressesAreShown = addressesAreShown }
         plan.faults = faults.sorted { $0.time < $1.time }
         plan.expectations = expectations.sorted { $0.time < $1.time }
         plan.absent = absent.sorted()
         plan.requests = requests.sorted { $0.time < $1.time }
-        finish(&plan.climate.hubs)
+        finish(&plan.conditions.hubs)
         return plan
     }
 
-    private func finish(_ climate: inout HubClimate) {
-        if let hubs { climate.hubs = hubs }
-        if !requests.isEmpty { climate.hubs = max(1, climate.hubs) }
-        if isAuthoritySlow { (climate.isAuthoritySlow, climate.settings.authority) = (true, .asked) }
-        guard let tombstoneLife else { return }
-        climate.settings.registry.tombstoneLife = .nanoseconds(tombstoneLife)
-        climate.settings.registry.antiEntropy = .seconds(1)
+    private func finish(_ conditions: inout HubConditions) {
+        if let hubs { conditions.hubs = hubs }
+        if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
+        if isAuthoritySlow { (conditions.isAuthoritySlow, conditions.settings.authority) = (true, .asked) }
+        guard let tombstoneLifetime else { return }
+        conditions.settings.registry.tombstoneLifetime = .nanoseconds(tombstoneLifetime)
+        conditions.settings.registry.antiEntropy = .seconds(1)
     }
 
     mutating func read(_ words: Words) throws(Reason) {
@@ -88,7 +88,7 @@ struct ScenarioReader {
         case ("seed", 2): seed = try number(words[1])
         case ("nodes", 2): nodes = Int(try number(words[1], in: 1...UInt64(Seats.most)))
         case ("seconds", 2): duration = .seconds(Int64(try number(words[1], in: 1...Self.longest)))
-        case ("climate", 2): try readClimate(words[1])
+        case ("conditions", 2), ("climate", 2): try readConditions(words[1])
         case ("spread", 2): startSpread = try span(words[1])
         case ("absent", 2): absent = try seats(words[1])
         case ("hubs", 2): hubs = Int(try number(words[1], in: 0...2))
@@ -96,17 +96,17 @@ struct ScenarioReader {
         case ("authority", 2) where words[1] == "slow": isAuthoritySlow = true
         case ("addresses", 2) where words[1] == "shown": addressesAreShown = true
         case ("regions", 2): distance = try span(words[1])
-        case ("tombstones", 2): tombstoneLife = try span(words[1])
+        case ("tombstones", 2): tombstoneLifetime = try span(words[1])
         case ("at", 3...): try readAt(words)
         default: throw Reason(text: "not a line of a scenario")
         }
     }
 
-    /// The climate that the seed draws: with a profile, or with its own mixture.
-    private mutating func readClimate(_ word: Substring) throws(Reason) {
+    /// The conditions that the seed draws: with a profile, or with their own mixture.
+    private mutating func readConditions(_ word: Substring) throws(Reason) {
         isDrawn = true
         if word == "drawn" { return }
-        guard let profile = Profile(rawValue: String(word)) else { throw Reason(text: "no such climate") }
+        guard let profile = Profile(rawValue: String(word)) else { throw Reason(text: "no such conditions") }
         self.profile = profile
     }
 

@@ -117,7 +117,7 @@ extension RegistryMessage.Body {
         case .delta(let delta):
             "delta \(delta.number): \(delta.desiredEntries.prefix(8).map(\.words).joined(separator: " ")) | \(delta.slice?.words ?? "") | \(delta.loose.prefix(8).map(\.words).joined(separator: " "))"
         case .received(let receipt):
-            "received \(receipt.number)\(receipt.slice.map { ", \($0.life) to \($0.number)\($0.isGap ? " with a gap" : "")" } ?? "")\(receipt.covered.isEmpty ? "" : ", covers \(receipt.covered.count)")"
+            "received \(receipt.number)\(receipt.slice.map { ", \($0.hubRun) to \($0.number)\($0.isGap ? " with a gap" : "")" } ?? "")\(receipt.covered.isEmpty ? "" : ", covers \(receipt.covered.count)")"
         case .compare(let summary): "compare \(summary.round): \(summary.words)"
         case .compared(let summary, let buckets):
             "compared \(summary.round): \(summary.words), \(buckets.count) buckets"
@@ -128,7 +128,7 @@ extension RegistryMessage.Body {
         case .desiredEntries(let desiredEntries):
             "wishes \(desiredEntries.prefix(8).map(\.words).joined(separator: " "))"
         case .completed(let round, let horizon): "completed \(round), horizon \(horizon)"
-        case .sliceWanted(let life, let from): "wants \(life) from \(from)"
+        case .sliceWanted(let hubRun, let from): "wants \(hubRun) from \(from)"
         case .relayAsked(let node): "asks for a relay of \(node)"
         case .unknown: "a message of a newer version"
         }
@@ -137,7 +137,7 @@ extension RegistryMessage.Body {
 
 extension Summary {
     fileprivate var words: String {
-        "\(isReady ? "" : "not ready, ")horizon \(horizon), \(slices.map { "\($0.life.node):\($0.number)" }.joined(separator: " "))"
+        "\(isReady ? "" : "not ready, ")horizon \(horizon), \(slices.map { "\($0.hubRun.node):\($0.number)" }.joined(separator: " "))"
     }
 }
 
@@ -151,7 +151,7 @@ extension DesiredChild {
 
 extension SliceRange {
     fileprivate var words: String {
-        "\(life.node) \(from)-\(to) of \(top): \(rows.prefix(8).map(\.words).joined(separator: " "))"
+        "\(hubRun.node) \(from)-\(to) of \(top): \(rows.prefix(8).map(\.words).joined(separator: " "))"
     }
 }
 

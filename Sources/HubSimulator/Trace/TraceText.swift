@@ -52,8 +52,8 @@ extension NodeEffect {
 extension NodeMessage {
     var words: String {
         guard case .membership(let message) = self else { return "a message of a newer version" }
-        let rumours = message.rumours.map(\.words).joined(separator: "; ")
-        return "\(message.body.words)\(rumours.isEmpty ? "" : " [\(rumours)]")"
+        let updates = message.updates.map(\.words).joined(separator: "; ")
+        return "\(message.body.words)\(updates.isEmpty ? "" : " [\(updates)]")"
     }
 }
 
@@ -62,7 +62,7 @@ extension MembershipMessage.Body {
         switch self {
         case .probe(let number): "probe \(number)"
         case .answer(let number): "answer \(number)"
-        case .ask(let number, let life): "ask \(number) for \(life.words)"
+        case .ask(let number, let memberID): "ask \(number) for \(memberID.words)"
         case .reached(let number): "reached \(number)"
         case .missed(let number): "missed \(number)"
         case .news: "news"
@@ -79,24 +79,24 @@ extension MembershipMessage.Body {
     }
 }
 
-extension Rumour {
+extension MemberUpdate {
     fileprivate var words: String {
         switch self {
         case .alive(let statement): "alive \(statement.words)"
-        case .suspected(let life, let refutation, let by): "suspected \(life.words)/\(refutation) by \(by)"
-        case .ended(let life, let refutation, let by): "ended \(life.words)/\(refutation) by \(by)"
-        case .dead(let life, let cause): "dead \(life.words) \(cause.rawValue)"
-        case .outranked(let life, let by, _): "outranked \(life.words) by \(by)"
-        case .left(let life): "left \(life.words)"
+        case .suspected(let memberID, let refutation, let by): "suspected \(memberID.words)/\(refutation) by \(by)"
+        case .ended(let memberID, let refutation, let by): "ended \(memberID.words)/\(refutation) by \(by)"
+        case .dead(let memberID, let cause): "dead \(memberID.words) \(cause.rawValue)"
+        case .outranked(let memberID, let by, _): "outranked \(memberID.words) by \(by)"
+        case .left(let memberID): "left \(memberID.words)"
         }
     }
 }
 
 extension Statement {
-    fileprivate var words: String { "\(life.words)/\(refutation) v\(version)" }
+    fileprivate var words: String { "\(memberID.words)/\(refutation) v\(version)" }
 }
 
-extension Life {
+extension MemberID {
     fileprivate var words: String { "\(name) \(incarnation)" }
 }
 

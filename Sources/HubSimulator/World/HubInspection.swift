@@ -41,8 +41,8 @@ struct HubInspection {
             hub.checkStandbys(of: isQuiet)
         }
         if checkQuorum() { return }
-        if world.plan.climate.hubs.idle != nil { checkSleepers() }
-        if world.plan.climate.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
+        if world.plan.conditions.hubs.idle != nil { checkSleepers() }
+        if world.plan.conditions.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
         for child in children() where isQuiet(child) {
             guard let desiredEntry = checkDesiredEntry(child) else { return }
             if !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
@@ -54,7 +54,7 @@ struct HubInspection {
     /// - Returns: whether some have none, and run nothing.
     private func checkQuorum() -> Bool {
         guard let hub = serving.first(where: \.isPartitioned) else { return false }
-        let usual = (0..<world.plan.nodes).count { $0 % world.plan.climate.hubs.everySeat == 0 }
+        let usual = (0..<world.plan.nodes).count { $0 % world.plan.conditions.hubs.everySeat == 0 }
         if id == HubWorld.name(0), serving.count >= usual,
             serving.allSatisfy({ $0.view?.members.count == serving.count })
         {
@@ -153,7 +153,7 @@ struct HubInspection {
     }
 
     private func survives(_ certain: DesiredBook.Certain) -> Bool {
-        all.contains { certain.lives.contains($0.life) }
+        all.contains { certain.runNumbers.contains($0.runNumber) }
     }
 
     // MARK: - What runs
@@ -203,7 +203,7 @@ struct HubInspection {
         if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
         let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
         let holders = all.count { $0 !== host && $0.durability?.replica(of: child)?.epoch == instance.id.epoch }
-        if holders < min(able.count, world.plan.climate.hubs.copies - 1) {
+        if holders < min(able.count, world.plan.conditions.hubs.copies - 1) {
             host.complain(.placement, "\(child) has \(holders) copies, and \(able.count) nodes could hold one (L3)")
         }
     }

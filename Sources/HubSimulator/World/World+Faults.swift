@@ -20,7 +20,7 @@ extension World {
         case .crash(let seat, let span): crash(nodes[seat], .stopped, backAfter: span)
         case .vanish(let seat, let span):
             crash(nodes[seat], .gone, backAfter: span)
-            if plan.climate.hubs.losesDisks { hubs?.stores.wipe(seat) }
+            if plan.conditions.hubs.losesDisks { hubs?.stores.wipe(seat) }
         case .pause(let seat, let span): pause(nodes[seat], for: span)
         case .resume(let seat): resume(nodes[seat])
         case .slow(let seat, let span): nodes[seat].slowUntil = end(of: span)
@@ -225,7 +225,7 @@ extension World {
         guard self[wire] != nil, !wires[Int(wire.place)].isBroken else { return }
         wires[Int(wire.place)].isBroken = true
         for end in [wire, wire.other] where self[end]?.phase != .ended {
-            queue.add(.noticed(end), at: now + delays.within(0...plan.climate.noticing))
+            queue.add(.noticed(end), at: now + delays.within(0...plan.conditions.noticing))
         }
     }
 }
@@ -253,7 +253,7 @@ extension World {
     }
 
     func listenLater(_ wire: WireRef) {
-        let limits = plan.climate.links
+        let limits = plan.conditions.links
         queue.add(
             .listens(wire), at: now + Time(limits.silence) + delays.within(0...Time(limits.pingInterval)))
     }
@@ -269,7 +269,7 @@ extension World {
     func listen(_ wire: WireRef) {
         guard let end = self[wire], end.phase == .up, let since = end.mutedSince else { return }
         let node = nodes[end.seat]
-        guard !node.isPaused(at: now), now - since >= Time(plan.climate.links.silence) else { return }
+        guard !node.isPaused(at: now), now - since >= Time(plan.conditions.links.silence) else { return }
         deliver(.ended(wire, .silent), over: wire)
     }
 

@@ -116,22 +116,22 @@ extension World {
     }
 
     private func readMessage(_ bytes: [UInt8], _ wire: WireRef, _ node: SimulatedNode) {
-        guard let end = look(at: wire, { (phase: $0.phase, peer: $0.peer, life: $0.peerIncarnation) }),
+        guard let end = look(at: wire, { (phase: $0.phase, peer: $0.peer, incarnation: $0.peerIncarnation) }),
             end.phase == .up, let peer = end.peer
         else { return marks.reach(.travel(.connectionGone)) }
         marks.reach(.travel(.arrived))
         if let known = read[bytes] {
-            node.hubs?.received(known.message, for: known.hub, from: peer, end.life)
+            node.hubs?.received(known.message, for: known.hub, from: peer, end.incarnation)
             return
         }
         bytes.withUnsafeBytes { memory in
             guard case .frame(let frame, _)? = try? FrameDecoder(admitted: true).next(in: memory) else { return }
-            readMachine(frame, bytes, peer, end.life, node)
+            readMachine(frame, bytes, peer, end.incarnation, node)
         }
     }
 
     private func readMachine(
-        _ frame: Frame, _ bytes: [UInt8], _ peer: NodeName, _ life: Incarnation, _ node: SimulatedNode
+        _ frame: Frame, _ bytes: [UInt8], _ peer: NodeName, _ incarnation: Incarnation, _ node: SimulatedNode
     ) {
         var reader = frame.reader
         do {
@@ -139,12 +139,12 @@ extension World {
             case .node:
                 let message = try NodeMessage(from: &reader)
                 markContents(of: message)
-                node.inbox.append(.received(message, from: peer, life))
+                node.inbox.append(.received(message, from: peer, incarnation))
             case .hub(let hub):
                 let message = try HubMessage(from: &reader)
                 guard reader.isAtEnd else { throw reader.fault(.invalidField) }
                 read.note(message, of: hub, in: bytes)
-                node.hubs?.received(message, for: hub, from: peer, life)
+                node.hubs?.received(message, for: hub, from: peer, incarnation)
             case .other: break
             }
         } catch {
@@ -155,7 +155,7 @@ extension World {
     private func markContents(of message: NodeMessage) {
         guard let kind = message.kind, case .membership(let membership) = message else { return }
         marks.reach(.message(kind))
-        for rumour in membership.rumours { marks.reach(.rumour(rumour.kind)) }
+        for update in membership.updates { marks.reach(.update(update.kind)) }
         if case .verdict(_, let verdict) = membership.body { marks.reach(.verdict(verdict)) }
     }
 
@@ -193,7 +193,9 @@ extension World {
     }
 
     private func admit(_ wire: WireRef, _ end: WireEnd, _ node: SimulatedNode) {
-        guard let told = end.handshake?.ownIncarnation, let greeting = self[wire]?.handshake?.admit() else { return }
+        guard let announced = end.handshake?.ownIncarnation, let greeting = self[wire]?.handshake?.admit() else {
+            return
+        }
         self[wire]?.phase = .up
         self[wire]?.handshake = nil
         judge.admitted(greeting, by: node, at: now)
@@ -201,8 +203,8 @@ extension World {
         node.connections[greeting.node] = wire
         // The listener learns from the dialer's first frame that the link is up.
         if wire.end == 0 { send(.ping, wire) { (writer) throws(WireFault) in writer.raw([]) } }
-        if told != node.incarnation { announce(from: told, to: node.incarnation, over: wire) }
-        if plan.climate.addressesAreShown { node.inbox.append(.addressShown(node.address)) }
+        if announced != node.incarnation { announce(from: announced, to: node.incarnation, over: wire) }
+        if plan.conditions.addressesAreShown { node.inbox.append(.addressShown(node.address)) }
         node.inbox.append(
             .linkUp(greeting.node, greeting.incarnation, address(of: wire, greeting), isDialed: wire.end == 0))
         tell(.linkUp(greeting.node, greeting.incarnation), to: node)

@@ -14,7 +14,7 @@ extension World {
             return
         }
         if node.state == .gone { resetConnections(to: node) }
-        node.life += 1
+        node.boot += 1
         node.state = .running
         node.isLeaving = false
         node.hasLeft = false
@@ -35,7 +35,7 @@ extension World {
         disturb(until: now)
         if seat < plan.firstTwin { troubledUntil = max(troubledUntil, now) }
         judge.started(node, at: now)
-        let address = plan.climate.addressesAreShown ? nil : node.address
+        let address = plan.conditions.addressesAreShown ? nil : node.address
         offer(.event(.started(address: address, seeds: seeds(of: seat))), to: node)
         for hub in hubs?.usual(of: node) ?? [] { startHub(hub, on: node) }
     }
@@ -47,12 +47,12 @@ extension World {
 
     private func makeMachines(of node: SimulatedNode) {
         node.incarnation = newIncarnation(of: node.seat)
-        var settings = plan.climate.membership
+        var settings = plan.conditions.membership
         meddler?.change(&settings)
         node.machine = NodeMachine(
             name: node.name, incarnation: node.incarnation, settings: settings, seed: machineSeeds.next())
         node.links = LinkMachine(
-            node: node.name, incarnation: node.incarnation, limits: plan.climate.links, seed: machineSeeds.next())
+            node: node.name, incarnation: node.incarnation, limits: plan.conditions.links, seed: machineSeeds.next())
         node.contest = NameContest(begun: node.clock.instant(at: now), using: &machineSeeds)
         meddler?.began(seat: node.seat, &node.machine)
         node.hubs = hubs?.resident(of: node)
@@ -70,7 +70,7 @@ extension World {
 
     private func seeds(of seat: Int) -> [PeerAddress] {
         let count = plan.nodes
-        switch plan.climate.seeds {
+        switch plan.conditions.seeds {
         case .first: return [Seats.address(0)]
         case .three: return (0..<min(3, count)).map(Seats.address)
         case .all: return (0..<count).map(Seats.address)

@@ -40,8 +40,8 @@ extension World {
 
     func dial(_ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, from dialer: SimulatedNode) {
         let place: Int32
-        let own = WireEnd(seat: dialer.seat, life: dialer.life, id: id)
-        let listener = WireEnd(seat: Self.nobody, life: 0, id: LinkID(isDialed: false, number: 0))
+        let own = WireEnd(seat: dialer.seat, boot: dialer.boot, id: id)
+        let listener = WireEnd(seat: Self.nobody, boot: 0, id: LinkID(isDialed: false, number: 0))
         let wire = Wire(generation: 0, ends: [own, listener], target: address, expected: node, dialedAt: now)
         if let old = freeWires.popLast() {
             place = old
@@ -79,7 +79,7 @@ extension World {
         }
         let target = seats(at: address)
         guard let target, nodes[target].state != .gone, target == end.seat || isOpen(end.seat, target) else {
-            let isOver = now - wires[Int(wire.place)].dialedAt >= Time(plan.climate.links.handshakeTime)
+            let isOver = now - wires[Int(wire.place)].dialedAt >= Time(plan.conditions.links.handshakeTime)
             if isOver {
                 deliver(.dialed(wire, .unreachable), over: wire)
             } else {
@@ -110,13 +110,13 @@ extension World {
         let place = Int(wire.place)
         wires[place].isAccepted = true
         wires[place].ends[1] = WireEnd(
-            seat: listener.seat, life: listener.life,
+            seat: listener.seat, boot: listener.boot,
             id: LinkID(isDialed: false, number: listener.lastAccepted), phase: .greeting,
             handshake: Handshake(identity: identity(of: listener), side: .listener))
         listener.add(far, as: LinkID(isDialed: false, number: listener.lastAccepted))
         offer(.accepted(far), to: listener)
         queue.add(.dialed(wire, nil), at: now + travel())
-        let patience = now + Time(plan.climate.links.handshakeTime)
+        let patience = now + Time(plan.conditions.links.handshakeTime)
         queue.add(.late(wire), at: patience)
         queue.add(.late(far), at: patience)
     }
@@ -131,13 +131,13 @@ extension World {
 
     /// Delivers input to the process that owns an endpoint.
     func deliver(_ input: SimulatedNode.Input, over wire: WireRef) {
-        guard let end = look(at: wire, { (seat: $0.seat, life: $0.life, phase: $0.phase) }), end.phase != .ended
+        guard let end = look(at: wire, { (seat: $0.seat, boot: $0.boot, phase: $0.phase) }), end.phase != .ended
         else {
             if case .message = input { marks.reach(.travel(.connectionGone)) }
             return
         }
         let node = nodes[end.seat]
-        guard node.life == end.life, node.isRunning else { return }
+        guard node.boot == end.boot, node.isRunning else { return }
         offer(input, to: node)
     }
 

@@ -45,7 +45,7 @@ package final class World {
 
     package init(_ plan: Plan, meddler: (any Meddler)? = nil, reporter: ((String) -> Void)? = nil) {
         self.plan = plan
-        air = Air(plan.climate)
+        air = Air(plan.conditions)
         self.meddler = meddler
         self.reporter = reporter
         let seats = plan.seats
@@ -55,31 +55,31 @@ package final class World {
         losses = Chance.losses.stream(of: plan.seed)
         drivers = Chance.drivers.stream(of: plan.seed)
         machineSeeds = Chance.machines.stream(of: plan.seed)
-        hubs = plan.climate.hubs.hubs > 0 ? HubWorld(plan, meddler: meddler) : nil
+        hubs = plan.conditions.hubs.hubs > 0 ? HubWorld(plan, meddler: meddler) : nil
         build(seats)
         guard let hubs, reporter != nil else { return }
         hubs.reporter = { [unowned self] seat, text in report(seat, text) }
     }
 
     private func build(_ seats: Int) {
-        var clocks = Chance.climate.stream(of: plan.seed ^ 0x5EED)
-        let skew = plan.climate.skewPerMillion
+        var clocks = Chance.conditions.stream(of: plan.seed ^ 0x5EED)
+        let skew = plan.conditions.skewPerMillion
         for seat in 0..<seats {
             let clock = NodeClock(
                 origin: clocks.within(0...Int64.seconds(1_000_000)), perMillion: clocks.within(-skew...skew),
-                wallOffset: clocks.within(-plan.climate.wallSpread...plan.climate.wallSpread))
+                wallOffset: clocks.within(-plan.conditions.wallSpread...plan.conditions.wallSpread))
             nodes.append(SimulatedNode(seat: seat, name: name(of: seat), clock: clock))
             let isAbsent = seat >= plan.nodes || plan.absent.contains(seat)
             if !isAbsent {
-                queue.add(.starts(seat), at: delays.within(0...plan.climate.startSpread))
+                queue.add(.starts(seat), at: delays.within(0...plan.conditions.startSpread))
             }
         }
-        if let slow = plan.climate.slowNode { nodes[slow].slowUntil = plan.duration }
+        if let slow = plan.conditions.slowNode { nodes[slow].slowUntil = plan.duration }
         for index in plan.faults.indices { queue.add(.planned(index), at: plan.faults[index].time) }
         for index in plan.expectations.indices { queue.add(.expected(index), at: plan.expectations[index].time) }
         for index in plan.requests.indices { queue.add(.asked(index), at: plan.requests[index].time) }
         for shape in plan.shapes { marks.reach(.shape(shape)) }
-        disturb(until: max(plan.climate.startSpread, plan.introduction))
+        disturb(until: max(plan.conditions.startSpread, plan.introduction))
     }
 
     /// Seats beyond the plan's nodes belong to twins, which reuse another node's name.
@@ -108,7 +108,7 @@ package final class World {
         run(until: end)
         healAll()
         hubs?.isClosing = true
-        if plan.climate.hubs.hasRecords { run(until: now + OnceBook.patience) }
+        if plan.conditions.hubs.hasRecords { run(until: now + OnceBook.patience) }
         // A paused node that was asked to leave does so now, and may then restart.
         var quiet = now
         repeat {
@@ -173,7 +173,7 @@ package final class World {
 extension Plan {
     /// When the only seed node starts. No cluster can form before that.
     fileprivate var introduction: Time {
-        guard climate.seeds == .first, absent.contains(0) else { return 0 }
+        guard conditions.seeds == .first, absent.contains(0) else { return 0 }
         return faults.first { if case .start(0) = $0.fault { true } else { false } }?.time ?? 0
     }
 
@@ -227,7 +227,7 @@ extension Expectation.Condition {
     }
 }
 
-/// The climate's per-message settings, extracted to avoid copying all of it.
+/// The conditions that apply to each message, extracted to avoid copying all of them.
 struct Air {
     let delay: Time
     let jitter: Time
@@ -238,19 +238,19 @@ struct Air {
     let cutsHold: Bool
     let driverPause: Time
 
-    init(_ climate: Climate) {
-        delay = climate.delay
-        jitter = climate.jitter
-        lossPerMillion = climate.lossPerMillion
-        doublePerMillion = climate.doublePerMillion
-        latePerMillion = climate.latePerMillion
-        lateness = climate.lateness
-        cutsHold = climate.cutsHold
-        driverPause = climate.driverPause
+    init(_ conditions: Conditions) {
+        delay = conditions.delay
+        jitter = conditions.jitter
+        lossPerMillion = conditions.lossPerMillion
+        doublePerMillion = conditions.doublePerMillion
+        latePerMillion = conditions.latePerMillion
+        lateness = conditions.lateness
+        cutsHold = conditions.cutsHold
+        driverPause = conditions.driverPause
     }
 }
 
-/// Temporary network faults on top of the climate.
+/// Temporary network faults on top of the conditions.
 struct Weather {
     var lossPerMillion: UInt64 = 0
     var lossUntil: Time = 0

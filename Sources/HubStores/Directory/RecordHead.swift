@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// The header of every store file. Later formats must keep this 24-byte layout.
 enum FileHeader {
     static let version: UInt32 = 1
@@ -10,7 +12,7 @@ enum FileHeader {
         var bytes = mark
         bytes.append(number: version)
         bytes.append(number: UInt32(0))
-        bytes.append(number: Checksum.of(bytes))
+        bytes.append(number: XXHash64.hash(bytes))
         return bytes
     }
 
@@ -18,7 +20,7 @@ enum FileHeader {
     static func isIntact(in file: StoreFile) throws -> Bool {
         let bytes = try file.bytes(at: 0, count: count)
         return try bytes.withUnsafeBytes { memory in
-            guard memory.count == count, memory.number(at: 16) == Checksum.of(.init(rebasing: memory[..<16])) else {
+            guard memory.count == count, memory.number(at: 16) == XXHash64.hash(.init(rebasing: memory[..<16])) else {
                 return false
             }
             let found: UInt32 = memory.number(at: 8)
@@ -66,7 +68,7 @@ package struct RecordHead: Sendable {
         valueSum = memory.number(at: offset + 32)
         guard memory.count - offset >= count else { return nil }
         let summed = UnsafeRawBufferPointer(rebasing: memory[(offset + 8)..<(offset + count)])
-        guard memory.number(at: offset) == Checksum.of(summed) else { return nil }
+        guard memory.number(at: offset) == XXHash64.hash(summed) else { return nil }
     }
 
     func key(in memory: UnsafeRawBufferPointer, at offset: Int) -> RecordKey {
@@ -88,12 +90,12 @@ package struct RecordHead: Sendable {
         bytes.append(number: UInt32(record.value.count))
         bytes.append(number: seconds)
         bytes.append(number: UInt64(flushed))
-        bytes.append(number: Checksum.of(record.value))
+        bytes.append(number: XXHash64.hash(record.value))
         bytes += key.bytes
         bytes += record.version
         bytes += repeatElement(0, count: bytes.count.filledUp - bytes.count)
         bytes.withUnsafeMutableBytes { memory in
-            let sum = Checksum.of(UnsafeRawBufferPointer(rebasing: memory[8...]))
+            let sum = XXHash64.hash(UnsafeRawBufferPointer(rebasing: memory[8...]))
             memory.storeBytes(of: sum.littleEndian, as: UInt64.self)
         }
         return bytes

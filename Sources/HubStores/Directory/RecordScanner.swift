@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// A record's key, version and location.
 struct FoundRecord: Sendable {
     let key: RecordKey
@@ -30,7 +32,7 @@ struct RecordPlace: Sendable {
         let head = bytes.withUnsafeBytes { RecordHead(in: $0, at: 0) }
         if let head, head.valueCount == Int(valueCount) {
             let value = try file.bytes(at: offset + Int(headCount), count: Int(valueCount))
-            if value.count == head.valueCount, Checksum.of(value) == head.valueSum {
+            if value.count == head.valueCount, XXHash64.hash(value) == head.valueSum {
                 return LoadedRecord(head: head, headBytes: bytes, value: value)
             }
         }
@@ -138,10 +140,11 @@ struct RecordScanner {
         let here = place - windowStart
         if here + head.valueCount <= window.count {
             return window.withUnsafeBytes { memory in
-                Checksum.of(UnsafeRawBufferPointer(rebasing: memory[here..<(here + head.valueCount)])) == head.valueSum
+                XXHash64.hash(UnsafeRawBufferPointer(rebasing: memory[here..<(here + head.valueCount)]))
+                    == head.valueSum
             }
         }
         let value = try file.bytes(at: place, count: head.valueCount)
-        return value.count == head.valueCount && Checksum.of(value) == head.valueSum
+        return value.count == head.valueCount && XXHash64.hash(value) == head.valueSum
     }
 }

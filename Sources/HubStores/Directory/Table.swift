@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// A file of records in the order of their keys, written once.
 final class Table: Sendable {
     let file: StoreFile
@@ -29,7 +31,7 @@ final class Table: Sendable {
             footer.indexCount == count - TableFooter.count - footer.end
         else { return nil }
         let index = try file.bytes(at: footer.end, count: footer.indexCount)
-        guard Checksum.of(index) == footer.indexSum else { return nil }
+        guard XXHash64.hash(index) == footer.indexSum else { return nil }
         return BlockIndex(bytes: index, end: footer.end).map { ($0, footer.end) }
     }
 
@@ -77,11 +79,12 @@ struct TableFooter {
     init(end: Int, index: [UInt8]) {
         self.end = end
         indexCount = index.count
-        indexSum = Checksum.of(index)
+        indexSum = XXHash64.hash(index)
     }
 
     init?(_ bytes: [UInt8]) {
-        guard bytes.count == Self.count, Checksum.of(Array(bytes[8...])) == bytes.withUnsafeBytes({ $0.number(at: 0) })
+        guard bytes.count == Self.count,
+            XXHash64.hash(Array(bytes[8...])) == bytes.withUnsafeBytes({ $0.number(at: 0) })
         else { return nil }
         (end, indexCount, indexSum) = bytes.withUnsafeBytes { memory in
             (
@@ -98,7 +101,7 @@ struct TableFooter {
         summed.append(number: UInt64(indexCount))
         summed.append(number: indexSum)
         var bytes: [UInt8] = []
-        bytes.append(number: Checksum.of(summed))
+        bytes.append(number: XXHash64.hash(summed))
         return bytes + summed
     }
 }

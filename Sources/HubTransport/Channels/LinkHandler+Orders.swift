@@ -101,7 +101,7 @@ extension LinkHandler {
         scheduleBeat()
         queue.attach(wake: { loop.execute(drain) })
         if id.isDialed { _ = ping() }
-        host.up(connection, toldOf: handshake.ownIncarnation)
+        host.up(connection, announced: handshake.ownIncarnation)
     }
 
     /// The peer's listening address: the dialed address, or else its remote host with the port from its hello.

@@ -153,7 +153,7 @@ extension LinkHandler {
         let loss = isDraining ? .shutdown : loss
         let wasUp = phase == .up
         // A refusal cannot be sent before TLS is established; the write would only be buffered.
-        let wasTold = wasUp || phase == .opening ? nil : reason
+        let reasonToSend = wasUp || phase == .opening ? nil : reason
         phase = .ended
         handshake.stop()
         finishHandshake()
@@ -162,7 +162,7 @@ extension LinkHandler {
         writes = WriteQueue()
         giveUpQueue(loss, wasUp: wasUp)
         host.closed(id, remote, loss, wasUp: wasUp)
-        disconnect(telling: wasTold)
+        disconnect(telling: reasonToSend)
     }
 
     /// Cleans up after the handshake, whether it succeeded or failed.

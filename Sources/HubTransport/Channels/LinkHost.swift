@@ -22,7 +22,7 @@ protocol LinkHost: AnyObject, Sendable {
     func closed(_ id: LinkID, _ remote: RemoteEnd, _ loss: LinkLoss, wasUp: Bool)
 
     /// A main connection is up and must be registered.
-    func up(_ connection: PeerConnection, toldOf incarnation: Incarnation)
+    func up(_ connection: PeerConnection, announced incarnation: Incarnation)
     /// A main connection is down and must be unregistered.
     func down(_ connection: PeerConnection, _ loss: LinkLoss)
     /// The main connection that a bulk connection belongs to.

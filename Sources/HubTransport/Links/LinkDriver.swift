@@ -196,7 +196,7 @@ extension LinkDriver: LinkHost {
         receiver.report(event)
     }
 
-    func up(_ connection: PeerConnection, toldOf incarnation: Incarnation) {
+    func up(_ connection: PeerConnection, announced incarnation: Incarnation) {
         table.add(connection)
         // The peer has missed any incarnation change between the hello and now.
         let own = identity.withLock { $0.incarnation }

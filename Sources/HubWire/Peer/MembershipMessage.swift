@@ -11,9 +11,9 @@ extension MembershipMessage {
             writer.u8(sender.standing.rawValue)
             writer.u64(sender.digest)
             try writer.fields { writer throws(WireFault) in try body.encode(into: &writer) }
-            writer.varint(UInt64(rumours.count))
-            for rumour in rumours {
-                try writer.fields { writer throws(WireFault) in try rumour.encode(into: &writer) }
+            writer.varint(UInt64(updates.count))
+            for update in updates {
+                try writer.fields { writer throws(WireFault) in try update.encode(into: &writer) }
             }
             if let clock = sender.wallMilliseconds {
                 writer.varint(Self.wallClockTag)
@@ -30,17 +30,17 @@ extension MembershipMessage {
         var sender = Sender(refutation: refutation, standing: standing, digest: try fields.u64())
         var inner = try fields.fields()
         let body = try Body(from: &inner)
-        var rumours: [Rumour] = []
-        for _ in 0..<(try fields.count(limit: Limits.rumours, bytesEach: 2)) {
+        var updates: [MemberUpdate] = []
+        for _ in 0..<(try fields.count(limit: Limits.updates, bytesEach: 2)) {
             var inner = try fields.fields()
-            if let rumour = try Rumour.read(from: &inner) { rumours.append(rumour) }
+            if let update = try MemberUpdate.read(from: &inner) { updates.append(update) }
         }
         while !fields.isAtEnd {
             let tag = try fields.varint()
             var field = try fields.fields()
             if tag == Self.wallClockTag { sender.wallMilliseconds = try field.varint() }
         }
-        self.init(sender: sender, body: body, rumours: rumours)
+        self.init(sender: sender, body: body, updates: updates)
     }
 }
 
@@ -50,12 +50,12 @@ extension MembershipMessage.Body {
         if let number { writer.varint(number) }
         switch self {
         case .probe, .answer, .reached, .missed, .news, .leaving, .noted, .doubt, .unknown: break
-        case .ask(_, let life): try writer.life(life)
+        case .ask(_, let memberID): try writer.memberID(memberID)
         case .greet(_, let statement), .greeted(_, let statement): try writer.statement(statement)
         case .compare(_, let known):
             writer.varint(UInt64(known.count))
             for one in known {
-                try writer.life(one.life)
+                try writer.memberID(one.memberID)
                 writer.varint(one.version)
             }
         case .table(_, let part, let parts):
@@ -102,7 +102,7 @@ extension MembershipMessage.Body {
         case 0: self = .news
         case 1: self = .probe(number: try reader.varint())
         case 2: self = .answer(number: try reader.varint())
-        case 3: self = .ask(number: try reader.varint(), try reader.life())
+        case 3: self = .ask(number: try reader.varint(), try reader.memberID())
         case 4: self = .reached(number: try reader.varint())
         case 5: self = .missed(number: try reader.varint())
         case 6: self = .greet(number: try reader.varint(), try reader.statement())

@@ -55,8 +55,8 @@ extension RegistryMessage.Body {
         case .completed(let round, let horizon):
             writer.varint(round)
             writer.stamp(horizon)
-        case .sliceWanted(let life, let from):
-            try writer.hubLife(life)
+        case .sliceWanted(let hubRun, let from):
+            try writer.hubRun(hubRun)
             writer.varint(from)
         case .relayAsked(let node): try writer.name(node)
         case .unknown: break
@@ -78,7 +78,7 @@ extension RegistryMessage.Body {
         case 5: self = .differences(try BucketDifferences(from: &reader))
         case 6: self = .desiredEntries(try reader.desiredEntries())
         case 7: self = .completed(round: try reader.varint(), horizon: try reader.stamp())
-        case 8: self = .sliceWanted(try reader.hubLife(), from: try reader.varint())
+        case 8: self = .sliceWanted(try reader.hubRun(), from: try reader.varint())
         case 9: self = .relayAsked(try reader.name())
         default:
             self = .unknown(tag)
@@ -116,7 +116,7 @@ extension Receipt {
         writer.varint(number)
         writer.u8(slice == nil ? 0 : 1)
         if let slice {
-            try writer.hubLife(slice.life)
+            try writer.hubRun(slice.hubRun)
             writer.varint(slice.number)
             writer.u8((slice.isGap ? 1 : 0) | (slice.isWhole ? 2 : 0))
         }
@@ -128,10 +128,10 @@ extension Receipt {
         let number = try reader.varint()
         var slice: SlicePosition?
         if try reader.flag() {
-            let life = try reader.hubLife()
+            let hubRun = try reader.hubRun()
             let position = try reader.varint()
             let flags = try reader.u8()
-            slice = SlicePosition(life: life, number: position, isGap: flags & 1 != 0, isWhole: flags & 2 != 0)
+            slice = SlicePosition(hubRun: hubRun, number: position, isGap: flags & 1 != 0, isWhole: flags & 2 != 0)
         }
         self.init(to: to, number: number, slice: slice, covered: try reader.keys())
     }
@@ -177,7 +177,7 @@ extension Summary {
             writer.u64(digest)
             try writer.rowCount(slices.count)
             try writer.column(slices) { writer, slice throws(WireFault) in
-                try writer.hubLife(slice.life)
+                try writer.hubRun(slice.hubRun)
                 writer.varint(slice.number)
                 writer.u64(slice.hash)
             }
@@ -191,7 +191,7 @@ extension Summary {
         let flags = try fields.u8()
         let digest = try fields.u64()
         let slices = try fields.column(try fields.rowCount()) { reader throws(WireFault) in
-            SliceSummary(life: try reader.hubLife(), number: try reader.varint(), hash: try reader.u64())
+            SliceSummary(hubRun: try reader.hubRun(), number: try reader.varint(), hash: try reader.u64())
         }
         try fields.skipExtensionFields()
         self.init(

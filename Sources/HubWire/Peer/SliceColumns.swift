@@ -5,14 +5,14 @@ internal import HubCore
 // The column encoding of slice ranges and of the keys of desired children.
 
 extension ByteWriter {
-    mutating func hubLife(_ life: HubLife) throws(WireFault) {
-        try name(life.node)
-        stamp(life.birth)
+    mutating func hubRun(_ hubRun: HubRun) throws(WireFault) {
+        try name(hubRun.node)
+        stamp(hubRun.birth)
     }
 
     mutating func range(_ range: SliceRange) throws(WireFault) {
         try fields { writer throws(WireFault) in
-            try writer.hubLife(range.life)
+            try writer.hubRun(range.hubRun)
             for number in [range.from, range.to, range.top, range.trimmed] { writer.varint(number) }
             try writer.rows(range.rows)
         }
@@ -56,16 +56,16 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func hubLife() throws(WireFault) -> HubLife { HubLife(node: try name(), birth: try stamp()) }
+    mutating func hubRun() throws(WireFault) -> HubRun { HubRun(node: try name(), birth: try stamp()) }
 
     mutating func range() throws(WireFault) -> SliceRange {
         var fields = try fields()
-        let life = try fields.hubLife()
+        let hubRun = try fields.hubRun()
         let (from, to) = (try fields.varint(), try fields.varint())
         let (top, trimmed) = (try fields.varint(), try fields.varint())
         let rows = try fields.rows()
         try fields.skipExtensionFields()
-        return SliceRange(life: life, from: from, to: to, top: top, trimmed: trimmed, rows: rows)
+        return SliceRange(hubRun: hubRun, from: from, to: to, top: top, trimmed: trimmed, rows: rows)
     }
 
     mutating func rows() throws(WireFault) -> [SliceRow] {

@@ -25,7 +25,7 @@ enum BackupFormat {
     }
 
     static func checksum(after previous: [UInt8], _ head: [UInt8], _ payload: [UInt8]) -> [UInt8] {
-        bytes(of: Checksum.of(previous + head + payload))
+        bytes(of: XXHash64.hash(previous + head + payload))
     }
 }
 

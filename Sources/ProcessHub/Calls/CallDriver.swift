@@ -12,7 +12,7 @@ internal import Synchronization
 @usableFromInline
 final class CallDriver: Sendable {
     let name: NodeName
-    private let life: Atomic<UInt64>
+    private let rawIncarnation: Atomic<UInt64>
     private let renewedAt = Mutex<Instant?>(nil)
     let kinds: Kinds
     let table = ReadTable()
@@ -57,7 +57,7 @@ final class CallDriver: Sendable {
     ) {
         let system = SystemBox()
         self.name = name
-        life = Atomic(incarnation.rawValue)
+        rawIncarnation = Atomic(incarnation.rawValue)
         self.logger = logger
         self.callDeadline = callDeadline
         self.kinds = kinds
@@ -91,10 +91,10 @@ final class CallDriver: Sendable {
     // MARK: Identifiers
 
     /// The node's current incarnation. Calls in flight keep their ids when it changes.
-    var incarnation: Incarnation { Incarnation(rawValue: life.load(ordering: .relaxed)) }
+    var incarnation: Incarnation { Incarnation(rawValue: rawIncarnation.load(ordering: .relaxed)) }
 
     func become(_ incarnation: Incarnation) {
-        life.store(incarnation.rawValue, ordering: .relaxed)
+        rawIncarnation.store(incarnation.rawValue, ordering: .relaxed)
         clock.withLock { $0.become(incarnation) }
         renewedAt.withLock { $0 = Clock.elapsed() }
     }
@@ -154,7 +154,7 @@ final class CallDriver: Sendable {
     func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }
 
     /// Whether a process that is not running is being started on demand.
-    func isWaking(_ id: ProcessID) -> Bool { home?.isWaking(id) ?? false }
+    func wakeIfPossible(_ id: ProcessID) -> Bool { home?.wakeIfPossible(id) ?? false }
 
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool { home?.isPartitioned(hub) ?? false }
@@ -188,7 +188,7 @@ protocol Home: AnyObject, Sendable {
     func isLearning(_ hub: HubID) -> Bool
     /// Requests an on-demand start of a process that is not running, and returns whether one is in progress. Waiting
     /// callers are notified when that changes.
-    func isWaking(_ id: ProcessID) -> Bool
+    func wakeIfPossible(_ id: ProcessID) -> Bool
     /// Why the on-demand start failed.
     func wakingFault(of id: ProcessID) -> HubError?
     /// Whether a partition bars this side of the cluster from running the hub's processes.

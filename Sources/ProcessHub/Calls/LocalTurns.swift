@@ -18,7 +18,7 @@ extension CallDriver {
             }
         } catch {
             try leave(turn)
-            throw told(error, by: turn.instance, method)
+            throw errorForCaller(error, by: turn.instance, method)
         }
         do {
             try leave(turn)
@@ -69,7 +69,7 @@ extension CallDriver {
                 }
                 answer.noteValue()
             } catch {
-                failure = self.told(error, by: turn.instance, method)
+                failure = self.errorForCaller(error, by: turn.instance, method)
             }
             method.noteTurn(of: began.duration(to: Clock.elapsed()))
             // End the turn first, so that a synchronous caller waits for its changes to be copied.
@@ -88,7 +88,7 @@ extension CallDriver {
     ///
     /// A ``HubError`` that escapes a process refers to a call that the *process* made. It is wrapped like any other
     /// error, so the caller does not mistake its outcome for that of the outer call.
-    private func told(_ error: any Error, by instance: Instance, _ method: MethodPlan) -> any Error {
+    private func errorForCaller(_ error: any Error, by instance: Instance, _ method: MethodPlan) -> any Error {
         switch error {
         case let fault as ArgumentFault:
             HubError(

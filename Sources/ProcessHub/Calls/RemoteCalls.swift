@@ -103,7 +103,7 @@ extension CallDriver {
     func routing(of id: ProcessID) -> Routing { routing(table[id], of: id) }
 
     private func routing(_ entry: ReadEntry?, of id: ProcessID) -> Routing {
-        guard let entry else { return isLearning(id.hub) || isWaking(id) ? .noHost : .unknownProcess }
+        guard let entry else { return isLearning(id.hub) || wakeIfPossible(id) ? .noHost : .unknownProcess }
         guard let route = entry.route else {
             return home?.hasNoSuccessor(id) == true || holds.vacancy(of: id, entry.kind) != nil
                 ? .unknownProcess : .noHost
@@ -340,8 +340,8 @@ extension CallDriver {
         case .result(let bytes):
             let action = call.tell { $0.replied(epoch, sending: number, at: now) }
             conclude(call, action, .result(bytes))
-        case .failure(.refusal(let told), _):
-            let refusal = plausible(told)
+        case .failure(.refusal(let received), _):
+            let refusal = plausible(received)
             if case .redirect(let route) = refusal { raise(call.id, to: route) }
             perform(call.tell { $0.refused(refusal, sending: number, at: now) }, for: call)
         case .failure(.hub(let failure), _):

@@ -146,7 +146,7 @@ extension HookDispatcher: StartHooks {
             let (hooks, readers) = listeners(of: key)
             for reader in readers { reader.put(HookEvent(key: key, payload: payload)) }
             for hook in hooks {
-                guard case .told(let body) = hook.hook.body else { continue }
+                guard case .observing(let body) = hook.hook.body else { continue }
                 await run(hook.hook) { try await body(payload) }
             }
         }
@@ -176,8 +176,8 @@ extension HookDispatcher: StartHooks {
             }
         }
         for reader in readers { reader.put(HookEvent(key: Hook.alterKey, payload: child)) }
-        let told = hooks.filter { !$0.hook.isAltering }
-        if !told.isEmpty { queue.add(told, child) }
+        let observing = hooks.filter { !$0.hook.isAltering }
+        if !observing.isEmpty { queue.add(observing, child) }
         return child
     }
 

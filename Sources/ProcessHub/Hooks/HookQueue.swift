@@ -86,7 +86,7 @@ final class HookQueue: Sendable {
     }
 
     private func run(_ call: Call) async {
-        guard case .told(let body) = call.registered.hook.body else { return }
+        guard case .observing(let body) = call.registered.hook.body else { return }
         do {
             try await HubEnvironment.$ofHook.withValue(environment) { try await body(call.payload) }
         } catch {

@@ -48,7 +48,7 @@ public struct HubConfiguration: Sendable {
     /// How long each member remembers that a child was stopped: a day by default, and from a minute to a year.
     ///
     /// It must be longer than any partition in which both sides start children. See <doc:NetworkPartitions>.
-    public var stopRetention: Duration = Limits.tombstoneLife
+    public var stopRetention: Duration = Limits.tombstoneLifetime
     /// Hooks for the hub's events on this node. The strategies' hooks are registered before these.
     public var hooks: [Hook] = []
 

@@ -131,8 +131,8 @@ final class HubEffectHandler: Sendable {
         case .record(let records):
             // What a joining node first learns from its members, it did not find in the store.
             let writesAll = state.hasOperations || !ready.isOpen
-            let life = instances.calls.incarnation
-            storage?.record(records) { writesAll || $0.stamp.incarnation == life }
+            let incarnation = instances.calls.incarnation
+            storage?.record(records) { writesAll || $0.stamp.incarnation == incarnation }
             durability.recorded()
         case .finished(let number, let isRolledBack): finishOnceKept(number, isRolledBack: isRolledBack)
         case .ask(let action): claimant?.ask(action)
@@ -205,7 +205,7 @@ final class HubEffectHandler: Sendable {
 extension HubEffectHandler {
     /// Every note of the machine passes here, in order.
     private func log(_ note: HubNote) {
-        hooks.note(told(note))
+        hooks.note(withActivation(note))
         spans?.note(note)
         calls.observatory.note(note, in: hub)
         emptying.withLock { $0 }?.note(note, in: hub)
@@ -260,7 +260,7 @@ extension HubEffectHandler {
 
 extension HubEffectHandler {
     /// Fills in the real activation: the machine does not know whether a replacement instance restored any state.
-    private func told(_ note: HubNote) -> HubNote {
+    private func withActivation(_ note: HubNote) -> HubNote {
         guard case .activated(let id, .fresh, let cause) = note, cause != .start,
             let instance = calls.table.instance(owner.process(id.child)), instance.epoch == id.epoch
         else { return note }

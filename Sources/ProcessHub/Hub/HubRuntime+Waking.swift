@@ -24,7 +24,7 @@ struct Wakes {
 extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
-    func isWaking(_ process: ProcessID) -> Bool {
+    func wakeIfPossible(_ process: ProcessID) -> Bool {
         if isDeclaring(process.child) { return true }
         let origin = process.origin
         guard origin != nil || storage != nil, !isOver else { return false }

@@ -70,7 +70,7 @@ final class HubRuntime: NodeComponent {
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
         settings.registry.isRecorded = configuration.store != nil
-        settings.registry.tombstoneLife = configuration.stopRetention
+        settings.registry.tombstoneLifetime = configuration.stopRetention
         settings.reunion = configuration.formerMembersTime
         settings.kinds = kinds
         settings.authority = configuration.authority == nil ? .local : .asked
@@ -116,7 +116,7 @@ final class HubRuntime: NodeComponent {
             child: { [driver] id in Self.child(id, of: driver) },
             wake: { [weak self] child in
                 guard let self, !isKnown(child) else { return }
-                _ = isWaking(ProcessID(hub: id, child: child))
+                _ = wakeIfPossible(ProcessID(hub: id, child: child))
             })
         handler.records.bind(
             Records.Outlets(

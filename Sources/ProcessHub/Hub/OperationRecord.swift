@@ -11,8 +11,8 @@ final class OperationRecord: Sendable {
         /// The children that were refused before the machine was asked, by index.
         var refused: [Int: ChildFailure] = [:]
         /// Stopping children that cannot end until this operation does.
-        var insiders: [ChildID: ChildOutcome] = [:]
-        /// How many children the machine was asked to stop, if some may be insiders.
+        var ownStops: [ChildID: ChildOutcome] = [:]
+        /// How many children the machine was asked to stop, if some may await their own stop.
         var stopping = Int.max
         var timer: (id: TimerID, deadlines: Deadlines)?
         var isSent = false
@@ -23,8 +23,8 @@ final class OperationRecord: Sendable {
         var leftover: HubError?
         var isOver = false
 
-        /// Whether only insiders remain, which are themselves waiting for this operation.
-        var isDecided: Bool { !insiders.isEmpty && answers.count + insiders.count >= stopping }
+        /// Whether only children remain that are themselves waiting for this operation.
+        var isDecided: Bool { !ownStops.isEmpty && answers.count + ownStops.count >= stopping }
     }
 
     /// In request order, including duplicates.
@@ -72,7 +72,7 @@ final class OperationRecord: Sendable {
             // Reserve once, to avoid repeated reallocation for large operations.
             if state.answers.isEmpty { state.answers.reserveCapacity(children.count - state.refused.count) }
             state.answers.append(contentsOf: answers)
-            if !state.insiders.isEmpty { for answer in answers { state.insiders[answer.child] = nil } }
+            if !state.ownStops.isEmpty { for answer in answers { state.ownStops[answer.child] = nil } }
             return state.isDecided
         }
         if isDecided { finish(isRolledBack: false) }
@@ -85,7 +85,7 @@ final class OperationRecord: Sendable {
     func stopArrived(at child: ChildID, on node: NodeName, of count: Int) {
         let isDecided = state.withLock { state in
             guard !state.answers.contains(where: { $0.child == child }) else { return false }
-            state.insiders[child] = .stopped(hosts: [node], holders: 1)
+            state.ownStops[child] = .stopped(hosts: [node], holders: 1)
             state.stopping = count
             return state.isDecided
         }
@@ -110,7 +110,7 @@ final class OperationRecord: Sendable {
         let timer = state.withLock { state -> (id: TimerID, deadlines: Deadlines)? in
             guard !state.isOver else { return nil }
             change(&state)
-            state.answers += state.insiders.map { ChildAnswer($0.key, $0.value) }
+            state.answers += state.ownStops.map { ChildAnswer($0.key, $0.value) }
             state.isOver = true
             return state.timer.take()
         }

@@ -16,7 +16,7 @@ enum RegistryNews: Equatable {
 final class RegistryWatch: Sendable {
     fileprivate struct State {
         /// The hosts last reported to hooks. Sharded to keep each dictionary resize short.
-        var told = [[ChildID: [Host]]](repeating: [:], count: 64)
+        var reported = [[ChildID: [Host]]](repeating: [:], count: 64)
         var members: Set<NodeName> = []
     }
 
@@ -37,25 +37,25 @@ final class RegistryWatch: Sendable {
 
 extension RegistryWatch.State {
     private func part(of child: ChildID) -> Int {
-        Int(truncatingIfNeeded: SlotTable.hash(child.rawValue)) & (told.count - 1)
+        Int(truncatingIfNeeded: SlotTable.hash(child.rawValue)) & (reported.count - 1)
     }
 
     fileprivate mutating func forget(_ child: ChildID) {
         let part = part(of: child)
-        if told[part][child]?.isEmpty ?? false { told[part][child] = nil }
+        if reported[part][child]?.isEmpty ?? false { reported[part][child] = nil }
     }
 
     fileprivate mutating func news(in row: ReadRow, shown: (ChildID) -> [Host]) -> [RegistryNews] {
         let part = part(of: row.child)
-        let before = told[part][row.child] ?? shown(row.child)
+        let before = reported[part][row.child] ?? shown(row.child)
         guard case .desired(_, _, _, let routes) = row.content else {
-            told[part][row.child] = []
+            reported[part][row.child] = []
             return before.map { .removed(RegisteredChild(row.child, $0)) }
         }
         let now = row.isComing ? [] : routes.map(Host.init)
         // A child without an instance keeps its previous hosts.
         let after = now.isEmpty ? before.filter { members.contains($0.node) } : now
-        told[part][row.child] = after
+        reported[part][row.child] = after
         if before == after { return [] }
         var news: [RegistryNews] = []
         for host in before where !after.contains(where: { $0.node == host.node }) {

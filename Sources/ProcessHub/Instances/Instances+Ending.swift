@@ -42,7 +42,7 @@ extension Instances {
             } else if discard(order, for: owner) {
                 continue
             } else if let ending = ending(id, order.instance.epoch) {
-                for tell in ending.takeInsiders() { tell() }
+                for tell in ending.takeOwnStopWaiters() { tell() }
             } else {
                 owner.report(.ended(order.instance, .stopped))
             }
@@ -52,16 +52,16 @@ extension Instances {
     /// An instance whose own code awaits the stop ends after that code returns.
     private func stop(_ instance: Instance, _ order: StopOrder) {
         let isAsked = order.cause == .stopped || order.cause == .superseded(nil)
-        let insiders = isAsked ? instance.takeInsiders() : []
+        let ownStopWaiters = isAsked ? instance.takeOwnStopWaiters() : []
         var end = End(order)
         // No redirect yet: a node that knew the next epoch would reject this instance's last state.
         if end.savesState, instance.copies?.hasState == true { end.closing = .ended }
         if end.savesState { return endAfterTurns(instance, end) }
         let isAwaited =
             !order.chain.isEmpty && instance.gate.withLock { gate in order.chain.contains { gate.runs($0) } }
-        if !insiders.isEmpty || isAwaited { end.manner = .gentle }
+        if !ownStopWaiters.isEmpty || isAwaited { end.manner = .gentle }
         begin(ending: instance, end)
-        for tell in insiders { tell() }
+        for tell in ownStopWaiters { tell() }
         if isAwaited { instance.owner.report(.letGo(order.instance)) }
     }
 

@@ -26,7 +26,7 @@ final class PendingStart: TurnTask {
         var isOver = false
         var stop: StopOrder?
         /// Callbacks for initializer code that awaits the instance's own stop.
-        var insiders: [@Sendable () -> Void] = []
+        var ownStops: [@Sendable () -> Void] = []
     }
 
     let order: StartOrder
@@ -105,14 +105,14 @@ final class PendingStart: TurnTask {
     ///
     /// - Returns: `false` if the start has already finished or timed out.
     func stop(_ order: StopOrder) -> Bool {
-        let insiders = state.withLock { state -> [@Sendable () -> Void]? in
+        let ownStops = state.withLock { state -> [@Sendable () -> Void]? in
             guard !state.isGivenUp, !state.isMade || state.isOpening else { return nil }
             state.stop = order
-            defer { state.insiders = [] }
-            return state.insiders
+            defer { state.ownStops = [] }
+            return state.ownStops
         }
-        for tell in insiders ?? [] { tell() }
-        return insiders != nil
+        for tell in ownStops ?? [] { tell() }
+        return ownStops != nil
     }
 
     /// The deadline passed.
@@ -140,7 +140,7 @@ final class PendingStart: TurnTask {
 
 extension PendingStart: Occupied {
     func waitsForHub() { owner.report(.waits(activation)) }
-    func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) { state.withLock { $0.insiders.append(tell) } }
+    func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) { state.withLock { $0.ownStops.append(tell) } }
 }
 
 /// A node's starts in progress, guarded by the lock of `Instances`. The hubs bound their number. Each start stores its

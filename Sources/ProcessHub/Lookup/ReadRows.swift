@@ -251,15 +251,15 @@ extension ReadRows {
     /// Whether to keep the current route instead of the published one: this node knows a newer activation, knows that
     /// this one is already running, or has a local instance. The hub may retract a route that it published itself,
     /// because after a partition the duplicate with the lower epoch may survive.
-    private func isKnownBetter(than told: Whereabouts, _ slot: UInt32) -> Bool {
+    private func isKnownBetter(than hint: Whereabouts, _ slot: UInt32) -> Bool {
         guard let known = route(slot) else { return false }
-        guard let told = told.hosts.first.map({ ($0.epoch, told.isComing) }) else {
+        guard let hint = hint.hosts.first.map({ ($0.epoch, hint.isComing) }) else {
             return rows[Int(slot)].instance != nil
         }
-        if told.0 < known.epoch {
+        if hint.0 < known.epoch {
             return !rows[Int(slot)].isPublished || rows[Int(slot)].instance?.epoch == known.epoch
         }
-        return told.0 == known.epoch && told.1 && !rows[Int(slot)].isComing
+        return hint.0 == known.epoch && hint.1 && !rows[Int(slot)].isComing
     }
 
     mutating func forget(_ id: ProcessID, _ hash: UInt32) {

@@ -56,7 +56,7 @@ package struct CertificateWatch: Sendable {
 /// Decides when to warn of certificate expiry: daily from 30 days before, and again if the certificate changes.
 struct ExpiryNotice: Sendable {
     private static let secondsPerDay: Int64 = 86_400
-    private var told: (end: Int64, days: Int64)?
+    private var reported: (end: Int64, days: Int64)?
 
     /// - Parameters: both in seconds since 1970.
     /// - Returns: the whole days left if a warning is due; negative after expiry.
@@ -64,8 +64,8 @@ struct ExpiryNotice: Sendable {
         let left = end - now
         guard left <= Limits.certificateNotice.wholeNanoseconds / 1_000_000_000 else { return nil }
         let days = (left >= 0 ? left : left - Self.secondsPerDay + 1) / Self.secondsPerDay
-        if let told, told.end == end, told.days == days { return nil }
-        told = (end, days)
+        if let reported, reported.end == end, reported.days == days { return nil }
+        reported = (end, days)
         return days
     }
 }

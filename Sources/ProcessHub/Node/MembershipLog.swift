@@ -50,11 +50,11 @@ extension MembershipNote: CustomStringConvertible {
 
     package var description: String {
         switch self {
-        case .joined(let node, let life): "\(Escaped(node.rawValue)) joined, incarnation \(life)"
+        case .joined(let node, let incarnation): "\(Escaped(node.rawValue)) joined, incarnation \(incarnation)"
         case .suspected(let node, _): "\(Escaped(node.rawValue)) does not answer and is suspected"
         case .cleared(let node, _): "\(Escaped(node.rawValue)) answers again"
-        case .died(let node, let life, let cause):
-            "\(Escaped(node.rawValue)) is dead, incarnation \(life): \(cause.words)"
+        case .died(let node, let incarnation, let cause):
+            "\(Escaped(node.rawValue)) is dead, incarnation \(incarnation): \(cause.words)"
         case .wentAway(let node, _): "\(Escaped(node.rawValue)) left"
         case .draining(let node): "\(Escaped(node.rawValue)) drains"
         case .damped(let node, let time): "\(Escaped(node.rawValue)) is flapping: no new processes for \(time)"

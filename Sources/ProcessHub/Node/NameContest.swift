@@ -18,14 +18,14 @@ extension Node {
     func watchName() {
         var generator = SystemRandomNumberGenerator()
         let contest = NameReferee(NameContest(begun: Clock.elapsed(), using: &generator))
-        let (name, calls, life, logger) = (name, calls, life, logger)
+        let (name, calls, lifecycle, logger) = (name, calls, lifecycle, logger)
         calls.onReport { news in
             guard case .reported(let event) = news else { return contest.admitted() }
             guard let meeting = NameContest.Meeting(event, own: calls.incarnation) else { return }
             guard contest.meets(meeting) else {
                 return logger.error("another node has this node's name", metadata: ["met": "\(event)"])
             }
-            life.leave(
+            lifecycle.leave(
                 because: HubError(
                     .nameTaken, "another node named \(Escaped(name.rawValue)) is in the cluster (\(event))",
                     outcome: .executed))

@@ -21,7 +21,7 @@ extension Node {
         guard seed.isLoopback || plan.tls != nil else {
             throw Self.refusal(of: seed, "it is not on loopback, so it needs TLS")
         }
-        guard !life.isOver else { throw HubError(.nodeStopped, "node \(name) has left", outcome: .notExecuted) }
+        guard !lifecycle.isOver else { throw HubError(.nodeStopped, "node \(name) has left", outcome: .notExecuted) }
         let hasRoom = addedSeeds.withLock { seeds in
             if seeds.contains(seed) { return true }
             guard seeds.count + plan.discovery.seeds.count < Limits.seeds else { return false }

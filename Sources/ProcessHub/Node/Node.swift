@@ -30,7 +30,7 @@ public final class Node: Service, Home {
     let calls: CallDriver
     let instances: Instances
     let plan: TransportPlan
-    let life: NodeLife
+    let lifecycle: NodeLifecycle
     let board = ViewBoard()
     let traits: NodeTraits
     let network: Network
@@ -88,7 +88,7 @@ public final class Node: Service, Home {
         actorSystem = HubActorSystem(calls: calls)
         calls.bind(actorSystem)
         instances = Instances(calls: calls, actorSystem: actorSystem, logger: logger)
-        life = NodeLife(name: name)
+        lifecycle = NodeLifecycle(name: name)
         calls.belong(to: self)
     }
 
@@ -118,7 +118,7 @@ public final class Node: Service, Home {
     func environment(of hub: HubID) -> HubEnvironment? { components[hub]?.environment }
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
-    func isWaking(_ id: ProcessID) -> Bool { components[id.hub]?.isWaking(id) ?? false }
+    func wakeIfPossible(_ id: ProcessID) -> Bool { components[id.hub]?.wakeIfPossible(id) ?? false }
     func wakingFault(of id: ProcessID) -> HubError? { components[id.hub]?.wakingFault(of: id.child) }
     func isPartitioned(_ hub: HubID) -> Bool { components[hub]?.isPartitioned ?? false }
 

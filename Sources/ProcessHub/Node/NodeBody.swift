@@ -31,8 +31,8 @@ final class NodeBody: Sendable {
         do {
             try await body()
         } catch {
-            let isTold = isToEnd.isOpen || Task.isCancelled
-            if !isTold || !Self.isOfEnding(error) { thrown.withLock { $0 = error } }
+            let isAskedToEnd = isToEnd.isOpen || Task.isCancelled
+            if !isAskedToEnd || !Self.isOfEnding(error) { thrown.withLock { $0 = error } }
         }
     }
 

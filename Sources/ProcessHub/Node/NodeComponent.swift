@@ -27,7 +27,7 @@ protocol NodeComponent: AnyObject, Sendable {
     /// Whether a partition bars this side of the cluster from running processes.
     var isPartitioned: Bool { get }
     /// Requests an on-demand start of a process that is not running, and returns whether one is in progress.
-    func isWaking(_ id: ProcessID) -> Bool
+    func wakeIfPossible(_ id: ProcessID) -> Bool
     /// Whether the component is shutting down, and no member takes the child.
     func hasNoSuccessor(_ child: ChildID) -> Bool
     /// Why an on-demand start failed.

@@ -64,7 +64,7 @@ final class NodeDriver: Sendable {
 final class NodeEffectHandler: Sendable {
     let name: NodeName
     let calls: CallDriver
-    let life: NodeLife
+    let lifecycle: NodeLifecycle
     let board: ViewBoard
     let components: NodeComponents
     let status = Mutex<StatusBoard?>(nil)
@@ -77,13 +77,13 @@ final class NodeEffectHandler: Sendable {
     let isOver = Atomic(false)
 
     init(
-        name: NodeName, calls: CallDriver, life: NodeLife, board: ViewBoard, components: NodeComponents,
+        name: NodeName, calls: CallDriver, lifecycle: NodeLifecycle, board: ViewBoard, components: NodeComponents,
         log: MembershipLog,
         become: @escaping @Sendable (Incarnation) -> Void
     ) {
         self.name = name
         self.calls = calls
-        self.life = life
+        self.lifecycle = lifecycle
         self.board = board
         self.components = components
         self.log = log
@@ -140,11 +140,11 @@ final class NodeEffectHandler: Sendable {
     }
 
     private func leave(to other: Incarnation?) {
-        let life = other.map { ", incarnation \($0)" } ?? ", and the members refuse this one"
-        self.life.leave(
+        let lifecycle = other.map { ", incarnation \($0)" } ?? ", and the members refuse this one"
+        self.lifecycle.leave(
             because: HubError(
                 .nameTaken,
-                "another node named \(Escaped(name.rawValue)) is in the cluster\(life)",
+                "another node named \(Escaped(name.rawValue)) is in the cluster\(lifecycle)",
                 outcome: .executed))
     }
 }

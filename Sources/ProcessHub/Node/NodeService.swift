@@ -23,19 +23,19 @@ extension Node {
     public func run() async throws { try await run(beside: nil) }
 
     fileprivate func run(beside body: NodeBody?) async throws {
-        try life.begin()
-        defer { life.end() }
+        try lifecycle.begin()
+        defer { lifecycle.end() }
         do {
             try await serve(beside: body)
         } catch {
             // Fail everything that is waiting for the node to run.
-            life.end()
+            lifecycle.end()
             calls.shutDown()
             components.end()
             board.close()
             throw error
         }
-        if let fault = life.leftBecause { throw fault }
+        if let fault = lifecycle.leftBecause { throw fault }
         try body?.result()
     }
 
@@ -66,17 +66,17 @@ extension Node {
         calls.observatory.note(.joined(name, calls.incarnation))
         sampleFromNowOn()
         let hubs = components.begin { membership.post(.hubStarted($0)) }
-        life.begin(listeningAt: bound)
+        lifecycle.begin(listeningAt: bound)
         await withTaskGroup(of: Void.self) { group in
             group.addTask {
                 // Returns on a graceful shutdown and on cancellation.
                 try? await gracefulShutdown()
-                self.life.leave()
+                self.lifecycle.leave()
             }
             if let body {
                 group.addTask {
                     await body.run(on: self)
-                    self.life.leave()
+                    self.lifecycle.leave()
                 }
             }
             let address = settings.advertised ?? bound.flatMap { $0.isEveryAddress ? nil : $0 }
@@ -90,13 +90,13 @@ extension Node {
             if let status { group.addTask { await status.refresh() } }
             for companion in companions.take() {
                 group.addTask {
-                    do throws(HubError) { try await companion(self) } catch { self.life.leave(because: error) }
+                    do throws(HubError) { try await companion(self) } catch { self.lifecycle.leave(because: error) }
                 }
             }
-            await self.life.untilLeaving()
+            await self.lifecycle.untilLeaving()
             let end = Clock.elapsed().advanced(by: Limits.leaving)
             // After a trap, the body may be on the parked thread.
-            let waitsForBody = self.life.leftBecause == nil && !Watchdog.shared.hasTrapped
+            let waitsForBody = self.lifecycle.leftBecause == nil && !Watchdog.shared.hasTrapped
             await body?.end(within: waitsForBody ? Limits.childShutdown : .zero)
             // Connections stay open until this finishes, even if this task is cancelled.
             await self.leave(switchboard, membership, by: end)
@@ -114,7 +114,7 @@ extension Node {
         await withTaskGroup(of: Void.self) { group in
             group.addTask { await self.components.prepareToJoin() }
             group.addTask { try? await gracefulShutdown() }
-            group.addTask { await self.life.untilLeavingOrCancelled() }
+            group.addTask { await self.lifecycle.untilLeavingOrCancelled() }
             await group.next()
             group.cancelAll()
         }
@@ -123,7 +123,7 @@ extension Node {
 
     /// Cleans up as after an error, without throwing one.
     private func endEarly() {
-        life.leave()
+        lifecycle.leave()
         calls.shutDown()
         components.end()
         board.close()
@@ -157,7 +157,7 @@ extension Node {
             settings: calls.rig?.membership ?? MembershipSettings(roundTrip: network.roundTrip),
             seed: .random(in: 0 ... .max))
         let handler = NodeEffectHandler(
-            name: name, calls: calls, life: life, board: board, components: components,
+            name: name, calls: calls, lifecycle: lifecycle, board: board, components: components,
             log: MembershipLog(logger: logger, meters: calls.meters), become: become)
         return NodeDriver(machine, handler)
     }
@@ -180,18 +180,18 @@ extension Node {
     /// Stops the processes, sends their last replies, announces the departure, and fails pending outgoing calls.
     private func leave(_ switchboard: Switchboard, _ membership: NodeDriver, by end: Instant) async {
         let endOfStops = end.advanced(by: .zero - Limits.farewell)
-        await components.announceShutdown(within: life.leftBecause == nil ? Limits.hookTime : .zero)
+        await components.announceShutdown(within: lifecycle.leftBecause == nil ? Limits.hookTime : .zero)
         membership.post(.drainAsked)
         // A duplicate node disconnects first, so it does not block the name while its processes end.
-        if life.leftBecause?.code == .nameTaken { await switchboard.shutdown() }
-        if life.leftBecause == nil {
+        if lifecycle.leftBecause?.code == .nameTaken { await switchboard.shutdown() }
+        if lifecycle.leftBecause == nil {
             // Reserve time to stop the processes that do not move.
             await components.drain(within: Clock.elapsed().duration(to: endOfStops) - Limits.childShutdown)
         }
         await instances.stopAll(.shutdown, by: endOfStops)
-        if life.leftBecause == nil { await components.keep(by: endOfStops) }
+        if lifecycle.leftBecause == nil { await components.keep(by: endOfStops) }
         components.end()
-        if life.leftBecause == nil { await membership.leave() }
+        if lifecycle.leftBecause == nil { await membership.leave() }
         await components.ended()
         calls.shutDown()
         await switchboard.shutdown()
@@ -240,7 +240,7 @@ extension Node {
     /// returns.
     ///
     /// Returns immediately. A node that is not running yet leaves as soon as it starts.
-    public func leave() { life.leave() }
+    public func leave() { lifecycle.leave() }
 
     /// Waits until the node has joined the cluster or knows that it is alone, and the lookups of all its hubs include
     /// the children on other members.
@@ -275,7 +275,7 @@ extension Node {
     /// - Throws: ``HubError`` with ``HubError/Code/nodeNotRunning`` if the node does not run within a minute, or
     ///   ``HubError/Code/nodeStopped`` if it has left.
     public func whenListening() async throws(HubError) -> String {
-        try await life.untilRunning(atMost: .seconds(60))
-        return life.listeningAddress.map(String.init(describing:)) ?? ""
+        try await lifecycle.untilRunning(atMost: .seconds(60))
+        return lifecycle.listeningAddress.map(String.init(describing:)) ?? ""
     }
 }

@@ -37,7 +37,7 @@ struct Resolution: Sendable {
     }
 
     private func follow(_ name: PeerAddress, _ found: Found, _ more: @Sendable ([PeerAddress]) -> Void) async {
-        var told: LookupFault?
+        var reported: LookupFault?
         while !Task.isCancelled {
             let pause: Duration
             switch await resolve(name) {
@@ -45,11 +45,11 @@ struct Resolution: Sendable {
                 let known = found.add(addresses, of: name)
                 if !known.isEmpty { more(known) }
                 pause = interval
-                told = nil
+                reported = nil
             case .failure(let fault):
                 let words: Logger.Metadata = ["name": "\(Escaped(name.host))", "fault": "\(fault)"]
-                if told != fault, !Task.isCancelled { logger.warning("a name cannot be resolved", metadata: words) }
-                told = fault
+                if reported != fault, !Task.isCancelled { logger.warning("a name cannot be resolved", metadata: words) }
+                reported = fault
                 pause = retry
             }
             try? await Task.sleep(for: pause, clock: .continuous)

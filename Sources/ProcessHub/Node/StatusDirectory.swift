@@ -69,7 +69,7 @@ extension StatusDirectory {
         for file in names() where file.hasPrefix(stem) {
             // Includes the temporary files of interrupted writes.
             let process = Int32(file.dropFirst(stem.count).prefix { $0 != "." })
-            if let process, !Self.lives(process) { unlink("\(path)/\(file)") }
+            if let process, !Self.isAlive(process) { unlink("\(path)/\(file)") }
         }
     }
 
@@ -86,7 +86,7 @@ extension StatusDirectory {
     }
 
     /// Whether there is such a process.
-    package static func lives(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
+    package static func isAlive(_ process: Int32) -> Bool { kill(process, 0) == 0 || errno == EPERM }
 
     /// Replaces a file atomically.
     func write(_ status: NodeStatus, to file: String) throws {

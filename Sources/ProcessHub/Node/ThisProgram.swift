@@ -5,8 +5,8 @@ internal import HubTransport
 
 /// What the command lines need from the layers below.
 package enum ThisProgram {
-    /// No version is tagged yet, so the build tells programs apart.
-    package static let version = "ProcessHub unreleased, build \(String(Release.current.number, radix: 16))"
+    /// The package's version, and the build, which tells programs apart.
+    package static let version = "ProcessHub 1.0.0, build \(String(Release.current.number, radix: 16))"
 
     /// The text of a file as editors save it: UTF-8 or UTF-16, with or without a byte-order mark.
     package static func text(ofSaved bytes: some Sequence<UInt8>) -> String? { SavedFile(bytes: bytes).text }

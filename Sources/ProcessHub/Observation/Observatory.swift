@@ -147,20 +147,22 @@ extension Observatory {
 extension Observatory {
     func note(_ note: MembershipNote) {
         switch note {
-        case .joined(let node, let life): add(.joined, node, life)
-        case .wentAway(let node, let life): add(.left, node, life)
-        case .died(let node, let life, let cause):
-            add(.died, node, life, cause.words, isMissed: cause == .silence || cause == .processEnded)
+        case .joined(let node, let incarnation): add(.joined, node, incarnation)
+        case .wentAway(let node, let incarnation): add(.left, node, incarnation)
+        case .died(let node, let incarnation, let cause):
+            add(.died, node, incarnation, cause.words, isMissed: cause == .silence || cause == .processEnded)
         default: break
         }
     }
 
     /// - Parameter isMissed: whether nothing has taken the node's place.
     private func add(
-        _ sort: PastEvent.Sort, _ node: NodeName, _ life: Incarnation, _ why: String? = nil, isMissed: Bool = false
+        _ sort: PastEvent.Sort, _ node: NodeName, _ incarnation: Incarnation, _ why: String? = nil,
+        isMissed: Bool = false
     ) {
         let event = PastEvent(
-            sort: sort.rawValue, time: Self.now, node: node.rawValue, detail: why, key: "\(sort) \(node) \(life)")
+            sort: sort.rawValue, time: Self.now, node: node.rawValue, detail: why, key: "\(sort) \(node) \(incarnation)"
+        )
         memory.withLock { memory in
             memory.events.add(event, as: sort)
             if sort == .joined { memory.dead[node] = nil }
@@ -170,7 +172,7 @@ extension Observatory {
             {
                 memory.dead[oldest.key] = nil
             }
-            memory.dead[node] = DeadNode(name: node.rawValue, incarnation: "\(life)", time: event.time, why: why)
+            memory.dead[node] = DeadNode(name: node.rawValue, incarnation: "\(incarnation)", time: event.time, why: why)
         }
     }
 }

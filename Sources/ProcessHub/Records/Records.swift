@@ -181,7 +181,9 @@ extension Records {
         }
         if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
         guard let failed else { return }
-        hooks.tell(.timerFailed, FailedTimer(failed, of: instance.child))
+        let report = FailedTimer(
+            child: instance.child, name: failed.name, failures: failed.failures.count, error: failed.failures.last)
+        hooks.tell(.timerFailed, report)
         log("a timer failed", instance.child, ["timer": failed.name, "why": failed.failures.last])
     }
 
@@ -228,7 +230,7 @@ extension Records {
         let delivery = await calls.deliver(
             KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
         let wall = wall
-        record.change { $0.agenda.toldToForget(send, delivery, at: wall) }
+        record.change { $0.agenda.noteForgetSent(send, delivery, at: wall) }
     }
 
     private func report(_ send: KeptSend, of sender: ProcessID, for record: ProcessRecord) async {

@@ -28,7 +28,7 @@ extension Node {
     }
 
     /// Tells the node of the end of a member, which it would otherwise find by timeouts.
-    package func learn(_ epitaph: Rumour) { membership.withLock { $0 }?.alter { $0.learn(epitaph, at: $1) } }
+    package func learn(_ epitaph: MemberUpdate) { membership.withLock { $0 }?.alter { $0.learn(epitaph, at: $1) } }
 
     /// Keeps the node from serving until a member confirms that it still belongs to the cluster.
     package func presumePause() { membership.withLock { $0 }?.alter { $0.presumePause(at: $1) } }
@@ -40,6 +40,6 @@ extension Node {
         if isCrash { calls.rig?.noteCrash() }
         components.end()
         for hub in hubs { hub.runtime.handler.drained.open() }  // It may have been leaving.
-        life.leave(because: HubError(.nodeStopped, "node \(name) was halted", outcome: .executed))
+        lifecycle.leave(because: HubError(.nodeStopped, "node \(name) was halted", outcome: .executed))
     }
 }

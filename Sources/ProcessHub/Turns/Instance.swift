@@ -66,7 +66,7 @@ final class Instance: Sendable {
             var sealing: Sealing?
             var pause: Pause?
             /// Callbacks for the instance's own code that awaits its stop.
-            var insiders: [@Sendable () -> Void] = []
+            var ownStopWaiters: [@Sendable () -> Void] = []
         }
 
         var sealing: Sealing? {
@@ -100,11 +100,11 @@ final class Instance: Sendable {
             }
         }
 
-        var insiders: [@Sendable () -> Void] {
-            get { more.isEmpty ? [] : more[0].insiders }
+        var ownStopWaiters: [@Sendable () -> Void] {
+            get { more.isEmpty ? [] : more[0].ownStopWaiters }
             set {
                 if more.isEmpty { more.append(More()) }
-                more[0].insiders = newValue
+                more[0].ownStopWaiters = newValue
             }
         }
 
@@ -348,11 +348,11 @@ final class Instance: Sendable {
     // MARK: Ending
 
     /// Takes the callbacks of the instance's own code that awaits its stop. Called when the stop arrives.
-    func takeInsiders() -> [@Sendable () -> Void] {
+    func takeOwnStopWaiters() -> [@Sendable () -> Void] {
         state.withLock { state in
-            if state.insiders.isEmpty { return [] }
-            defer { state.insiders = [] }
-            return state.insiders
+            if state.ownStopWaiters.isEmpty { return [] }
+            defer { state.ownStopWaiters = [] }
+            return state.ownStopWaiters
         }
     }
 
@@ -435,5 +435,5 @@ final class Instance: Sendable {
 
 extension Instance: Occupied {
     func waitsForHub() {}  // its initializer has returned
-    func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) { state.withLock { $0.insiders.append(tell) } }
+    func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) { state.withLock { $0.ownStopWaiters.append(tell) } }
 }

@@ -53,7 +53,9 @@ struct AdminOptions: ParsableArguments {
     private func expectNoClusterPort(_ target: AdminTarget) throws {
         let address = "\(target.host == "localhost" ? "127.0.0.1" : target.host):\(target.port)"
         guard
-            let node = directory.statuses().first(where: { $0.address == address && StatusDirectory.lives($0.process) })
+            let node = directory.statuses().first(where: {
+                $0.address == address && StatusDirectory.isAlive($0.process)
+            })
         else { return }
         let api = AdminAddress.all(in: directory).first { $0.process == node.process && $0.node == node.node }
         let advice = api.map { "its admin API is at \($0.url)" } ?? "it serves no admin API"

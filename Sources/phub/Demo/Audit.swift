@@ -15,13 +15,14 @@ struct Audit: Hashable, Sendable {
     init(_ plan: DemoPlan, _ updates: [Updates], _ counts: [[Int: Counter.Count]]) {
         for (place, id) in plan.ids.enumerated() {
             let found = counts.compactMap { $0[place]?.sum }
-            let told = updates[place]
-            let (least, sum) = (told.acknowledged, Int64(found.max() ?? 0))
+            let answers = updates[place]
+            let (least, sum) = (answers.acknowledged, Int64(found.max() ?? 0))
             lost += max(0, least - sum)
             if found.count != 1 {
                 faults.append("\(id) runs on \(found.count) nodes")
-            } else if !(least...least + told.unknown).contains(sum) {
-                faults.append("\(id) counted \(sum): \(least) were acknowledged, and \(told.unknown) may have happened")
+            } else if !(least...least + answers.unknown).contains(sum) {
+                faults.append(
+                    "\(id) counted \(sum): \(least) were acknowledged, and \(answers.unknown) may have happened")
             }
         }
     }

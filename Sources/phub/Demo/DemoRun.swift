@@ -137,10 +137,10 @@ extension DemoRun {
         measure()
         for node in after { try node.tell(.begin) }
         tell(screen.style.red("a process on node \(victim.name) divides by zero"))
-        let told = try await after[0].ask(.divide(on: victim.name)) {
+        let outcome = try await after[0].ask(.divide(on: victim.name)) {
             if case .divided(let text) = $0 { text } else { nil }
         }
-        tell("its caller is told: \(told)")
+        tell("its caller is told: \(outcome)")
         let time = try await watch {
             _ = try await victim.program.end()
             try await Self.settle(after)

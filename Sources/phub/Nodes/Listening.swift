@@ -10,7 +10,7 @@ extension Survey.Voice {
     /// Determines the condition of the process that wrote a status file.
     init(_ status: NodeStatus, nowMilliseconds: UInt64) {
         self.status = status
-        if !StatusDirectory.lives(status.process) {
+        if !StatusDirectory.isAlive(status.process) {
             condition = .gone
         } else if Self.isStopped(status.process) || status.written + Self.patienceMilliseconds < nowMilliseconds {
             condition = .stopped

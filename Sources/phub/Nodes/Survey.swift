@@ -68,7 +68,7 @@ extension Survey {
         }
         opinions = views.map { view, voices in
             Opinion(
-                members: view.map { Self.shown($0[0], $0[1], service: $0[2], withLife: views.count > 1) },
+                members: view.map { Self.shown($0[0], $0[1], service: $0[2], withIncarnation: views.count > 1) },
                 nodes: voices.map(\.node).sorted())
         }
         .sorted { ($1.nodes.count, $0.members.joined()) < ($0.nodes.count, $1.members.joined()) }
@@ -81,8 +81,8 @@ extension Survey {
             .map { Survey(of: $0.key, $0.value) }
     }
 
-    private static func shown(_ name: String, _ life: String, service: String, withLife: Bool) -> String {
-        let notes = (withLife ? [life] : []) + (service == "inService" ? [] : [service])
+    private static func shown(_ name: String, _ incarnation: String, service: String, withIncarnation: Bool) -> String {
+        let notes = (withIncarnation ? [incarnation] : []) + (service == "inService" ? [] : [service])
         return notes.isEmpty ? name : "\(name) (\(notes.joined(separator: ", ")))"
     }
 

@@ -19,16 +19,16 @@ struct StormRun {
     private let names: [String]
     private var chance: SeededGenerator
     private var screen = Screen()
-    private let desk = StormDesk()
+    private let reports = StormReports()
     private let cluster = "storm-\(getpid())"
     /// The running nodes, by name.
     private var nodes: [String: Seat] = [:]
-    private var lives = 0
+    private var launches = 0
     private var killed = 0
     private var recoveries: [Duration] = []
 
     private struct Seat {
-        let life: Int
+        let launch: Int
         let program: OwnProgram
     }
 
@@ -45,7 +45,7 @@ struct StormRun {
         defer { for seat in nodes.values { seat.program.close() } }
         for name in names { try await begin(name) }
         try await agree()
-        await tell(names[0], desk.start(plan.children, through: nodes[names[0]]?.life ?? 0))
+        await tell(names[0], reports.start(plan.children, through: nodes[names[0]]?.launch ?? 0))
         guard try await check() else { return false }
         screen.say("\(names.count) nodes run \(plan.children) children")
         while killed < plan.kills {
@@ -56,7 +56,7 @@ struct StormRun {
         let median = sorted.isEmpty ? nil : sorted[sorted.count / 2]
         screen.say(
             screen.style.green(
-                "\(killed) nodes killed, \(await desk.answered) requests answered: nothing lost, nothing back that was "
+                "\(killed) nodes killed, \(await reports.answered) requests answered: nothing lost, nothing back that was "
                     + "stopped; once begun again, a node saw all in \(short(median)), at most \(short(sorted.last))"))
         return true
     }
@@ -66,7 +66,7 @@ struct StormRun {
         try await traffic(for: .milliseconds(Int.random(in: 50...500, using: &chance)))
         let count = names.count >= 5 && Int.random(in: 0..<5, using: &chance) == 0 ? 2 : 1
         let victims = Array(names.shuffled(using: &chance).prefix(count))
-        await desk.willKill(count)
+        await reports.willKill(count)
         for name in victims { nodes.removeValue(forKey: name)?.program.kill() }
         killed += count
         try await traffic(for: .milliseconds(Int.random(in: 0...1_000, using: &chance)))
@@ -78,26 +78,26 @@ struct StormRun {
 
     private mutating func begin(_ name: String) async throws {
         var seeds: [String] = []
-        for seat in nodes.values.sorted(by: { $0.life < $1.life }).prefix(2) {
-            if let address = await desk.address(of: seat.life) { seeds += ["--seed", address] }
+        for seat in nodes.values.sorted(by: { $0.launch < $1.launch }).prefix(2) {
+            if let address = await reports.address(of: seat.launch) { seeds += ["--seed", address] }
         }
-        lives += 1
-        let (life, desk) = (lives, desk)
+        launches += 1
+        let (launch, reports) = (launches, reports)
         let program = try OwnProgram(["storm-node", "--name", name, "--cluster", cluster] + seeds)
-        nodes[name] = Seat(life: life, program: program)
+        nodes[name] = Seat(launch: launch, program: program)
         Task.detached {
-            for await line in program.lines { await desk.hear(line, from: life) }
-            await desk.ended(life)
+            for await line in program.lines { await reports.hear(line, from: launch) }
+            await reports.ended(launch)
         }
-        try await wait("node \(name) to listen") { await desk.address(of: life) != nil }
+        try await wait("node \(name) to listen") { await reports.address(of: launch) != nil }
     }
 
     private mutating func agree() async throws {
-        let (names, desk) = (names, desk)
+        let (names, reports) = (names, reports)
         let end = ContinuousClock.now + plan.patience
         while ContinuousClock.now < end {
             var agreed = 0
-            for seat in nodes.values where await desk.sees(names, seat.life) { agreed += 1 }
+            for seat in nodes.values where await reports.sees(names, seat.launch) { agreed += 1 }
             if agreed == names.count { return }
             try await traffic(for: .milliseconds(20))
         }
@@ -115,43 +115,45 @@ struct StormRun {
     }
 
     private mutating func request() async {
-        guard let name = nodes.keys.sorted().randomElement(using: &chance), let life = nodes[name]?.life else { return }
-        let running = await desk.book.running
+        guard let name = nodes.keys.sorted().randomElement(using: &chance), let launch = nodes[name]?.launch else {
+            return
+        }
+        let running = await reports.book.running
         switch Int.random(in: 0..<10, using: &chance) {
         case 0:
             guard let id = running.randomElement(using: &chance) else { return }
             await tell(name, .crash(ids: [id]))
         case 1..<(running.count < plan.children ? 7 : 4):
-            await tell(name, desk.start(Int.random(in: 1...4, using: &chance), through: life))
+            await tell(name, reports.start(Int.random(in: 1...4, using: &chance), through: launch))
         default:
             let ids = running.shuffled(using: &chance).prefix(Int.random(in: 1...3, using: &chance))
-            if !ids.isEmpty { await tell(name, desk.stop(Array(ids), through: life)) }
+            if !ids.isEmpty { await tell(name, reports.stop(Array(ids), through: launch)) }
         }
     }
 
     private func tell(_ name: String, _ fact: StormFact) async {
         guard let seat = nodes[name] else { return }
-        do { try seat.program.tell(fact) } catch { await desk.ended(seat.life) }
+        do { try seat.program.tell(fact) } catch { await reports.ended(seat.launch) }
     }
 
     // MARK: - Verification
 
     /// Waits for pending requests, then checks that the cluster reaches the expected state in time.
     private mutating func check() async throws -> Bool {
-        let desk = desk
-        try await wait("all requests to be answered") { await desk.isCalm }
+        let reports = reports
+        try await wait("all requests to be answered") { await reports.isCalm }
         let end = ContinuousClock.now + plan.patience
         var faults: [String] = []
         while ContinuousClock.now < end {
-            if let failure = await desk.failure { throw OwnProgram.Failure(description: failure) }
-            let fact = await desk.survey()
+            if let failure = await reports.failure { throw OwnProgram.Failure(description: failure) }
+            let fact = await reports.survey()
             for name in names { await tell(name, fact) }
-            let lives = Dictionary(uniqueKeysWithValues: nodes.map { ($1.life, $0) })
-            try await wait("all nodes to say what they know") { await desk.faults(of: lives) != nil }
-            faults = await desk.faults(of: lives) ?? []
+            let launches = Dictionary(uniqueKeysWithValues: nodes.map { ($1.launch, $0) })
+            try await wait("all nodes to say what they know") { await reports.faults(of: launches) != nil }
+            faults = await reports.faults(of: launches) ?? []
             if faults.isEmpty {
-                await desk.allAgree()
-                if killed % 20 < 2 { screen.say("\(killed) killed, \(await desk.book.running.count) children run") }
+                await reports.allAgree()
+                if killed % 20 < 2 { screen.say("\(killed) killed, \(await reports.book.running.count) children run") }
                 return true
             }
             try await Task.sleep(for: .milliseconds(50))

@@ -16,7 +16,7 @@ struct DeclaredTests {
     private func cluster(_ child: Child) -> HubCluster {
         let cluster = HubCluster()
         cluster.settings.declared = [child.id]
-        cluster.settings.registry.tombstoneLife = .seconds(40)
+        cluster.settings.registry.tombstoneLifetime = .seconds(40)
         for name: NodeName in ["a", "b", "c"] { cluster.boot(name) }
         cluster.view(of: ["a", "b", "c"])
         for name: NodeName in ["a", "b", "c"] { cluster.start([child], on: name, declaration) }

@@ -199,7 +199,7 @@ struct HubAloneTests {
     @Test("a new child is not mistaken for the removed child that it replaces (S13, S11)")
     func reusedSlot() throws {
         var settings = HubSettings()
-        settings.registry.tombstoneLife = .zero
+        settings.registry.tombstoneLifetime = .zero
         let cluster = cluster(settings)
         cluster.start([Child(id: "old", kind: "ok")], on: "a")
         cluster.run(.seconds(1))

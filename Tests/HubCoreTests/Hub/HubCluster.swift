@@ -23,7 +23,7 @@ final class HubCluster {
         var machine: HubMachine
         var incarnation: Incarnation
         var isUp = true
-        var life = 0
+        var runNumber = 0
         var tick: Int64?
         var instances: [InstanceID: State] = [:]
         /// What the instances have counted: the state of a `cart`.
@@ -71,8 +71,8 @@ final class HubCluster {
     }
 
     enum Item: Hashable, Sendable {
-        case event(NodeName, life: Int, HubEvent)
-        case tick(NodeName, life: Int)
+        case event(NodeName, runNumber: Int, HubEvent)
+        case tick(NodeName, runNumber: Int)
     }
 
     private(set) var nodes: [NodeName: Node] = [:]
@@ -111,7 +111,7 @@ final class HubCluster {
         let machine = HubMachine(
             hub: "hub", node: name, incarnation: incarnation, seed: random.next(), settings: settings)
         let node = Node(name: name, incarnation: incarnation, machine: machine)
-        node.life = (nodes[name]?.life ?? 0) + 1
+        node.runNumber = (nodes[name]?.runNumber ?? 0) + 1
         let disk = nodes[name]?.disk
         nodes[name] = node
         guard settings.registry.isRecorded, let disk else { return }
@@ -193,7 +193,8 @@ final class HubCluster {
 
     func post(_ event: HubEvent, to node: NodeName, after delay: Int64 = 0) {
         let delay = if case .received = event { delay } else { delay * weather.slowness }
-        queue.add(.event(node, life: self[node].life, event), at: Instant(nanoseconds: now.nanoseconds + delay))
+        queue.add(
+            .event(node, runNumber: self[node].runNumber, event), at: Instant(nanoseconds: now.nanoseconds + delay))
     }
 
     /// All instances end with an error.
@@ -232,13 +233,13 @@ final class HubCluster {
 
     private func perform(_ item: Item) {
         switch item {
-        case .event(let name, let life, let event):
+        case .event(let name, let runNumber, let event):
             let node = self[name]
-            guard node.isUp, node.life == life else { return }
+            guard node.isUp, node.runNumber == runNumber else { return }
             handle(event, node)
-        case .tick(let name, let life):
+        case .tick(let name, let runNumber):
             let node = self[name]
-            guard node.isUp, node.life == life, let tick = node.tick, tick <= now.nanoseconds else { return }
+            guard node.isUp, node.runNumber == runNumber, let tick = node.tick, tick <= now.nanoseconds else { return }
             node.tick = nil
             handle(.timePassed, node)
         }
@@ -273,7 +274,7 @@ final class HubCluster {
         let at = max(next.nanoseconds, now.nanoseconds + 1)
         if let tick = node.tick, tick <= at, tick > now.nanoseconds { return }
         node.tick = at
-        queue.add(.tick(node.name, life: node.life), at: Instant(nanoseconds: at))
+        queue.add(.tick(node.name, runNumber: node.runNumber), at: Instant(nanoseconds: at))
     }
 
     // MARK: - Effects

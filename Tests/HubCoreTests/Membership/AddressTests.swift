@@ -26,11 +26,11 @@ import Testing
         (statement.address, statement.isAddressShown) = (own, own != nil)
         stage.statements[name] = statement
         stage.answering.insert(name)
-        stage.act { $0.linkUp(name, statement.life.incarnation, address, isDialed: isDialed, at: $1) }
+        stage.act { $0.linkUp(name, statement.memberID.incarnation, address, isDialed: isDialed, at: $1) }
     }
 
     private func told(_ stage: Stage, of name: NodeName) -> PeerAddress? {
-        for case .alive(let statement) in stage.told.reversed() where statement.life.name == name {
+        for case .alive(let statement) in stage.told.reversed() where statement.memberID.name == name {
             return statement.address
         }
         return nil
@@ -59,7 +59,7 @@ import Testing
         // A newer statement without an address takes nothing back.
         var newer = mute("b")
         newer.version = 9
-        stage.rumour(.alive(newer), from: "a")
+        stage.update(.alive(newer), from: "a")
         #expect(stage.record("b")?.statement.version == 9 && stage.record("b")?.statement.address == far)
     }
 
@@ -67,8 +67,8 @@ import Testing
     func said() {
         var stage = Stage(peers: ["a"])
         stage.meet("b")
-        let (said, life) = (Town.address("b"), stage.life("b"))
-        stage.act { $0.linkUp("b", life.incarnation, far, isDialed: true, at: $1) }
+        let (said, memberID) = (Town.address("b"), stage.memberID("b"))
+        stage.act { $0.linkUp("b", memberID.incarnation, far, isDialed: true, at: $1) }
         #expect(stage.record("b")?.place == said && stage.record("b")?.statement.address == said)
         #expect(!stage.actions.contains(.connect("b", far)))
         stage.act { $0.shown(at: far, at: $1) }
@@ -97,12 +97,12 @@ import Testing
         // Somebody knows better, though the node said nothing new.
         var statement = mute("b")
         (statement.address, statement.isAddressShown) = (far, true)
-        stage.rumour(.alive(statement), from: "a")
+        stage.update(.alive(statement), from: "a")
         stage.pass(.seconds(1))
         #expect(stage.record("b")?.place == near && told(stage, of: "b") == far)
         // One as good changes nothing, or two nodes would go on telling each other what they see.
         statement.address = other
-        stage.rumour(.alive(statement), from: "c")
+        stage.update(.alive(statement), from: "c")
         #expect(stage.record("b")?.statement.address == far)
     }
 
@@ -110,8 +110,8 @@ import Testing
     func moved() {
         var stage = Stage(peers: ["a"])
         meet(&stage, "b", at: far)
-        let life = stage.life("b")
-        stage.act { $0.linkDown("b", life.incarnation, .silent, at: $1) }
+        let memberID = stage.memberID("b")
+        stage.act { $0.linkDown("b", memberID.incarnation, .silent, at: $1) }
         meet(&stage, "b", at: other)
         #expect(stage.actions.contains(.connect("b", other)))
     }
@@ -123,10 +123,10 @@ import Testing
         var stage = Stage()
         meet(&stage, "b", at: far, sees: seesItself ? far : other, isDialed: isDialed)
         stage.pass(.seconds(3))
-        let life = stage.life("b")
+        let memberID = stage.memberID("b")
         #expect(stage.record("b")?.isPresent == true)
         stage.answering = []
-        stage.act { $0.linkDown("b", life.incarnation, .closed, at: $1) }
+        stage.act { $0.linkDown("b", memberID.incarnation, .closed, at: $1) }
         stage.act { $0.dialFailed(far, node: "b", .refused, at: $1) }
         #expect((stage.record("b")?.isPresent == false) == isProof)
     }

@@ -15,7 +15,7 @@ import Testing
         statements[4].hubs = ["b", "a"]
         statements[5].traits.weight = .infinity
         statements[6].traits.labels = ["k": String(repeating: "x", count: 300)]
-        statements[7].succeeds = statements[7].life.incarnation
+        statements[7].succeeds = statements[7].memberID.incarnation
         statements[8].traits.zone = "\u{1B}[2J"
         statements[9].traits.labels = ["k": "a\u{9B}2J"]
         statements[10].address = PeerAddress(host: "a\r", port: 1)
@@ -25,10 +25,10 @@ import Testing
     @Test("implausible statements from a peer are dropped (S16)", arguments: absurd)
     func absurdStatements(statement: Statement) {
         var stage = Stage(peers: ["a"])
-        stage.rumour(.alive(statement), from: "a")
+        stage.update(.alive(statement), from: "a")
         #expect(stage.record("x") == nil)
         stage.statements["x"] = statement
-        stage.act { $0.linkUp("x", statement.life.incarnation, nil, at: $1) }
+        stage.act { $0.linkUp("x", statement.memberID.incarnation, nil, at: $1) }
         stage.say(.greet(number: 1, statement), from: "x")
         stage.say(.greeted(number: stage.membership.lastNumber, statement), from: "x")
         #expect(stage.record("x")?.isPresent != true)
@@ -37,12 +37,12 @@ import Testing
     @Test("a peer cannot push a counter to its maximum (S16)")
     func counts() {
         var stage = Stage(peers: ["a"])
-        stage.rumour(.suspected(stage.membership.own.life, refutation: .max, by: "a"), from: "a")
+        stage.update(.suspected(stage.membership.own.memberID, refutation: .max, by: "a"), from: "a")
         #expect(stage.membership.own.refutation == 0)
-        stage.rumour(.suspected(stage.membership.own.life, refutation: Limits.membershipCount, by: "a"), from: "a")
+        stage.update(.suspected(stage.membership.own.memberID, refutation: Limits.membershipCount, by: "a"), from: "a")
         #expect(stage.membership.own.refutation == 0)
         #expect(stage.membership.incarnation != Incarnation(rawValue: 1), "there is no higher count: a new life")
-        stage.rumour(.suspected(stage.life("a"), refutation: .max, by: "m"), from: "a")
+        stage.update(.suspected(stage.memberID("a"), refutation: .max, by: "m"), from: "a")
         #expect(stage.record("a")?.isSuspected == false)
     }
 
@@ -50,14 +50,14 @@ import Testing
     func manyNames() {
         var stage = Stage(peers: ["a"])
         for index in 0..<3_000 {
-            stage.rumour(.alive(Stage.statement(NodeName("x\(index)"), 5)), from: "a")
-            stage.rumour(
-                .ended(Life(NodeName("y\(index)"), Incarnation(rawValue: 5)), refutation: 0, by: "a"), from: "a")
-            stage.rumour(.dead(Life(NodeName("z\(index)"), Incarnation(rawValue: 5)), .silence), from: "a")
+            stage.update(.alive(Stage.statement(NodeName("x\(index)"), 5)), from: "a")
+            stage.update(
+                .ended(MemberID(NodeName("y\(index)"), Incarnation(rawValue: 5)), refutation: 0, by: "a"), from: "a")
+            stage.update(.dead(MemberID(NodeName("z\(index)"), Incarnation(rawValue: 5)), .silence), from: "a")
         }
         #expect(stage.membership.records.count <= Limits.peers)
-        #expect(stage.membership.queue.count <= Limits.rumours)
-        #expect(stage.membership.endedLives.count <= Limits.deadRemembered)
+        #expect(stage.membership.queue.count <= Limits.updates)
+        #expect(stage.membership.endedIncarnations.count <= Limits.deadRemembered)
         stage.pass(.seconds(15))
         #expect(stage.membership.records.count == 1)
     }
@@ -66,7 +66,7 @@ import Testing
     func manyQuestions() {
         var stage = Stage(peers: ["a", "b"])
         stage.answering = ["a"]
-        for number in 0..<2_000 as Range<UInt64> { stage.say(.ask(number: number, stage.life("b")), from: "a") }
+        for number in 0..<2_000 as Range<UInt64> { stage.say(.ask(number: number, stage.memberID("b")), from: "a") }
         #expect(stage.membership.pendingProbes.count <= Limits.probesUnderWay)
         stage.pass(.seconds(1))
         #expect(stage.membership.pendingProbes.count < 5)
@@ -81,9 +81,9 @@ import Testing
         #expect(!stage.told.isEmpty)
         for (message, _) in stage.sent {
             if case .table = message.body { continue }
-            #expect(message.rumours.count <= Limits.rumoursPerMessage)
-            let bytes = message.rumours.reduce(0) { $0 + $1.roughBytes }
-            #expect(bytes <= Limits.rumourBytesPerMessage || message.rumours.count == 1)
+            #expect(message.updates.count <= Limits.memberUpdatesPerMessage)
+            let bytes = message.updates.reduce(0) { $0 + $1.roughBytes }
+            #expect(bytes <= Limits.memberUpdateBytesPerMessage || message.updates.count == 1)
         }
     }
 
@@ -124,17 +124,17 @@ import Testing
             stage.meet(name)
             stage.statements[name]?.version = 2
             stage.statements[name]?.hubs = (0..<4).map { HubID(String(repeating: "h", count: 200) + "\($0)") }
-            stage.rumour(.alive(stage.statements[name]!), from: name)
+            stage.update(.alive(stage.statements[name]!), from: name)
         }
         stage.actions = []
-        stage.say(.compare(number: 9, [.init(stage.life("b"), version: 1)]), from: "a")
+        stage.say(.compare(number: 9, [.init(stage.memberID("b"), version: 1)]), from: "a")
         let parts = stage.sent.filter { if case .table(9, _, _) = $0.message.body { true } else { false } }
         #expect(parts.count > 3)
         for (message, _) in parts {
-            let bytes = message.rumours.reduce(0) { $0 + $1.roughBytes }
+            let bytes = message.updates.reduce(0) { $0 + $1.roughBytes }
             #expect(bytes <= Limits.tablePartBytes)
         }
-        let names = parts.flatMap { $0.message.rumours.map(\.life.name) }
+        let names = parts.flatMap { $0.message.updates.map(\.memberID.name) }
         #expect(Set(names).count == 302 && !names.contains("a") && !names.contains("b") && names.contains("m"))
     }
 
@@ -153,16 +153,16 @@ import Testing
             statement.traits.labels = labels
             stage.statements[name] = statement
             stage.answering.insert(name)
-            stage.act { $0.linkUp(name, statement.life.incarnation, statement.address, at: $1) }
+            stage.act { $0.linkUp(name, statement.memberID.incarnation, statement.address, at: $1) }
         }
         stage.actions = []
         stage.say(.compare(number: 9, []), from: "a")
         let parts = stage.sent.filter { if case .table(9, _, _) = $0.message.body { true } else { false } }
         #expect(parts.count <= Limits.tableParts)
-        #expect(parts.reduce(0) { $0 + $1.message.rumours.count } == 1_001)
+        #expect(parts.reduce(0) { $0 + $1.message.updates.count } == 1_001)
         for (message, _) in parts {
-            #expect(message.rumours.count <= Limits.rumours)
-            #expect(message.rumours.reduce(0) { $0 + $1.roughBytes } < Limits.frameBytes - (4 << 10))
+            #expect(message.updates.count <= Limits.updates)
+            #expect(message.updates.reduce(0) { $0 + $1.roughBytes } < Limits.frameBytes - (4 << 10))
         }
     }
 

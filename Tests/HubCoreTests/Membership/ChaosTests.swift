@@ -85,13 +85,13 @@ struct Chaos {
         for name in town.names {
             guard let views = town.houses[name]?.views else { continue }
             #expect(zip(views, views.dropFirst()).allSatisfy { $0.version < $1.version })
-            var gone: Set<Life> = []
-            var last: Set<Life> = []
+            var gone: Set<MemberID> = []
+            var last: Set<MemberID> = []
             for view in views {
-                let lives = Set(view.members.map { Life($0.name, $0.incarnation) })
-                gone.formUnion(last.subtracting(lives))
-                #expect(gone.isDisjoint(with: lives), "seed \(seed): a life returned at \(name)")
-                last = lives
+                let memberIDs = Set(view.members.map { MemberID($0.name, $0.incarnation) })
+                gone.formUnion(last.subtracting(memberIDs))
+                #expect(gone.isDisjoint(with: memberIDs), "seed \(seed): a life returned at \(name)")
+                last = memberIDs
             }
         }
     }

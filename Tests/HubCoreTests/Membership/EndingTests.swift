@@ -7,8 +7,8 @@ import Testing
 
 @Suite(.computing) struct MembershipEndingTests {
     private func lose(_ stage: inout Stage, _ name: NodeName, refused: Bool, end: LinkEnd = .closed) {
-        let life = stage.life(name)
-        stage.act { $0.linkDown(name, life.incarnation, end, at: $1) }
+        let memberID = stage.memberID(name)
+        stage.act { $0.linkDown(name, memberID.incarnation, end, at: $1) }
         guard refused else { return }
         stage.act { $0.dialFailed(Town.address(name), node: name, .refused, at: $1) }
     }
@@ -21,10 +21,10 @@ import Testing
         lose(&stage, "b", refused: false)
         stage.act { $0.dialFailed(Town.address("b"), node: "b", .refused, at: $1) }
         #expect(stage.record("b")?.isPresent == true)
-        stage.rumour(.ended(stage.life("b"), refutation: 0, by: "m"), from: "a")
+        stage.update(.ended(stage.memberID("b"), refutation: 0, by: "m"), from: "a")
         #expect(stage.record("b")?.isPresent == true, "the same witness, told back, is one")
-        stage.rumour(.ended(stage.life("b"), refutation: 0, by: "a"), from: "a")
-        #expect(stage.notes.contains(.died("b", stage.life("b").incarnation, .processEnded)))
+        stage.update(.ended(stage.memberID("b"), refutation: 0, by: "a"), from: "a")
+        #expect(stage.notes.contains(.died("b", stage.memberID("b").incarnation, .processEnded)))
     }
 
     @Test("a silent or locally closed connection, or an unreachable address, is no evidence of an exit")
@@ -50,10 +50,10 @@ import Testing
     @Test("a live node refutes reports that it has exited")
     func witnessesRefuted() {
         var stage = Stage(peers: ["a", "b", "c"])
-        stage.rumour(.ended(stage.life("b"), refutation: 0, by: "a"), from: "a")
+        stage.update(.ended(stage.memberID("b"), refutation: 0, by: "a"), from: "a")
         stage.statements["b"]?.refutation = 1
         stage.say(.news, from: "b")
-        stage.rumour(.ended(stage.life("b"), refutation: 0, by: "c"), from: "c")
+        stage.update(.ended(stage.memberID("b"), refutation: 0, by: "c"), from: "c")
         #expect(stage.record("b")?.stage == .alive)
     }
 
@@ -73,20 +73,20 @@ import Testing
         var settings = MembershipSettings()
         settings.deadRemembered = 10
         var stage = Stage(peers: ["a", "b"], settings: settings)
-        let dead = stage.life("b")
-        stage.rumour(.dead(dead, .silence), from: "a")
+        let dead = stage.memberID("b")
+        stage.update(.dead(dead, .silence), from: "a")
         var back = Stage.statement("b", dead.incarnation.rawValue)
         back.version = 100
         back.refutation = 100
-        stage.rumour(.alive(back), from: "a")
+        stage.update(.alive(back), from: "a")
         stage.act { $0.linkUp("b", dead.incarnation, Town.address("b"), at: $1) }
         stage.pass(.seconds(2))
         #expect(stage.record("b")?.isPresent == false)
         #expect(stage.told.contains(.dead(dead, .silence)), "it is told, so that it can take a new incarnation")
         for index in 0..<50 {
-            stage.rumour(.dead(Life("x", Incarnation(rawValue: 1_000 + UInt64(index))), .silence), from: "a")
+            stage.update(.dead(MemberID("x", Incarnation(rawValue: 1_000 + UInt64(index))), .silence), from: "a")
         }
-        #expect(stage.membership.endedLives.count == 10)
+        #expect(stage.membership.endedIncarnations.count == 10)
     }
 
     @Test("a live node declared dead continues at once under a new incarnation and keeps its connections (S15)")
@@ -111,10 +111,10 @@ import Testing
         var stage = Stage(peers: ["a"])
         var had: Set<Incarnation> = [stage.membership.incarnation]
         for _ in 0..<20 {
-            stage.rumour(.dead(stage.membership.own.life, .silence), from: "a")
+            stage.update(.dead(stage.membership.own.memberID, .silence), from: "a")
             #expect(had.insert(stage.membership.incarnation).inserted)
         }
-        stage.rumour(.dead(Life("m", Incarnation(rawValue: 1)), .silence), from: "a")
+        stage.update(.dead(MemberID("m", Incarnation(rawValue: 1)), .silence), from: "a")
         #expect(!had.insert(stage.membership.incarnation).inserted, "the death of a former life changes nothing")
     }
 
@@ -128,11 +128,11 @@ import Testing
             (.silent, true, beside, false), (.closed, true, Town.address("x"), false), (.closed, true, nil, false),
         ] {
             var stage = Stage(peers: ["a", "b", "c"])
-            let old = stage.life("b")
+            let old = stage.memberID("b")
             lose(&stage, "b", refused: refused, end: end)
             stage.act { $0.linkUp("b", later, place, at: $1) }
             #expect(stage.notes.contains(.died("b", old.incarnation, .restarted)) == isProof, "\(end), \(place as Any)")
-            #expect((stage.record("b")?.life == old) != isProof)
+            #expect((stage.record("b")?.memberID == old) != isProof)
         }
         // The refusal may also be heard after the other life was.
         for (place, isProof) in [(beside, true), (Town.address("x"), false)] {
@@ -223,7 +223,7 @@ import Testing
         var stage = Stage(peers: ["a", "x", "y", "z"])
         for name in ["x", "y", "z"] as [NodeName] {
             stage.answering.remove(name)
-            stage.rumour(.dead(stage.life(name), .silence), from: "a")
+            stage.update(.dead(stage.memberID(name), .silence), from: "a")
         }
         stage.pass(.seconds(30))
         #expect(stage.dialed == ["a", "x", "y", "z"])
@@ -237,7 +237,7 @@ import Testing
             stage.meet(name)
             stage.answering.remove(name)
             stage.act { $0.linkDown(name, Incarnation(rawValue: Stage.incarnation(of: name)), .silent, at: $1) }
-            stage.rumour(.dead(stage.life(name), .silence), from: "a")
+            stage.update(.dead(stage.memberID(name), .silence), from: "a")
             stage.pass(.milliseconds(10))
         }
         stage.pass(.seconds(120))
@@ -255,11 +255,11 @@ import Testing
     /// A member holds the name, another life claims it, and both answer.
     private func clash(holder: Statement, claimant: Statement) -> Stage {
         var stage = Stage(peers: ["a", "b"])
-        stage.meet("x", holder.life.incarnation.rawValue, born: holder.born.time)
-        stage.act { $0.linkDown("x", holder.life.incarnation, .silent, at: $1) }
+        stage.meet("x", holder.memberID.incarnation.rawValue, born: holder.born.time)
+        stage.act { $0.linkDown("x", holder.memberID.incarnation, .silent, at: $1) }
         stage.answering.remove("x")
-        stage.reachable = [holder.life, claimant.life]
-        stage.rumour(.alive(claimant), from: "b")
+        stage.reachable = [holder.memberID, claimant.memberID]
+        stage.update(.alive(claimant), from: "b")
         stage.pass(.seconds(1))
         return stage
     }
@@ -267,16 +267,16 @@ import Testing
     @Test("of two live nodes with the same name the younger exits, whichever was known first (S14)")
     func clashes() {
         let first = clash(holder: older, claimant: younger)
-        #expect(first.record("x")?.life == older.life)
+        #expect(first.record("x")?.memberID == older.memberID)
         #expect(
-            first.membership.endedLives[younger.life]
-                == .outranked(younger.life, by: older.life.incarnation, born: older.born))
+            first.membership.endedIncarnations[younger.memberID]
+                == .outranked(younger.memberID, by: older.memberID.incarnation, born: older.born))
         let second = clash(holder: younger, claimant: older)
         #expect(
-            second.membership.endedLives[younger.life]
-                == .outranked(younger.life, by: older.life.incarnation, born: older.born))
-        #expect(second.record("x")?.life == older.life)
-        #expect(second.notes.contains(.died("x", younger.life.incarnation, .nameTaken)))
+            second.membership.endedIncarnations[younger.memberID]
+                == .outranked(younger.memberID, by: older.memberID.incarnation, born: older.born))
+        #expect(second.record("x")?.memberID == older.memberID)
+        #expect(second.notes.contains(.died("x", younger.memberID.incarnation, .nameTaken)))
     }
 
     @Test("a node that learns of another with its name exits only if it is the younger one (S14)")
@@ -284,11 +284,11 @@ import Testing
         var stage = Stage(peers: ["a"])
         let own = stage.membership.own
         let later = Stamp(time: own.born.time + 1, incarnation: Incarnation(rawValue: 9))
-        stage.rumour(.outranked(own.life, by: Incarnation(rawValue: 9), born: later), from: "a")
-        #expect(stage.membership.incarnation != own.life.incarnation, "a false word is answered like a death")
+        stage.update(.outranked(own.memberID, by: Incarnation(rawValue: 9), born: later), from: "a")
+        #expect(stage.membership.incarnation != own.memberID.incarnation, "a false word is answered like a death")
         #expect(!stage.actions.contains(.nameTaken(by: Incarnation(rawValue: 9))))
         let earlier = Stamp(time: own.born.time - 1, incarnation: Incarnation(rawValue: 9))
-        stage.rumour(.outranked(stage.membership.own.life, by: Incarnation(rawValue: 9), born: earlier), from: "a")
+        stage.update(.outranked(stage.membership.own.memberID, by: Incarnation(rawValue: 9), born: earlier), from: "a")
         #expect(stage.actions.contains(.nameTaken(by: Incarnation(rawValue: 9))))
         #expect(stage.membership.standing == .left)
     }
@@ -353,16 +353,16 @@ import Testing
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))
         let former = stage.membership.own
-        stage.rumour(.dead(former.life, .silence), from: "a")
-        stage.rumour(.alive(former), from: "a")
+        stage.update(.dead(former.memberID, .silence), from: "a")
+        stage.update(.alive(former), from: "a")
         var other = Stage.statement("m", 77)
         other.born = Stamp(time: .max, incarnation: Incarnation(rawValue: 77))
-        stage.rumour(.alive(other), from: "a")
+        stage.update(.alive(other), from: "a")
         stage.pass(.seconds(1))
         #expect(
             stage.told.contains(
-                .outranked(other.life, by: stage.membership.incarnation, born: stage.membership.own.born)))
-        #expect(!stage.told.contains { if case .outranked(former.life, _, _) = $0 { true } else { false } })
+                .outranked(other.memberID, by: stage.membership.incarnation, born: stage.membership.own.born)))
+        #expect(!stage.told.contains { if case .outranked(former.memberID, _, _) = $0 { true } else { false } })
     }
 
     @Test("a node joins once the previous holder of its name is dead, whose old replies are ignored")
@@ -374,9 +374,9 @@ import Testing
         stage.statements["x"] = Stage.statement("x", 11, born: 300)
         stage.answering.insert("x")
         stage.act { $0.linkUp("x", Incarnation(rawValue: 11), nil, at: $1) }
-        #expect(stage.record("x")?.life.incarnation == Incarnation(rawValue: 12))
+        #expect(stage.record("x")?.memberID.incarnation == Incarnation(rawValue: 12))
         stage.pass(.seconds(6))
-        #expect(stage.record("x")?.life.incarnation == Incarnation(rawValue: 11))
+        #expect(stage.record("x")?.memberID.incarnation == Incarnation(rawValue: 11))
         #expect(stage.record("x")?.isPresent == true)
         #expect(stage.notes.contains(.died("x", Incarnation(rawValue: 12), .silence)))
     }
@@ -433,13 +433,13 @@ import Testing
     @Test("a query about an ended incarnation is answered with how it ended")
     func relayedEpitaph() {
         var stage = Stage(peers: ["a", "b"])
-        let gone = stage.life("b")
+        let gone = stage.memberID("b")
         stage.say(.leaving(number: 1), from: "b")
         stage.actions = []
         stage.say(.ask(number: 7, gone), from: "a")
         let answer = stage.sent.first { $0.message.body == .missed(number: 7) }
         #expect(answer?.to == "a")
-        #expect(answer?.message.rumours == [.left(gone)])
+        #expect(answer?.message.updates == [.left(gone)])
     }
 
     @Test("a paused node that was declared dead serves again only once a member sees its new incarnation")
@@ -447,7 +447,7 @@ import Testing
         var stage = Stage(peers: ["a"])
         stage.pass(.seconds(1))
         stage.now = stage.now.advanced(by: .seconds(3))
-        stage.rumour(.dead(stage.membership.own.life, .silence), from: "a")
+        stage.update(.dead(stage.membership.own.memberID, .silence), from: "a")
         #expect(stage.membership.incarnation != Incarnation(rawValue: 1))
         #expect(stage.membership.standing == .unsure)
         stage.pass(.milliseconds(500))
@@ -473,7 +473,7 @@ import Testing
         stage.act { $0.linkUp("c", Incarnation(rawValue: 77), Town.address("c"), at: $1) }
         stage.now = stage.now.advanced(by: .seconds(3))
         stage.act { $0.tick(at: $1) }
-        stage.rumour(.left(stage.life("a")), from: "a")
+        stage.update(.left(stage.memberID("a")), from: "a")
         stage.pass(.seconds(2))
         #expect(stage.membership.standing == .unsure)
         stage.pass(.seconds(9))

@@ -30,8 +30,8 @@ import Testing
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(1))
         stage.answering.remove("b")
-        if isSuspected { stage.rumour(.suspected(stage.life("b"), refutation: 0, by: "a"), from: "a") }
-        stage.rumour(.dead(stage.life("b"), .silence), from: "a")
+        if isSuspected { stage.update(.suspected(stage.memberID("b"), refutation: 0, by: "a"), from: "a") }
+        stage.update(.dead(stage.memberID("b"), .silence), from: "a")
         stage.pass(.milliseconds(500))
         #expect(stage.seen.contains("b") != isSuspected)
         stage.pass(.seconds(1))

@@ -88,8 +88,8 @@ import Testing
         stage.pass(.milliseconds(200))
         #expect(stage.sent.contains { if case .compare = $0.message.body { true } else { false } })
         stage.answering = []
-        let life = stage.life("a")
-        stage.act { $0.linkDown("a", life.incarnation, .closed, at: $1) }
+        let memberID = stage.memberID("a")
+        stage.act { $0.linkDown("a", memberID.incarnation, .closed, at: $1) }
         stage.act { $0.dialFailed(Town.address("a"), node: "a", .refused, at: $1) }
         stage.pass(.seconds(5))
         #expect(stage.membership.standing == .serving)
@@ -110,25 +110,25 @@ import Testing
     }
 
     @Test("a rumour about an unknown node makes this one dial it, not believe it; after a while it is forgotten")
-    func rumourOfUnknown() {
+    func updateOfUnknown() {
         var stage = Stage(peers: ["a"])
         let ghost = Stage.statement("x", 5)
-        stage.rumour(.alive(ghost), from: "a")
+        stage.update(.alive(ghost), from: "a")
         #expect(stage.actions.contains(.connect("x", Town.address("x"))))
         stage.pass(.seconds(9))
         #expect(stage.record("x")?.isCandidate == true)
         #expect(!stage.told.contains(.alive(ghost)), "it is not passed on either")
         stage.pass(.seconds(2))
         #expect(stage.record("x") == nil)
-        #expect(stage.actions.contains(.disconnect(ghost.life)))
+        #expect(stage.actions.contains(.disconnect(ghost.memberID)))
     }
 
     @Test("a node that only another member can reach becomes a member through it")
     func vouched() {
         var stage = Stage(peers: ["a"])
         let far = Stage.statement("x", 5)
-        stage.reachable = [far.life]
-        stage.rumour(.alive(far), from: "a")
+        stage.reachable = [far.memberID]
+        stage.update(.alive(far), from: "a")
         stage.pass(.seconds(1))
         #expect(stage.record("x")?.isPresent == true)
     }

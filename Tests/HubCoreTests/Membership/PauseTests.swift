@@ -20,14 +20,14 @@ import Testing
     @Test("a paused node serves nothing until a member confirms that it is still in the view")
     func confirmed() {
         var town = town(3)
-        let life = town.incarnation("n1")
+        let memberID = town.incarnation("n1")
         town.stop("n1", for: .milliseconds(2_300))
         town.run(.milliseconds(2_299))
         let time = town.run(atMost: .seconds(2)) { $0.houses["n1"]?.view?.standing == .unsure }
         #expect(time != nil)
         let again = town.run(atMost: .seconds(2)) { $0.agrees }
         #expect(again.map { $0 < .milliseconds(100) } == true)
-        #expect(town.incarnation("n1") == life)
+        #expect(town.incarnation("n1") == memberID)
     }
 
     @Test("members that were paused together confirm each other's membership", arguments: [2, 3, 5])
@@ -35,23 +35,23 @@ import Testing
         var town = town(count)
         for name in town.names { town.stop(name, for: .seconds(20)) }
         town.run(.milliseconds(20_001))
-        let lives = town.names.map(town.incarnation)
+        let memberIDs = town.names.map(town.incarnation)
         for name in town.names { #expect(wasUnsure(town, name)) }
         let time = town.run(atMost: .seconds(10)) { $0.agrees }
         #expect(time.map { $0 < .seconds(1) } == true)
-        #expect(town.names.map(town.incarnation) == lives)
+        #expect(town.names.map(town.incarnation) == memberIDs)
     }
 
     @Test("two nodes that were declared dead during a long pause do not confirm each other")
     func twoOfFive() {
         var town = town(5)
         for name in ["n1", "n2"] as [NodeName] { town.stop(name, for: .seconds(10)) }
-        let lives = town.names.map(town.incarnation)
+        let memberIDs = town.names.map(town.incarnation)
         town.run(.milliseconds(9_900))
         #expect(town.seen(by: "n0") == ["n0", "n3", "n4"])
         let time = town.run(atMost: .seconds(10)) { $0.agrees }
         #expect(time.map { $0 < .seconds(2) } == true)
-        #expect(zip(town.names, lives).map { town.incarnation($0) != $1 } == [false, true, true, false, false])
+        #expect(zip(town.names, memberIDs).map { town.incarnation($0) != $1 } == [false, true, true, false, false])
     }
 
     @Test("a node that is alone confirms itself, at once")

@@ -13,7 +13,7 @@ struct Stage {
     /// Peers that answer probes and questions about others who do.
     var answering: Set<NodeName> = []
     /// Lives that only others reach.
-    var reachable: Set<Life> = []
+    var reachable: Set<MemberID> = []
 
     init(
         peers: [NodeName] = [], seeds: [PeerAddress] = [], found: [PeerAddress] = [],
@@ -36,7 +36,7 @@ struct Stage {
     static func statement(_ name: NodeName, _ incarnation: UInt64, born: UInt64 = 1_000_000) -> Statement {
         let incarnation = Incarnation(rawValue: incarnation)
         return Statement(
-            life: Life(name, incarnation), born: Stamp(time: born, incarnation: incarnation),
+            memberID: MemberID(name, incarnation), born: Stamp(time: born, incarnation: incarnation),
             address: Town.address(name))
     }
 
@@ -47,29 +47,30 @@ struct Stage {
         let statement = Self.statement(name, incarnation ?? Self.incarnation(of: name), born: born)
         statements[name] = statement
         answering.insert(name)
-        act { $0.linkUp(name, statement.life.incarnation, statement.address, at: $1) }
+        act { $0.linkUp(name, statement.memberID.incarnation, statement.address, at: $1) }
     }
 
-    func life(_ name: NodeName) -> Life { statements[name]!.life }
+    func memberID(_ name: NodeName) -> MemberID { statements[name]!.memberID }
 
-    mutating func say(_ body: MembershipMessage.Body, _ rumours: [Rumour] = [], from name: NodeName) {
+    mutating func say(_ body: MembershipMessage.Body, _ updates: [MemberUpdate] = [], from name: NodeName) {
         let statement = statements[name]!
         let sender = MembershipMessage.Sender(
             refutation: statement.refutation, standing: .serving, digest: membership.digest)
-        let message = MembershipMessage(sender: sender, body: body, rumours: rumours)
-        act { $0.receive(message, from: name, statement.life.incarnation, at: $1) }
+        let message = MembershipMessage(sender: sender, body: body, updates: updates)
+        act { $0.receive(message, from: name, statement.memberID.incarnation, at: $1) }
     }
 
-    mutating func rumour(_ rumour: Rumour, from name: NodeName) { say(.news, [rumour], from: name) }
+    mutating func update(_ update: MemberUpdate, from name: NodeName) { say(.news, [update], from: name) }
 
     private mutating func respond(_ action: MembershipAction) {
         guard case .send(let message, let name) = action, answering.contains(name) else { return }
         switch message.body {
         case .probe(let number): say(.answer(number: number), from: name)
         case .greet(let number, _): say(.greeted(number: number, statements[name]!), from: name)
-        case .ask(let number, let life):
+        case .ask(let number, let memberID):
             let reaches =
-                reachable.contains(life) || answering.contains(life.name) && statements[life.name]?.life == life
+                reachable.contains(memberID)
+                || answering.contains(memberID.name) && statements[memberID.name]?.memberID == memberID
             say(reaches ? .reached(number: number) : .missed(number: number), from: name)
         case .leaving(let number): say(.noted(number: number), from: name)
         default: break
@@ -98,13 +99,13 @@ struct Stage {
     var sent: [(message: MembershipMessage, to: NodeName)] {
         actions.compactMap { if case .send(let message, let name) = $0 { (message, name) } else { nil } }
     }
-    var told: [Rumour] { sent.flatMap(\.message.rumours) }
+    var told: [MemberUpdate] { sent.flatMap(\.message.updates) }
     /// Whom it has connections to, or dials.
     var dialed: Set<NodeName> {
         var dialed: Set<NodeName> = []
         for action in actions {
             if case .connect(let name, _) = action { dialed.insert(name) }
-            if case .disconnect(let life) = action { dialed.remove(life.name) }
+            if case .disconnect(let memberID) = action { dialed.remove(memberID.name) }
         }
         return dialed
     }

@@ -67,16 +67,16 @@ import Testing
     @Test("a suspected node is notified with the next message, refutes it and keeps its incarnation")
     func refutation() {
         var stage = Stage(peers: ["a", "b", "c"])
-        stage.rumour(.suspected(stage.life("b"), refutation: 0, by: "a"), from: "a")
+        stage.update(.suspected(stage.memberID("b"), refutation: 0, by: "a"), from: "a")
         #expect(stage.record("b")?.isSuspected == true)
         stage.actions = []
         stage.say(.probe(number: 1), from: "b")
-        #expect(stage.told.contains(.suspected(stage.life("b"), refutation: 0, by: "a")))
+        #expect(stage.told.contains(.suspected(stage.memberID("b"), refutation: 0, by: "a")))
         stage.statements["b"]?.refutation = 1
         stage.say(.probe(number: 2), from: "b")
         #expect(stage.record("b")?.stage == .alive)
-        #expect(stage.notes.contains(.cleared("b", stage.life("b").incarnation)))
-        stage.rumour(.suspected(stage.life("b"), refutation: 0, by: "c"), from: "c")
+        #expect(stage.notes.contains(.cleared("b", stage.memberID("b").incarnation)))
+        stage.update(.suspected(stage.memberID("b"), refutation: 0, by: "c"), from: "c")
         #expect(stage.record("b")?.stage == .alive, "an old suspicion says nothing")
     }
 
@@ -85,10 +85,10 @@ import Testing
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(1))
         stage.actions = []
-        stage.rumour(.suspected(stage.membership.own.life, refutation: 0, by: "a"), from: "b")
+        stage.update(.suspected(stage.membership.own.memberID, refutation: 0, by: "a"), from: "b")
         #expect(stage.membership.own.refutation == 1)
         #expect(stage.membership.incarnation == Incarnation(rawValue: 1))
-        stage.rumour(.suspected(stage.membership.own.life, refutation: 0, by: "b"), from: "b")
+        stage.update(.suspected(stage.membership.own.memberID, refutation: 0, by: "b"), from: "b")
         #expect(stage.membership.own.refutation == 1, "each suspicion is answered once")
         stage.pass(.milliseconds(100))
         #expect(stage.told.contains(.alive(stage.membership.own)))
@@ -98,7 +98,7 @@ import Testing
     func askFirst() {
         var stage = Stage(peers: ["a", "b", "c", "d"])
         for accuser in ["a", "c", "d"] as [NodeName] {
-            stage.rumour(.suspected(stage.life("b"), refutation: 0, by: accuser), from: accuser)
+            stage.update(.suspected(stage.memberID("b"), refutation: 0, by: accuser), from: accuser)
         }
         stage.pass(.seconds(8))
         #expect(stage.record("b")?.isPresent == true, "b answers this node")

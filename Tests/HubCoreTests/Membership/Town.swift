@@ -61,8 +61,8 @@ struct Town {
     var latency: Duration = .milliseconds(1)
     var settings = MembershipSettings()
     /// Under which incarnations the ends of a connection know each other.
-    private var lastLife: [Link: [NodeName: Incarnation]] = [:]
-    private var lives: UInt64 = 100
+    private var lastRun: [Link: [NodeName: Incarnation]] = [:]
+    private var memberIDs: UInt64 = 100
 
     init(seed: UInt64 = 1) { generator = SeededGenerator(seed: seed) }
 
@@ -78,9 +78,9 @@ extension Town {
             kill(name)
             for peer in peers(of: name) { unlink(name, peer, .closed) }
         }
-        lives += 1
+        memberIDs += 1
         let machine = NodeMachine(
-            name: name, incarnation: Incarnation(rawValue: lives), settings: settings, seed: generator.next())
+            name: name, incarnation: Incarnation(rawValue: memberIDs), settings: settings, seed: generator.next())
         if !names.contains(name) {
             names.append(name)
             wakes.append(.distantFuture)
@@ -136,10 +136,10 @@ extension Town {
     /// Whether all who are up serve, and have the same members under the same incarnations: each other.
     var agrees: Bool {
         let up = names.filter { houses[$0]?.isUp == true && houses[$0]?.hasLeft == false }
-        let lives = up.sorted().map { Life($0, incarnation($0)) }
+        let memberIDs = up.sorted().map { MemberID($0, incarnation($0)) }
         return up.allSatisfy { name in
             guard let view = houses[name]?.view, view.standing == .serving else { return false }
-            return view.members.map { Life($0.name, $0.incarnation) } == lives
+            return view.members.map { MemberID($0.name, $0.incarnation) } == memberIDs
         }
     }
 
@@ -261,9 +261,9 @@ extension Town {
     private mutating func renew(_ name: NodeName, to incarnation: Incarnation, at peer: NodeName) {
         let due = now.advanced(by: latency + (houses[peer]?.delay ?? .zero))
         post(
-            .peerRenewed(name, from: lastLife[Link(name, peer)]?[name] ?? incarnation, to: incarnation), to: peer,
+            .peerRenewed(name, from: lastRun[Link(name, peer)]?[name] ?? incarnation, to: incarnation), to: peer,
             at: due)
-        lastLife[Link(name, peer)]?[name] = incarnation
+        lastRun[Link(name, peer)]?[name] = incarnation
     }
 
     private mutating func send(_ message: NodeMessage, from: NodeName, to: NodeName) {
@@ -272,9 +272,9 @@ extension Town {
             return
         }
         guard loss == 0 || Double.random(in: 0..<1, using: &generator) >= loss else { return }
-        let life = lastLife[Link(from, to)]?[from] ?? incarnation(from)
+        let memberID = lastRun[Link(from, to)]?[from] ?? incarnation(from)
         post(
-            .received(message, from: from, life), to: to,
+            .received(message, from: from, memberID), to: to,
             at: now.advanced(by: latency + (houses[to]?.delay ?? .zero)))
     }
 
@@ -308,16 +308,16 @@ extension Town {
 
     mutating func connect(_ one: NodeName, _ other: NodeName) {
         links.insert(Link(one, other))
-        lastLife[Link(one, other)] = [one: incarnation(one), other: incarnation(other)]
+        lastRun[Link(one, other)] = [one: incarnation(one), other: incarnation(other)]
         post(.linkUp(other, incarnation(other), Self.address(other)), to: one, at: now.advanced(by: latency))
         post(.linkUp(one, incarnation(one), Self.address(one)), to: other, at: now.advanced(by: latency))
     }
 
     private mutating func unlink(_ one: NodeName, _ other: NodeName, _ end: LinkEnd) {
         guard links.remove(Link(one, other)) != nil else { return }
-        let lives = lastLife[Link(one, other)] ?? [:]
+        let memberIDs = lastRun[Link(one, other)] ?? [:]
         for (name, peer) in [(one, other), (other, one)] where houses[name]?.isUp == true {
-            post(.linkDown(peer, lives[peer] ?? incarnation(peer), end), to: name, at: now.advanced(by: latency))
+            post(.linkDown(peer, memberIDs[peer] ?? incarnation(peer), end), to: name, at: now.advanced(by: latency))
         }
     }
 }

@@ -184,7 +184,7 @@ extension MoveWorld {
         var epoch = Epoch.none
         var doubt: Epoch?
 
-        var turn: TurnID { TurnID(incarnation: life(8), sequence: UInt64(ended) << 32 | sending) }
+        var turn: TurnID { TurnID(incarnation: incarnation(8), sequence: UInt64(ended) << 32 | sending) }
 
         mutating func loseConnection() { (isAt, doubt) = (nil, doubt ?? epoch) }
         mutating func end(isAnswered: Bool) {
@@ -213,7 +213,7 @@ extension MoveWorld {
     private mutating func call(_ node: Int, _ epoch: Epoch) {
         (caller.epoch, caller.isAt) = (epoch, node)
         caller.sending += 1
-        let request = RequestID(caller: Self.life(8), sequence: UInt64(caller.ended) + 1)
+        let request = RequestID(caller: Self.incarnation(8), sequence: UInt64(caller.ended) + 1)
         let mode = caller.doubt.map { CallMode.again(first: $0, hint: epoch) } ?? .first(hint: epoch)
         let admission = nodes[node].gate?.arrive(
             caller.turn, from: .wire(request, mode), chain: [], deadline: .distantFuture, at: .zero)

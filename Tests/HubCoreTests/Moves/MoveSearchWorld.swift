@@ -57,8 +57,8 @@ struct MoveWorld: Hashable {
 
     static let names: [NodeName] = ["A", "B", "C"]
     static let id: ChildID = "counter"
-    static func life(_ node: Int) -> Incarnation { Incarnation(rawValue: UInt64(node + 1)) }
-    static func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: life(0))) }
+    static func incarnation(_ node: Int) -> Incarnation { Incarnation(rawValue: UInt64(node + 1)) }
+    static func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: incarnation(0))) }
 
     private static let slot: SlotReference = {
         var table = SlotTable(bits: 0)
@@ -111,7 +111,7 @@ extension MoveWorld {
         var facts = ChildFacts(
             node: Self.names[node], desiredEntry: .running(.permanent, isNew: false),
             owner: members.last.map { Self.names[$0] },
-            own: own.child?.fact(lifeBegan: .zero, lives: Set(members.map(Self.life))) ?? .nothing,
+            own: own.child?.fact(runBegan: .zero, members: Set(members.map(Self.incarnation))) ?? .nothing,
             rivals: members.compactMap { other in own.read[other].map { Rival(node: Self.names[other], copy: $0) } },
             serves: true, takesIn: true, mayStart: isInformed, mayGoOn: isInformed, movesToOwner: false)
         facts.awaitsCount = true
@@ -310,7 +310,7 @@ extension MoveWorld {
         var child = HostedChild(
             slot: Self.slot, epoch: epoch > nodes[node].ended ? epoch : mint(), cause: .move)
         child.phase = .starting
-        child.move = .arriving(MoveTarget(epoch, from: Self.names[source], Self.life(source)))
+        child.move = .arriving(MoveTarget(epoch, from: Self.names[source], Self.incarnation(source)))
         nodes[node].child = child
         return nil
     }

@@ -20,11 +20,11 @@ private final class Side {
 
     /// Members of these names, each with one life.
     var view: MemberView {
-        let members = names.sorted().map { Member(name: $0, incarnation: Self.life(of: $0), hubs: ["hub"]) }
+        let members = names.sorted().map { Member(name: $0, incarnation: Self.incarnation(of: $0), hubs: ["hub"]) }
         return MemberView(version: version, node: "a", standing: .serving, members: members, departures: departures)
     }
 
-    private static func life(of name: NodeName) -> Incarnation {
+    private static func incarnation(of name: NodeName) -> Incarnation {
         Incarnation(rawValue: UInt64(name.rawValue.utf8.first ?? 0))
     }
 
@@ -38,7 +38,7 @@ private final class Side {
     }
 
     func went(_ name: NodeName, _ way: Departure.Way) {
-        departures.append(Departure(name, Self.life(of: name), way))
+        departures.append(Departure(name, Self.incarnation(of: name), way))
     }
 }
 

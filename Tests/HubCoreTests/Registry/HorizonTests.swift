@@ -9,7 +9,7 @@ internal import Testing
 struct HorizonTests {
     private static var short: RegistrySettings {
         var settings = RegistrySettings()
-        settings.tombstoneLife = .seconds(30)
+        settings.tombstoneLifetime = .seconds(30)
         return settings
     }
 

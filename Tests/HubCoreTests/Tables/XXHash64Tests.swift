@@ -32,5 +32,7 @@ struct XXHash64Tests {
             return UInt8(state >> 56)
         }
         #expect(XXHash64.hash(bytes, seed: seed) == expected)
+        let unaligned = ([0] + bytes).withUnsafeBytes { XXHash64.hash(.init(rebasing: $0[1...]), seed: seed) }
+        #expect(unaligned == expected)
     }
 }

@@ -30,7 +30,7 @@ import Testing
             stage.pass(.milliseconds(200))
             stage.statements["x"]?.version = version
             stage.statements["x"]?.hubs = [HubID("h\(version)")]
-            stage.rumour(.alive(stage.statements["x"]!), from: "x")
+            stage.update(.alive(stage.statements["x"]!), from: "x")
         }
         #expect(stage.seen == ["a", "b", "c", "m"])
         stage.pass(.milliseconds(600))
@@ -44,11 +44,11 @@ import Testing
         let count = stage.views.count
         stage.statements["b"]?.version = 2
         stage.statements["b"]?.hubs = ["h"]
-        stage.rumour(.alive(stage.statements["b"]!), from: "b")
+        stage.update(.alive(stage.statements["b"]!), from: "b")
         stage.pass(.milliseconds(200))
         stage.statements["b"]?.version = 3
         stage.statements["b"]?.hubs = []
-        stage.rumour(.alive(stage.statements["b"]!), from: "b")
+        stage.update(.alive(stage.statements["b"]!), from: "b")
         stage.pass(.seconds(2))
         #expect(stage.views.count == count)
     }
@@ -58,7 +58,7 @@ import Testing
         var stage = Stage(peers: ["a", "b"])
         stage.pass(.seconds(2))
         let count = stage.views.count
-        stage.rumour(.suspected(stage.life("b"), refutation: 0, by: "a"), from: "a")
+        stage.update(.suspected(stage.memberID("b"), refutation: 0, by: "a"), from: "a")
         stage.pass(.seconds(1))
         #expect(stage.views.count == count)
     }
@@ -67,8 +67,8 @@ import Testing
     func versions() {
         var stage = Stage(peers: ["d", "a", "c", "b"])
         stage.pass(.seconds(2))
-        stage.rumour(.dead(stage.membership.own.life, .silence), from: "a")
-        stage.rumour(.dead(stage.life("c"), .silence), from: "a")
+        stage.update(.dead(stage.membership.own.memberID, .silence), from: "a")
+        stage.update(.dead(stage.memberID("c"), .silence), from: "a")
         stage.pass(.seconds(2))
         let versions = stage.views.map(\.version)
         #expect(zip(versions, versions.dropFirst()).allSatisfy(<))
@@ -84,7 +84,9 @@ import Testing
         var incarnation: UInt64 = 1_000
         func flap(_ stage: inout Stage, times: Int) {
             for _ in 0..<times {
-                if stage.record("x")?.isPresent == true { stage.rumour(.dead(stage.life("x"), .silence), from: "a") }
+                if stage.record("x")?.isPresent == true {
+                    stage.update(.dead(stage.memberID("x"), .silence), from: "a")
+                }
                 incarnation += 1
                 stage.meet("x", incarnation)
                 stage.pass(.seconds(1))

@@ -18,7 +18,7 @@ struct LostCopiesTests {
         let loser = LosingHub(seed: seed)
         var plan = Thorough.isOn ? HubHunt.plan(of: seed) : SmallWorld().plan(of: seed, hasHubs: true)
         // What a move needs to know may be among what is lost, and then state is lost too.
-        plan.climate.callers = 0
+        plan.conditions.callers = 0
         let result = Simulation.run(plan, meddler: loser)
         #expect(loser.lost > 0)
         #expect(result.violation == nil, "seed \(seed), \(loser.lost) lost")

@@ -34,7 +34,7 @@ enum PlantedBug: String, CaseIterable, Sendable {
     case companionsDoNotCount
     /// A node that takes a new incarnation forgets which hubs it runs.
     case hubsAreForgotten
-    /// Tables are never compared, and rumours told once.
+    /// Tables are never compared, and updates told once.
     case nothingIsRepeated
     /// What still comes over the connection of a life that is over is taken for its successor's.
     case oldConnectionIsRead
@@ -54,7 +54,7 @@ final class BuggyDriver: Meddler {
     private var lowestVersions: [Int: UInt64] = [:]
     private var lastVersions: [Int: UInt64] = [:]
     /// By seat, the last life of each peer that had a connection.
-    private var lastLives: [Int: [NodeName: Incarnation]] = [:]
+    private var lastIncarnations: [Int: [NodeName: Incarnation]] = [:]
 
     init(_ bug: PlantedBug) { self.bug = bug }
 
@@ -75,7 +75,7 @@ final class BuggyDriver: Meddler {
     func began(seat: Int, _ machine: inout NodeMachine) {
         lowestVersions[seat] = 0
         lastVersions[seat] = 0
-        lastLives[seat] = [:]
+        lastIncarnations[seat] = [:]
     }
 
     func handle(
@@ -98,31 +98,33 @@ extension BuggyDriver {
         guard bug == .oldConnectionIsRead else { return event }
         switch event {
         case .linkUp(let peer, let incarnation, _, _):
-            lastLives[seat, default: [:]][peer] = incarnation
+            lastIncarnations[seat, default: [:]][peer] = incarnation
             return event
         case .received(let message, let peer, let incarnation):
-            return .received(message, from: peer, lastLives[seat]?[peer] ?? incarnation)
+            return .received(message, from: peer, lastIncarnations[seat]?[peer] ?? incarnation)
         default: return event
         }
     }
 
     private func altered(_ event: NodeEvent, _ machine: NodeMachine) -> NodeEvent? {
         guard case .received(.membership(var message), let peer, let incarnation) = event else { return event }
-        let own = machine.membership.own.life
+        let own = machine.membership.own.memberID
         switch bug {
-        case .deafToItsOwnDeath: message.rumours.removeAll { $0.life == own && $0.isEpitaph }
-        case .neverRefutes: message.rumours.removeAll { $0.life == own && $0.isSuspicion }
+        case .deafToItsOwnDeath: message.updates.removeAll { $0.memberID == own && $0.isEpitaph }
+        case .neverRefutes: message.updates.removeAll { $0.memberID == own && $0.isSuspicion }
         case .suspicionTakenForDeath:
-            for index in message.rumours.indices where message.rumours[index].life == own {
-                if message.rumours[index].isSuspicion { message.rumours[index] = .dead(own, .silence) }
+            for index in message.updates.indices where message.updates[index].memberID == own {
+                if message.updates[index].isSuspicion { message.updates[index] = .dead(own, .silence) }
             }
         case .leaveTakenForDeath:
             if case .leaving = message.body {
                 message.body = .news
-                message.rumours.append(.dead(Life(peer, incarnation), .processEnded))
+                message.updates.append(.dead(MemberID(peer, incarnation), .processEnded))
             }
-            for index in message.rumours.indices {
-                if case .left(let life) = message.rumours[index] { message.rumours[index] = .dead(life, .processEnded) }
+            for index in message.updates.indices {
+                if case .left(let memberID) = message.updates[index] {
+                    message.updates[index] = .dead(memberID, .processEnded)
+                }
             }
         case .companionsDoNotCount:
             if case .verdict(_, .memberInDoubt) = message.body { return nil }
@@ -137,7 +139,7 @@ extension BuggyDriver {
     }
 }
 
-extension Rumour {
+extension MemberUpdate {
     fileprivate var isEpitaph: Bool {
         switch self {
         case .dead, .left, .outranked: true
@@ -170,7 +172,7 @@ extension BuggyDriver {
                     machine.membership.records[name]?.unsettledSince = now
                 }
             }
-        case .deadAreForgotten: machine.membership.endedLives = EndedLives(most: 1)
+        case .deadAreForgotten: machine.membership.endedIncarnations = EndedIncarnations(most: 1)
         case .oneWitnessIsEnough:
             guard case .dialFailed(_, let node?, .refused) = event else { return }
             addWitness(against: node, &machine, at: now, &effects)
@@ -195,12 +197,12 @@ extension BuggyDriver {
         guard let record = machine.membership.records[node], record.isPresent, record.witnesses.count == 1,
             let other = machine.membership.records.keys.sorted().first(where: {
                 $0 != node && machine.membership.records[$0]?.isPresent == true
-            }), let life = machine.membership.records[other]?.life
+            }), let memberID = machine.membership.records[other]?.memberID
         else { return }
-        let rumour = Rumour.ended(record.life, refutation: record.statement.refutation, by: other)
+        let update = MemberUpdate.ended(record.memberID, refutation: record.statement.refutation, by: other)
         let sender = MembershipMessage.Sender(refutation: 0, standing: .serving, digest: machine.membership.digest)
-        let message = MembershipMessage(sender: sender, body: .news, rumours: [rumour])
-        machine.handle(.received(.membership(message), from: other, life.incarnation), at: now, into: &effects)
+        let message = MembershipMessage(sender: sender, body: .news, updates: [update])
+        machine.handle(.received(.membership(message), from: other, memberID.incarnation), at: now, into: &effects)
     }
 
     private func change(_ effects: inout [NodeEffect], from start: Int, _ seat: Int) {

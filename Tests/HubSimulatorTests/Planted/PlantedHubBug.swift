@@ -62,7 +62,7 @@ final class BuggyHub: Meddler {
 
     func change(_ settings: inout HubSettings) {
         switch bug {
-        case .seenByAllIsForgotten: settings.registry.tombstoneLife = .milliseconds(500)
+        case .seenByAllIsForgotten: settings.registry.tombstoneLifetime = .milliseconds(500)
         case .startsWithoutLooking: settings.confirmation = .zero
         case .hashesMissCopies: settings.registry.antiEntropy = .seconds(2)
         default: break

@@ -17,7 +17,7 @@ struct SmallWorld {
         var campaign = Campaign(nodes: nodes...nodes, duration: .seconds(seconds), profile: profile)
         campaign.hasHubs = hasHubs
         var plan = campaign.plan(of: seed)
-        plan.climate.hubs.largeBatch = min(plan.climate.hubs.largeBatch, 40)
+        plan.conditions.hubs.largeBatch = min(plan.conditions.hubs.largeBatch, 40)
         return plan
     }
 

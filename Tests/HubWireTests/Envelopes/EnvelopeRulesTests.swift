@@ -7,11 +7,11 @@ import Testing
 
 /// What holds for one envelope only: its bounds, and what a newer version may send.
 @Suite struct EnvelopeRulesTests {
-    private let life = Incarnation(rawValue: 3)
+    private let incarnation = Incarnation(rawValue: 3)
 
     private func call(method: UInt32 = 0) -> CallEnvelope {
         CallEnvelope(
-            to: "child", of: "hub", method: method, request: RequestID(caller: life, sequence: 1),
+            to: "child", of: "hub", method: method, request: RequestID(caller: incarnation, sequence: 1),
             mode: .first(hint: .none))
     }
 
@@ -28,9 +28,9 @@ import Testing
     @Test("a chain above the limit is neither written nor read")
     func chainLimit() throws {
         var call = call()
-        call.chain = Array(repeating: TurnID(incarnation: life, sequence: 1), count: Limits.chainTurns)
+        call.chain = Array(repeating: TurnID(incarnation: incarnation, sequence: 1), count: Limits.chainTurns)
         #expect(try call.isDecoded(from: try call.encoded))
-        call.chain.append(TurnID(incarnation: life, sequence: 2))
+        call.chain.append(TurnID(incarnation: incarnation, sequence: 2))
         #expect(throws: WireFault.self) { try call.encoded }
         var bytes = try self.call().encoded
         bytes[bytes.count - 2] = UInt8(Limits.chainTurns + 1)
@@ -64,7 +64,7 @@ import Testing
             try writer.name(HubID("h"))
             try writer.name(ChildID("c"))
             writer.varint(0)
-            writer.request(RequestID(caller: life, sequence: 1))
+            writer.request(RequestID(caller: incarnation, sequence: 1))
             writer.u8(0)
             writer.varint(.max)
             writer.varint(0)
@@ -96,7 +96,7 @@ import Testing
 
     @Test("a stranger that does not begin with the magic bytes is refused")
     func wrongMagic() throws {
-        var bytes = try Hello(identity: NodeIdentity(cluster: "c", node: "n", incarnation: life)).encoded
+        var bytes = try Hello(identity: NodeIdentity(cluster: "c", node: "n", incarnation: incarnation)).encoded
         bytes[1] ^= 1
         #expect(throws: WireFault(.wrongMagic, at: 5)) { try Hello.decode(bytes) }
     }
@@ -104,7 +104,7 @@ import Testing
     @Test("a hello fits into the frame of a peer that is not admitted, with the longest names")
     func largestHello() throws {
         let name = String(repeating: "x", count: Limits.nameBytes)
-        let identity = NodeIdentity(cluster: ClusterName(name), node: NodeName(name), incarnation: life)
+        let identity = NodeIdentity(cluster: ClusterName(name), node: NodeName(name), incarnation: incarnation)
         var writer = ByteWriter()
         try writer.frame(
             .hello, limit: Limits.handshakeFrameBytes, Hello(identity: identity, destination: NodeName(name)))

@@ -57,13 +57,13 @@ extension Envelope {
 }
 
 extension EnvelopeSample {
-    private static let life = Incarnation(rawValue: 0x1122_3344_5566_7788)
+    private static let incarnation = Incarnation(rawValue: 0x1122_3344_5566_7788)
     private static let epoch = Epoch(Stamp(time: 0x0199_0000_0000_0001, incarnation: Incarnation(rawValue: 0xAABB)))
     private static let later = Epoch(Stamp(time: 0x0199_0000_0000_0002, incarnation: Incarnation(rawValue: 0xCCDD)))
-    private static let request = RequestID(caller: life, sequence: 300)
+    private static let request = RequestID(caller: incarnation, sequence: 300)
 
     private static var hello: Hello {
-        var identity = NodeIdentity(cluster: "shop", node: "n-1", incarnation: life)
+        var identity = NodeIdentity(cluster: "shop", node: "n-1", incarnation: incarnation)
         identity.lowestProtocol = 1
         identity.highestProtocol = 3
         identity.features = Features(rawValue: 5)
@@ -98,7 +98,7 @@ extension EnvelopeSample {
             "0b08036e2d320574616b656e"),
         EnvelopeSample("goodbye", Goodbye(.leaving, text: "bye"), "050103627965"),
         EnvelopeSample(
-            "incarnation", IncarnationNotice(old: life, new: Incarnation(rawValue: .max)),
+            "incarnation", IncarnationNotice(old: incarnation, new: Incarnation(rawValue: .max)),
             "101122334455667788ffffffffffffffff"),
     ]
 
@@ -129,7 +129,7 @@ extension EnvelopeSample {
             "a chain of two",
             call(
                 .first(hint: .none),
-                chain: [TurnID(incarnation: life, sequence: 1), TurnID(incarnation: life, sequence: 128)]),
+                chain: [TurnID(incarnation: incarnation, sequence: 1), TurnID(incarnation: incarnation, sequence: 128)]),
             "3505636172747307636172742d3137c8011122334455667788ac020080e497d012021122334455667788011122334455667788800101"
         ),
         EnvelopeSample(
@@ -143,7 +143,8 @@ extension EnvelopeSample {
         EnvelopeSample(
             "wait probe",
             WaitProbe(
-                id: TurnID(incarnation: life, sequence: 1), stalled: [TurnID(incarnation: life, sequence: 2)], hops: 3),
+                id: TurnID(incarnation: incarnation, sequence: 1),
+                stalled: [TurnID(incarnation: incarnation, sequence: 2)], hops: 3),
             "141122334455667788010301112233445566778802"),
     ]
 

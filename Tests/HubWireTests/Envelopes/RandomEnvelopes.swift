@@ -13,18 +13,20 @@ extension SeededGenerator {
                 HandshakeRefusal(one(of: HandshakeRefusal.Reason.allCases), by: maybe { $0.name() }), text: text()),
             call(), MethodDefinition(UInt32.random(in: 0..<65_536, using: &self), kind: name(), method: name()),
             ReplyEnvelope(epoch: epoch(), flags: UInt8(truncatingIfNeeded: next())),
-            ErrorEnvelope(failure(), epoch: epoch()), CancelEnvelope(RequestID(caller: life(), sequence: number())),
+            ErrorEnvelope(failure(), epoch: epoch()),
+            CancelEnvelope(RequestID(caller: incarnation(), sequence: number())),
             PingEnvelope(number(), sentNanoseconds: Int64(bitPattern: next())),
             BulkChunk(transfer: next(), index: number(), totalBytes: number(), isLast: Bool.random(using: &self)),
             BulkAcknowledgement(
                 transfer: next(), chunks: number(), verdict: one(of: BulkAcknowledgement.Verdict.allCases)),
             MachineEnvelope(Bool.random(using: &self) ? .node : .hub(name())),
-            IncarnationNotice(old: life(), new: life()), Goodbye(one(of: Goodbye.Reason.allCases), text: text()),
+            IncarnationNotice(old: incarnation(), new: incarnation()),
+            Goodbye(one(of: Goodbye.Reason.allCases), text: text()),
         ]
     }
 
     private mutating func hello() -> Hello {
-        var identity = NodeIdentity(cluster: name(), node: name(), incarnation: life())
+        var identity = NodeIdentity(cluster: name(), node: name(), incarnation: incarnation())
         identity.lowestProtocol = UInt16(truncatingIfNeeded: next())
         identity.highestProtocol = UInt16(truncatingIfNeeded: next())
         identity.features = Features(rawValue: next())
@@ -39,10 +41,10 @@ extension SeededGenerator {
             Bool.random(using: &self) ? .first(hint: epoch()) : .again(first: epoch(), hint: epoch())
         var call = CallEnvelope(
             to: name(), of: name(), method: UInt32.random(in: 0..<65_536, using: &self),
-            request: RequestID(caller: life(), sequence: number()), mode: mode)
+            request: RequestID(caller: incarnation(), sequence: number()), mode: mode)
         call.remainingNanoseconds = Int64.random(in: 0...Limits.remainingTimeNanoseconds, using: &self)
         let turns = one(of: [0, 0, 1, 2, 64])
-        call.chain = (0..<turns).map { _ in TurnID(incarnation: life(), sequence: number()) }
+        call.chain = (0..<turns).map { _ in TurnID(incarnation: incarnation(), sequence: number()) }
         call.flags = UInt8(truncatingIfNeeded: next())
         return call
     }
@@ -77,10 +79,10 @@ extension SeededGenerator {
         return word >> UInt64.random(in: 0..<64, using: &self)
     }
 
-    private mutating func life() -> Incarnation { Incarnation(rawValue: next()) }
+    private mutating func incarnation() -> Incarnation { Incarnation(rawValue: next()) }
 
     private mutating func epoch() -> Epoch {
-        Bool.random(using: &self) ? .none : Epoch(Stamp(time: number(), incarnation: life()))
+        Bool.random(using: &self) ? .none : Epoch(Stamp(time: number(), incarnation: incarnation()))
     }
 
     private mutating func name<Name: TextName>() -> Name {

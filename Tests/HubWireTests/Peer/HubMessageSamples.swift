@@ -4,10 +4,10 @@ import HubCore
 
 /// Messages between hubs, one at least of each shape.
 enum HubMessageSamples {
-    static let life = Incarnation(rawValue: 0x1122_3344_5566_7788)
+    static let incarnation = Incarnation(rawValue: 0x1122_3344_5566_7788)
     static let other = Incarnation(rawValue: 0xAABB)
-    static let birth = Stamp(time: 0x0199_0000_0000_0001, incarnation: life)
-    static let hubLife = HubLife(node: "n-1", birth: birth)
+    static let birth = Stamp(time: 0x0199_0000_0000_0001, incarnation: incarnation)
+    static let hubRun = HubRun(node: "n-1", birth: birth)
     static let epoch = Epoch(stamp(9))
     static let origin = RequestID(caller: other, sequence: 300)
 
@@ -18,7 +18,7 @@ enum HubMessageSamples {
     }
 
     static func stamp(_ number: UInt64) -> Stamp {
-        Stamp(time: birth.time + number, incarnation: number % 2 == 0 ? life : other)
+        Stamp(time: birth.time + number, incarnation: number % 2 == 0 ? incarnation : other)
     }
 
     private static var plain: Child { Child(id: "c-1", kind: "Counter", arguments: [1, 2, 3]) }
@@ -38,7 +38,7 @@ enum HubMessageSamples {
         DesiredChild(id: "c-1", stamp: stamp(1), origin: origin, content: .running(plain, placedOn: [])),
         DesiredChild(id: "c-2", stamp: stamp(2), origin: origin, content: .running(rich, placedOn: ["n-1", "n-2"])),
         DesiredChild(
-            id: "gone", stamp: stamp(3), origin: RequestID(caller: life, sequence: 0), content: .stopped),
+            id: "gone", stamp: stamp(3), origin: RequestID(caller: incarnation, sequence: 0), content: .stopped),
         DesiredChild(
             id: "c-3", stamp: stamp(9), since: stamp(2), origin: origin, content: .running(changed, placedOn: [])),
     ]
@@ -65,7 +65,7 @@ enum HubMessageSamples {
 
     private static let summary = Summary(
         round: 5, horizon: stamp(0), isReady: true, digest: 0x0102_0304_0506_0708,
-        slices: [SliceSummary(life: hubLife, number: 300, hash: 0xFFEE)])
+        slices: [SliceSummary(hubRun: hubRun, number: 300, hash: 0xFFEE)])
 
     private static var passing: Summary {
         var summary = summary
@@ -112,7 +112,7 @@ enum HubMessageSamples {
                 .delta(
                     Delta(
                         number: 700, desiredEntries: desiredEntries,
-                        slice: SliceRange(life: hubLife, from: 99, to: 500, top: 9_000, trimmed: 3, rows: rows),
+                        slice: SliceRange(hubRun: hubRun, from: 99, to: 500, top: 9_000, trimmed: 3, rows: rows),
                         loose: [rows[0]])))
         ),
         ("a receipt", registry(.received(Receipt(to: stamp(1), number: 700, slice: nil, covered: [])))),
@@ -122,7 +122,8 @@ enum HubMessageSamples {
                 .received(
                     Receipt(
                         to: stamp(1), number: 700,
-                        slice: SlicePosition(life: hubLife, number: 40, isGap: true, isWhole: true), covered: keys)))
+                        slice: SlicePosition(hubRun: hubRun, number: 40, isGap: true, isWhole: true), covered: keys
+                    )))
         ),
         ("a summary", registry(.compare(summary))),
         ("an equal summary", registry(.compared(summary, buckets: []))),
@@ -151,7 +152,7 @@ enum HubMessageSamples {
         ),
         ("wishes", registry(.desiredEntries(desiredEntries))),
         ("a completed exchange", registry(.completed(round: 5, horizon: stamp(2)))),
-        ("a slice is wanted", registry(.sliceWanted(hubLife, from: 1_000))),
+        ("a slice is wanted", registry(.sliceWanted(hubRun, from: 1_000))),
         ("a relay is asked for", registry(.relayAsked("n-3"))),
         (
             "a start",

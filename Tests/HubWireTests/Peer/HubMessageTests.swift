@@ -207,7 +207,7 @@ import Testing
         let desiredEntries = (0..<1_000).map { number in
             DesiredChild(
                 id: ChildID(rawValue: "child-\(100_000 + number)"), stamp: HubMessageSamples.stamp(UInt64(number) * 2),
-                origin: RequestID(caller: HubMessageSamples.life, sequence: 7),
+                origin: RequestID(caller: HubMessageSamples.incarnation, sequence: 7),
                 content: .running(
                     Child(
                         id: ChildID(rawValue: "child-\(100_000 + number)"), kind: "Counter",

@@ -31,15 +31,15 @@ import Testing
         let greet = NodeMessage.membership(
             MembershipMessage(
                 sender: .init(refutation: 0, standing: .serving, digest: 0),
-                body: .greet(number: 1, NodeMessageSample.bare), rumours: [.left(NodeMessageSample.life)]))
+                body: .greet(number: 1, NodeMessageSample.bare), updates: [.left(NodeMessageSample.memberID)]))
         let bytes = try Self.content(Self.content(greet.encoded, dropping: 1))
         let body = try Self.content(Array(bytes.dropFirst(10)))
         let statement = try Self.content(Array(body.dropFirst(2)))
-        let rumours = Array(bytes.dropFirst(10 + 1 + body.count + 1))
-        let rumour = try Self.content(rumours)
+        let updates = Array(bytes.dropFirst(10 + 1 + body.count + 1))
+        let update = try Self.content(updates)
         let longer =
             Array(bytes.prefix(10)) + Self.prefixed(Array(body.prefix(2)) + Self.extended(statement) + [1, 1, 0])
-            + [1] + Self.extended(rumour)
+            + [1] + Self.extended(update)
         #expect(try greet.isDecoded(from: Self.prefixed([0] + Self.prefixed(longer))))
     }
 
@@ -59,7 +59,7 @@ import Testing
         var writer = ByteWriter()
         try writer.statement(statement)
         var bytes = writer.bytes
-        let flags = 1 + 1 + statement.life.name.rawValue.utf8.count + 8 + 16
+        let flags = 1 + 1 + statement.memberID.name.rawValue.utf8.count + 8 + 16
         #expect(bytes[flags] == (statement.isDraining ? 1 : 0))
         bytes[flags] |= 0xE0
         let read = try bytes.withUnsafeBytes { memory in
@@ -78,7 +78,7 @@ import Testing
         statement.isAddressShown = true
         var marked = ByteWriter()
         try marked.statement(statement)
-        let flags = 1 + 1 + statement.life.name.rawValue.utf8.count + 8 + 16
+        let flags = 1 + 1 + statement.memberID.name.rawValue.utf8.count + 8 + 16
         let differences = zip(plain.bytes, marked.bytes).enumerated().filter { $1.0 != $1.1 }
         #expect(plain.count == marked.count && differences.map(\.offset) == [flags] && marked.bytes[flags] == 4)
         let read = try marked.bytes.withUnsafeBytes { memory in
@@ -90,7 +90,7 @@ import Testing
 
     @Test("the hubs that a node is stopping travel in a field that released versions skip")
     func endingHubs() throws {
-        var statement = Statement(life: Life("b", Incarnation(rawValue: 1)), born: .zero)
+        var statement = Statement(memberID: MemberID("b", Incarnation(rawValue: 1)), born: .zero)
         statement.hubs = ["carts", "rooms"]
         var (plain, ending) = (ByteWriter(), ByteWriter())
         try plain.statement(statement)
@@ -106,11 +106,11 @@ import Testing
         #expect(decoded == statement)
     }
 
-    @Test("no rumour is larger than its sender estimates", arguments: NodeMessageSample.longestRumours)
-    func roughBytes(rumour: Rumour) throws {
+    @Test("no rumour is larger than its sender estimates", arguments: NodeMessageSample.longestUpdates)
+    func roughBytes(update: MemberUpdate) throws {
         var writer = ByteWriter()
-        try writer.fields { writer throws(WireFault) in try rumour.encode(into: &writer) }
-        #expect(writer.count <= rumour.roughBytes)
+        try writer.fields { writer throws(WireFault) in try update.encode(into: &writer) }
+        #expect(writer.count <= update.roughBytes)
     }
 
     @Test("a message, a body and a rumour that only a newer version knows are skipped (S18)")
@@ -118,11 +118,11 @@ import Testing
         #expect(try NodeMessage.decode([4, 200, 1, 2, 3]) == .unknown(200))
         let fields: [UInt8] = [0, 1] + [UInt8](repeating: 0, count: 8)
         let body: [UInt8] = [3, 99, 7, 7]
-        let rumours: [UInt8] = [2, 4, 88, 1, 2, 3] + [11, 5, 1, 0x61, 0, 0, 0, 0, 0, 0, 0, 9]
-        let message = try NodeMessage.decode(Self.prefixed([0] + Self.prefixed(fields + body + rumours)))
+        let updates: [UInt8] = [2, 4, 88, 1, 2, 3] + [11, 5, 1, 0x61, 0, 0, 0, 0, 0, 0, 0, 9]
+        let message = try NodeMessage.decode(Self.prefixed([0] + Self.prefixed(fields + body + updates)))
         let expected = MembershipMessage(
             sender: .init(refutation: 0, standing: .serving, digest: 0), body: .unknown(99),
-            rumours: [.left(Life("a", Incarnation(rawValue: 9)))])
+            updates: [.left(MemberID("a", Incarnation(rawValue: 9)))])
         #expect(message == .membership(expected))
     }
 

@@ -38,7 +38,7 @@ struct HubTests {
     }
 
     @Test("a child that is started can be looked up, called and stopped")
-    func life() async throws {
+    func lifecycle() async throws {
         try await hub { hub in
             #expect(hub.lookup("c") == nil)
             let bench = try await hub.start(
@@ -156,20 +156,20 @@ struct HubTests {
     func slow() async throws {
         try await hub { hub in
             let latch = Latch()
-            let slow = Subject.Script(beginning: latch)
+            let slow = Subject.Script(startLatch: latch)
             let batch = [Child(Subject.self, id: "slow", .init(slow))]
             let operation = hub.start(batch, options: .init(deadline: .seconds(60)))
             try await eventually(within: 30) { slow.journal.entries == ["init"] }
             for number in 0..<3 { _ = try await hub.start(Bench.self, id: "quick-\(number)", .init()) }
             latch.open()
             #expect(try await operation.result.ids == ["slow"])
-            let never = Subject.Script(beginning: Latch())
+            let never = Subject.Script(startLatch: Latch())
             let error = await failure {
                 try await hub.start(
                     Subject.self, id: "never", .init(never), options: .init(deadline: .milliseconds(200)))
             }
             #expect(error?.code == .deadlineExceeded || error?.code == .startFailed)
-            never.beginning?.open()
+            never.startLatch?.open()
         }
     }
 

@@ -107,7 +107,7 @@ struct PartitionTests {
             let old = host.calls.incarnation
             let news = MembershipMessage(
                 sender: .init(refutation: 0, standing: .serving, digest: 0), body: .news,
-                rumours: [.dead(Life("b", old), .silence)])
+                updates: [.dead(MemberID("b", old), .silence)])
             host.membership.withLock { $0 }?.post(.received(.membership(news), from: "a", caller.calls.incarnation))
             try await eventually { host.calls.isRejoining(at: Clock.elapsed()) }
             async let answer = withDeadline(.seconds(30)) { try await ticking.call() }

@@ -144,7 +144,7 @@ struct InstancesTests {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Subject.self] }
         let latch = Latch()
-        let script = Subject.Script(beginning: latch)
+        let script = Subject.Script(startLatch: latch)
         let (placed, later) = try await runningUntilLeft(node) {
             let placed = Task { await failure { try await hub.place("s", script) } }
             try await eventually { script.journal.entries == ["init"] }

@@ -11,7 +11,7 @@ distributed actor Subject: HubProcess {
     struct Script: Sendable {
         var journal = Journal()
         /// The initializer waits for it.
-        var beginning: Latch?
+        var startLatch: Latch?
         /// The turn `hold` waits for it.
         var turn = Latch()
         /// What the initializer does after that.
@@ -50,7 +50,7 @@ distributed actor Subject: HubProcess {
         self.actorSystem = actorSystem
         script = arguments.script
         script.journal.note("init")
-        await script.beginning?.wait()
+        await script.startLatch?.wait()
         try await script.opening()
         if script.throwsFromInit { throw Broken() }
         if script.stopsFromInit { context.stop() }

@@ -97,7 +97,7 @@ struct NodeNameTests {
             let error = await failure { try await second.run() }
             #expect(error?.code == .nameTaken)
             #expect(error?.outcome == .executed)
-            #expect(first.life.leftBecause == nil && !first.life.isOver)
+            #expect(first.lifecycle.leftBecause == nil && !first.lifecycle.isOver)
         }
     }
 
@@ -111,7 +111,7 @@ struct NodeNameTests {
             let second = testNode("a", discovery: .seeds([address]))
             #expect(await failure { try await second.run() }?.code == .nameTaken)
             #expect(third.calls.switchboard?.connection(to: "a")?.incarnation == first.calls.incarnation)
-            #expect(!first.life.isOver)
+            #expect(!first.lifecycle.isOver)
         }
     }
 

@@ -117,18 +117,18 @@ struct NodeTests {
         let far = try Hub("h", on: b) { $0.processes = [Subject.self] }
         let script = Subject.Script(turn: Latch())
         try await running(a) {
-            let life = Task { try await b.run() }
+            let run = Task { try await b.run() }
             try a.connect(to: await b.whenListening())
             near.learn("s", kind: Subject.kind, at: try await far.place("s", script))
             let subject = try near.process("s", as: Subject.self)
             let reply = Task { try await subject.hold() }
             try await eventually { script.journal.entries.contains("turn") }
-            life.cancel()
+            run.cancel()
             try await eventually { b.calls.table[ProcessID(hub: "h", child: "s")]?.instance == nil }
             #expect(a.calls.switchboard?.connection(to: "b") != nil)
             script.turn.open()
             #expect(try await reply.value == 8)
-            try await life.value
+            try await run.value
         }
         #expect(script.journal.entries.last == "terminate shutdown")
     }

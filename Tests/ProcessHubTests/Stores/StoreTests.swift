@@ -164,7 +164,7 @@ struct StoreTests {
         }
         let node = testNode("a")
         let hub = try make(node)
-        async let life: Void = node.run()
+        async let run: Void = node.run()
         let meter = try await hub.start(Meter.self, id: "m")
         disk.set(isAway: true)
         _ = try await meter.add(7)
@@ -173,7 +173,7 @@ struct StoreTests {
             disk.set(isAway: false)
         }()
         node.leave()
-        try await life
+        try await run
         #expect(!disk.isAway)
         try await back
         let next = testNode("a")

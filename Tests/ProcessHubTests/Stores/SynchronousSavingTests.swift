@@ -113,7 +113,7 @@ struct SynchronousSavingTests {
             let before = try #require(cluster.hubs[1].lookup("t")?.host?.epoch)
             let news = MembershipMessage(
                 sender: .init(refutation: 0, standing: .serving, digest: 0), body: .news,
-                rumours: [.dead(Life("b", host.calls.incarnation), .silence)])
+                updates: [.dead(MemberID("b", host.calls.incarnation), .silence)])
             host.membership.withLock { $0 }?.post(.received(.membership(news), from: "a", other.calls.incarnation))
             try await eventually(within: 30) { cluster.hubs[1].lookup("t")?.host?.epoch ?? before > before }
             try await eventually(within: 30) { (try? await tab.add(2)) == (hasSuccessor ? [2, 7] : [1, 2]) }

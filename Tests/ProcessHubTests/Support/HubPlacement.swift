@@ -19,7 +19,7 @@ extension Hub {
     ) async throws(HubError) -> Route {
         let child = Child(type, id: id, arguments, metadata: metadata, tags: tags)
         try ChildRules.check(child)
-        try await node.life.untilRunning(atMost: Limits.operationDeadline)
+        try await node.lifecycle.untilRunning(atMost: Limits.operationDeadline)
         if let epoch, !node.observe(epoch) {
             throw HubError(.invalidConfiguration, "the epoch \(epoch) lies too far ahead", outcome: .notExecuted)
         }

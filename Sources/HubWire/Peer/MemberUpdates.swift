@@ -2,65 +2,65 @@
 
 internal import HubCore
 
-extension Rumour {
+extension MemberUpdate {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
         switch self {
         case .alive(let statement):
             writer.u8(0)
             try writer.statement(statement)
-        case .suspected(let life, let refutation, let by):
+        case .suspected(let memberID, let refutation, let by):
             writer.u8(1)
-            try writer.life(life)
+            try writer.memberID(memberID)
             writer.varint(refutation)
             try writer.name(by)
-        case .ended(let life, let refutation, let by):
+        case .ended(let memberID, let refutation, let by):
             writer.u8(2)
-            try writer.life(life)
+            try writer.memberID(memberID)
             writer.varint(refutation)
             try writer.name(by)
-        case .dead(let life, let cause):
+        case .dead(let memberID, let cause):
             writer.u8(3)
-            try writer.life(life)
+            try writer.memberID(memberID)
             writer.u8(cause.rawValue)
-        case .outranked(let life, let by, let born):
+        case .outranked(let memberID, let by, let born):
             writer.u8(4)
-            try writer.life(life)
+            try writer.memberID(memberID)
             writer.incarnation(by)
             writer.stamp(born)
-        case .left(let life):
+        case .left(let memberID):
             writer.u8(5)
-            try writer.life(life)
+            try writer.memberID(memberID)
         }
     }
 
-    /// The rumour, or `nil` for one that only a newer version knows.
-    static func read(from reader: inout ByteReader) throws(WireFault) -> Rumour? {
-        let rumour: Rumour
+    /// The update, or `nil` for one that only a newer version knows.
+    static func read(from reader: inout ByteReader) throws(WireFault) -> MemberUpdate? {
+        let update: MemberUpdate
         switch try reader.u8() {
-        case 0: rumour = .alive(try reader.statement())
-        case 1: rumour = .suspected(try reader.life(), refutation: try reader.varint(), by: try reader.name())
-        case 2: rumour = .ended(try reader.life(), refutation: try reader.varint(), by: try reader.name())
+        case 0: update = .alive(try reader.statement())
+        case 1: update = .suspected(try reader.memberID(), refutation: try reader.varint(), by: try reader.name())
+        case 2: update = .ended(try reader.memberID(), refutation: try reader.varint(), by: try reader.name())
         case 3:
-            let life = try reader.life()
-            rumour = .dead(life, DeathCause(rawValue: try reader.u8()) ?? .silence)
-        case 4: rumour = .outranked(try reader.life(), by: try reader.incarnation(), born: try reader.stamp())
-        case 5: rumour = .left(try reader.life())
+            let memberID = try reader.memberID()
+            update = .dead(memberID, DeathCause(rawValue: try reader.u8()) ?? .silence)
+        case 4: update = .outranked(try reader.memberID(), by: try reader.incarnation(), born: try reader.stamp())
+        case 5: update = .left(try reader.memberID())
         default: return nil
         }
         try reader.skipExtensionFields()
-        return rumour
+        return update
     }
 }
 
 extension ByteWriter {
-    mutating func life(_ life: Life) throws(WireFault) {
-        try name(life.name)
-        incarnation(life.incarnation)
+    mutating func memberID(_ memberID: MemberID) throws(WireFault) {
+        try name(memberID.name)
+        incarnation(memberID.incarnation)
     }
 
     mutating func statement(_ statement: Statement) throws(WireFault) {
         try fields { writer throws(WireFault) in
-            try writer.life(statement.life)
+            try writer.memberID(statement.memberID)
             writer.stamp(statement.born)
             writer.u8(
                 (statement.isDraining ? 1 : 0) | (statement.succeeds == nil ? 0 : 2)
@@ -95,19 +95,19 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func life() throws(WireFault) -> Life { Life(try name(), try incarnation()) }
+    mutating func memberID() throws(WireFault) -> MemberID { MemberID(try name(), try incarnation()) }
 
     mutating func known() throws(WireFault) -> [MembershipMessage.Known] {
         var known: [MembershipMessage.Known] = []
         for _ in 0..<(try count(limit: Limits.peers, bytesEach: 11)) {
-            known.append(MembershipMessage.Known(try life(), version: try varint()))
+            known.append(MembershipMessage.Known(try memberID(), version: try varint()))
         }
         return known
     }
 
     mutating func statement() throws(WireFault) -> Statement {
         var fields = try fields()
-        var statement = Statement(life: try fields.life(), born: try fields.stamp())
+        var statement = Statement(memberID: try fields.memberID(), born: try fields.stamp())
         let flags = try fields.u8()
         // Newer versions may set other flags, with their data in extension fields.
         statement.isDraining = flags & 1 != 0

@@ -4,16 +4,16 @@ internal import Logging
 internal import ProcessHub
 
 /// Storage for the items of one label.
-protocol Shelf: Sendable {
+protocol ItemStore: Sendable {
     var label: String { get }
     var codec: Codec { get }
     var logger: Logger { get }
     /// Rings when there may be something to claim.
-    var bell: Bell { get }
+    var signal: ItemSignal { get }
 
     /// Waits until the existing items are known.
     ///
-    /// - Throws: ``HandoffError`` if the shelf can no longer become ready, or the task is cancelled.
+    /// - Throws: ``HandoffError`` if the store can no longer become ready, or the task is cancelled.
     func whenReady() async throws(HandoffError)
 
     /// The waiting and claimed items, as far as this program knows.

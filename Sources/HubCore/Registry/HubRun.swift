@@ -2,7 +2,7 @@
 
 /// One run of a hub on a node, which owns a slice and a log. Restarting a hub on a running node starts a new hub run
 /// under the same incarnation.
-package struct HubLife: Hashable, Sendable, CustomStringConvertible {
+package struct HubRun: Hashable, Sendable, CustomStringConvertible {
     package var node: NodeName
     /// Minted when the run started.
     package var birth: Stamp
@@ -18,7 +18,7 @@ package struct HubLife: Hashable, Sendable, CustomStringConvertible {
     package static func == (left: Self, right: Self) -> Bool { left.birth == right.birth && left.node == right.node }
 
     /// Whether this is an earlier hub run on the same incarnation of the node.
-    package func precedes(_ other: HubLife) -> Bool {
+    package func precedes(_ other: HubRun) -> Bool {
         node == other.node && incarnation == other.incarnation && birth < other.birth
     }
 

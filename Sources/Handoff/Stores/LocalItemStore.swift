@@ -5,15 +5,15 @@ internal import ProcessHub
 internal import Synchronization
 
 /// Stores items in this program's memory.
-struct LocalShelf: Shelf {
+struct LocalItemStore: ItemStore {
     /// Keyed by label. Empty boards are removed.
     private static let boards = Mutex<[String: Board]>([:])
-    private static let sharedBell = Bell()
+    private static let sharedSignal = ItemSignal()
 
     let label: String
     let codec = Codec { nil }
     let logger = Logger(label: "Handoff")
-    var bell: Bell { Self.sharedBell }
+    var signal: ItemSignal { Self.sharedSignal }
 
     func whenReady() async throws(HandoffError) {}
 
@@ -29,14 +29,14 @@ struct LocalShelf: Shelf {
             try limits.admit(bytes.count, under: label, beside: board.census)
             board.add(Board.Item(record: record, bytes: bytes), as: id)
         }
-        bell.ring()
+        signal.ring()
         return Placed(id: id, copies: 1)
     }
 
     func claim(_ id: String) async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? {
         withBoard { board in
             guard let item = board.items[id], item.record.claim == nil else { return nil }
-            let claim = Claim(node: "this program", life: Incarnation(rawValue: 0))
+            let claim = Claim(node: "this program", incarnation: Incarnation(rawValue: 0))
             board.items[id]?.record.claim = claim
             return (HeldItem(id: id, claim: claim, record: item.record), item.bytes)
         }
@@ -49,7 +49,7 @@ struct LocalShelf: Shelf {
             return true
         }
         guard isHeld else { throw HandoffError(.notHeld, "an item of \(label) is gone") }
-        bell.ring()
+        signal.ring()
     }
 
     func letGo(_ item: HeldItem, because problem: String?) {
@@ -58,7 +58,7 @@ struct LocalShelf: Shelf {
             board.items[item.id]?.record.claim = nil
             if let problem { board.items[item.id]?.record.problem = problem }
         }
-        bell.ring()
+        signal.ring()
     }
 
     private func withBoard<Value: Sendable, Failure: Error>(

@@ -4,11 +4,11 @@ internal import ProcessHub
 internal import Synchronization
 
 /// State shared by all handoffs of a node: the waiting tasks and this program's claims.
-final class Desk: Sendable {
+final class SharedHandoffState: Sendable {
     /// Reserved: user hubs must not have this id.
     static let hubID: HubID = "state-handoff"
 
-    let bell = Bell()
+    let signal = ItemSignal()
     private let tokens = Mutex<Set<String>>([])
 
     func begin(_ claim: Claim) { tokens.withLock { _ = $0.insert(claim.token) } }
@@ -17,7 +17,7 @@ final class Desk: Sendable {
 
     private struct Entry {
         weak var node: Node?
-        var desk: Desk
+        var shared: SharedHandoffState
     }
 
     private static let entries = Mutex<[ObjectIdentifier: Entry]>([:])
@@ -25,26 +25,26 @@ final class Desk: Sendable {
     /// Returns the node's handoff hub, creating it on first use.
     ///
     /// - Throws: ``HubError`` if the node has reached its hub limit.
-    static func open(on node: Node) throws(HubError) -> (Hub, Desk) {
+    static func open(on node: Node) throws(HubError) -> (Hub, SharedHandoffState) {
         try entries.withLock { entries throws(HubError) in
             entries = entries.filter { $0.value.node != nil }
             if let known = entries[ObjectIdentifier(node)], let hub = node.hubs.first(where: { $0.id == hubID }) {
-                return (hub, known.desk)
+                return (hub, known.shared)
             }
-            let desk = Desk()
-            let hub = try makeHub(on: node, desk.bell)
-            entries[ObjectIdentifier(node)] = Entry(node: node, desk: desk)
-            return (hub, desk)
+            let shared = SharedHandoffState()
+            let hub = try makeHub(on: node, shared.signal)
+            entries[ObjectIdentifier(node)] = Entry(node: node, shared: shared)
+            return (hub, shared)
         }
     }
 
-    private static func makeHub(on node: Node, _ bell: Bell) throws(HubError) -> Hub {
+    private static func makeHub(on node: Node, _ signal: ItemSignal) throws(HubError) -> Hub {
         do {
             return try Hub(hubID, on: node) {
                 $0.processes = [ItemKeeper.self, PageKeeper.self]
                 $0.hooks = [
-                    .on(.registryInserted, id: "handoff") { _ in bell.ring() },
-                    .on(.preClusterLeave, id: "handoff") { _ in bell.ring() },
+                    .on(.registryInserted, id: "handoff") { _ in signal.ring() },
+                    .on(.preClusterLeave, id: "handoff") { _ in signal.ring() },
                 ]
             }
         } catch let error as HubError {

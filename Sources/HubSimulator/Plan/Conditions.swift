@@ -3,7 +3,7 @@
 package import HubCore
 
 /// A world's constant conditions: latency, message loss and clock accuracy.
-package struct Climate: Hashable, Sendable {
+package struct Conditions: Hashable, Sendable {
     /// The minimum latency.
     package var delay: Time = .milliseconds(1)
     /// Uniform extra latency, which reorders machine messages.
@@ -34,7 +34,7 @@ package struct Climate: Hashable, Sendable {
     package var links = LinkLimits()
     /// Callers on each node.
     package var callers = 0
-    package var hubs = HubClimate()
+    package var hubs = HubConditions()
 
     package init() {}
 

@@ -3,7 +3,7 @@
 internal import Synchronization
 
 /// Wakes tasks that wait for items.
-final class Bell: Sendable {
+final class ItemSignal: Sendable {
     private struct State {
         var rings = 0
         var lastWaiter = 0

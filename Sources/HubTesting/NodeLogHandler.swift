@@ -3,7 +3,7 @@
 internal import Logging
 
 /// Silences a node once it has crashed or ended. What it would report then is only how the test stops it.
-struct LifeLogHandler: LogHandler {
+struct NodeLogHandler: LogHandler {
     var base: any LogHandler
     let access: NodeAccess
 

@@ -1,28 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A gossiped update about one node.
-package enum Rumour: Hashable, Sendable {
+package enum MemberUpdate: Hashable, Sendable {
     /// The node is alive and made this statement.
     case alive(Statement)
     /// Direct and indirect probes from `by` failed. A higher refutation count overrides this.
-    case suspected(Life, refutation: UInt64, by: NodeName)
+    case suspected(MemberID, refutation: UInt64, by: NodeName)
     /// `by` lost its connection, and a redial was refused or reached another incarnation. This can be refuted too.
-    case ended(Life, refutation: UInt64, by: NodeName)
+    case ended(MemberID, refutation: UInt64, by: NodeName)
     /// The incarnation was declared dead. This is final.
-    case dead(Life, DeathCause)
+    case dead(MemberID, DeathCause)
     /// An older live node has the same name.
-    case outranked(Life, by: Incarnation, born: Stamp)
+    case outranked(MemberID, by: Incarnation, born: Stamp)
     /// The incarnation left gracefully. This is final.
-    case left(Life)
+    case left(MemberID)
 
     package typealias DeathCause = MembershipNote.DeathCause
 
-    package var life: Life {
+    package var memberID: MemberID {
         switch self {
-        case .alive(let statement): statement.life
-        case .suspected(let life, _, _), .ended(let life, _, _), .dead(let life, _), .outranked(let life, _, _),
-            .left(let life):
-            life
+        case .alive(let statement): statement.memberID
+        case .suspected(let memberID, _, _), .ended(let memberID, _, _), .dead(let memberID, _),
+            .outranked(let memberID, _, _),
+            .left(let memberID):
+            memberID
         }
     }
 
@@ -30,14 +31,14 @@ package enum Rumour: Hashable, Sendable {
     package var roughBytes: Int {
         switch self {
         case .alive(let statement): statement.roughBytes
-        case .suspected(let life, _, let by), .ended(let life, _, let by):
-            24 + life.name.rawValue.utf8.count + by.rawValue.utf8.count
-        case .dead(let life, _), .left(let life): 16 + life.name.rawValue.utf8.count
-        case .outranked(let life, _, _): 40 + life.name.rawValue.utf8.count
+        case .suspected(let memberID, _, let by), .ended(let memberID, _, let by):
+            24 + memberID.name.rawValue.utf8.count + by.rawValue.utf8.count
+        case .dead(let memberID, _), .left(let memberID): 16 + memberID.name.rawValue.utf8.count
+        case .outranked(let memberID, _, _): 40 + memberID.name.rawValue.utf8.count
         }
     }
 
-    /// Whether the rumour is within the limits for peer input (S16).
+    /// Whether the update is within the limits for peer input (S16).
     var isAcceptable: Bool {
         switch self {
         case .alive(let statement): statement.isAcceptable

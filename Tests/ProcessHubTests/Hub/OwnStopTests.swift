@@ -9,7 +9,7 @@ import Testing
 
 /// What processes ask of their own hub: nobody waits for himself.
 @Suite("Operations asked from inside of processes", .live)
-struct InsiderTests {
+struct OwnStopTests {
     private func hub(_ body: @Sendable @escaping (Hub) async throws -> Void) async throws {
         let node = testNode("a")
         let hub = try Hub("h", on: node) { $0.processes = [Bench.self, Subject.self] }
@@ -77,7 +77,7 @@ struct InsiderTests {
     }
 
     @Test("a body, an initializer and a terminate that stop their own process do not wait for themselves")
-    func otherInsiders() async throws {
+    func otherOwnStops() async throws {
         try await hub { [options] hub in
             let journals = [Journal(), Journal(), Journal()]
             let body = Subject.Script(journal: journals[0], body: { _ in try await hub.stop("a", options: options) })

@@ -4,7 +4,7 @@ internal import HubCore
 internal import Synchronization
 
 /// A node's lifecycle phase, and the latches for its start and departure.
-final class NodeLife: Sendable {
+final class NodeLifecycle: Sendable {
     private enum Phase {
         /// → running, over
         case ahead

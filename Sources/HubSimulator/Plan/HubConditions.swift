@@ -3,7 +3,7 @@
 package import HubCore
 
 /// A world's constant hub conditions: hub count, authority and workload.
-package struct HubClimate: Hashable, Sendable {
+package struct HubConditions: Hashable, Sendable {
     /// Hubs that run on a node from its start; 0 for a world without hub machines.
     package var hubs = 0
     /// 1 if every node runs them from its start, 13 if every thirteenth does.
@@ -73,57 +73,57 @@ package struct HubClimate: Hashable, Sendable {
     package static let longestDeadline: Time = .seconds(6)
 }
 
-/// Draws a hub climate from a separate random stream, so worlds without hubs are unaffected.
-enum HubClimateMaker {
+/// Draws hub conditions from a separate random stream, so worlds without hubs are unaffected.
+enum HubConditionsMaker {
     /// Each hub synchronizes with all its members, so in larger worlds only some nodes run it.
     private static let mostHosts = 50
     private static let hostsOfMany = 16
 
-    static func climate(seed: UInt64, nodes: Int) -> HubClimate {
+    static func conditions(seed: UInt64, nodes: Int) -> HubConditions {
         var chance = Chance.hubs.stream(of: seed)
-        var climate = HubClimate()
-        if nodes > mostHosts { climate.everySeat = (nodes + hostsOfMany - 1) / hostsOfMany }
-        climate.hubs = chance.below(6) == 0 ? 2 : 1
-        climate.clients = chance.below(8) == 0 ? 0 : 1
-        climate.children = chance.pick([3, 8, 16, 40])
-        climate.pace = .milliseconds(chance.pick([300, 1_000, 3_000]))
-        climate.batch = chance.pick([1, 4, 12])
-        climate.largeBatch = chance.pick([40, 300, 700])
-        climate.isAuthoritySlow = chance.below(2) == 0
-        climate.isPlacementRecorded = chance.below(8) == 0
-        drawSettings(&climate, &chance)
-        climate.isEachIDUsedOnce = chance.below(3) == 0
-        climate.areChildrenKept = !climate.isEachIDUsedOnce && chance.below(3) == 0
-        return climate
+        var conditions = HubConditions()
+        if nodes > mostHosts { conditions.everySeat = (nodes + hostsOfMany - 1) / hostsOfMany }
+        conditions.hubs = chance.below(6) == 0 ? 2 : 1
+        conditions.clients = chance.below(8) == 0 ? 0 : 1
+        conditions.children = chance.pick([3, 8, 16, 40])
+        conditions.pace = .milliseconds(chance.pick([300, 1_000, 3_000]))
+        conditions.batch = chance.pick([1, 4, 12])
+        conditions.largeBatch = chance.pick([40, 300, 700])
+        conditions.isAuthoritySlow = chance.below(2) == 0
+        conditions.isPlacementRecorded = chance.below(8) == 0
+        drawSettings(&conditions, &chance)
+        conditions.isEachIDUsedOnce = chance.below(3) == 0
+        conditions.areChildrenKept = !conditions.isEachIDUsedOnce && chance.below(3) == 0
+        return conditions
     }
 
     /// Gives half of all worlds non-default settings, including small windows.
-    private static func drawSettings(_ climate: inout HubClimate, _ chance: inout SeededGenerator) {
-        climate.settings.startDeadline = .seconds(2)
-        climate.settings.restarts.longestWait = .seconds(8)
-        climate.settings.handovers = Set(Behaviour.allCases.filter(\.handsOver).map(\.kind))
-        if climate.isAuthoritySlow { climate.settings.authority = .asked }
-        if climate.isPlacementRecorded {
-            climate.settings.distribution = FirstByName(decidedBy: climate.batch == 4 ? .everyNode : .leader)
+    private static func drawSettings(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {
+        conditions.settings.startDeadline = .seconds(2)
+        conditions.settings.restarts.longestWait = .seconds(8)
+        conditions.settings.handovers = Set(Behaviour.allCases.filter(\.handsOver).map(\.kind))
+        if conditions.isAuthoritySlow { conditions.settings.authority = .asked }
+        if conditions.isPlacementRecorded {
+            conditions.settings.distribution = FirstByName(decidedBy: conditions.batch == 4 ? .everyNode : .leader)
         }
         guard chance.below(2) == 0 else { return }
-        climate.settings.parallelStarts = chance.pick([1, 4, 256])
+        conditions.settings.parallelStarts = chance.pick([1, 4, 256])
         // With few parallel starts and slow grants, a large batch would time out.
-        if climate.settings.parallelStarts < 256 { climate.largeBatch = 30 }
-        climate.settings.parallelMoves = chance.pick([1, 4, 64])
-        climate.settings.registry.antiEntropy = .milliseconds(chance.pick([800, 4_000, 15_000]))
-        climate.settings.registry.tombstoneLife = .milliseconds(chance.pick([1_500, 6_000, 86_400_000]))
-        climate.settings.registry.tombstones = chance.pick([2, 16, 1_000])
-        climate.settings.registry.logRows = chance.pick([2, 8, 1_000])
-        climate.settings.registry.removals = chance.pick([2, 8, 1_000])
-        climate.settings.registry.messageRows = chance.pick([2, 16, 256])
-        climate.settings.registry.windowRows = chance.pick([4, 32, 1_000])
-        if chance.below(4) == 0 { climate.settings.migration = ColdSwap() }
-        climate.drainDeadline = .milliseconds(chance.pick([20, 500, 4_000, 25_000]))
+        if conditions.settings.parallelStarts < 256 { conditions.largeBatch = 30 }
+        conditions.settings.parallelMoves = chance.pick([1, 4, 64])
+        conditions.settings.registry.antiEntropy = .milliseconds(chance.pick([800, 4_000, 15_000]))
+        conditions.settings.registry.tombstoneLifetime = .milliseconds(chance.pick([1_500, 6_000, 86_400_000]))
+        conditions.settings.registry.tombstones = chance.pick([2, 16, 1_000])
+        conditions.settings.registry.logRows = chance.pick([2, 8, 1_000])
+        conditions.settings.registry.removals = chance.pick([2, 8, 1_000])
+        conditions.settings.registry.messageRows = chance.pick([2, 16, 256])
+        conditions.settings.registry.windowRows = chance.pick([4, 32, 1_000])
+        if chance.below(4) == 0 { conditions.settings.migration = ColdSwap() }
+        conditions.drainDeadline = .milliseconds(chance.pick([20, 500, 4_000, 25_000]))
     }
 }
 
-extension HubClimate {
+extension HubConditions {
     /// - Parameter hosts: how many nodes run the hub.
     mutating func drawQuorum(of hosts: Int, _ chance: inout SeededGenerator) {
         let strategies: [any PartitionStrategy] = [
@@ -136,7 +136,7 @@ extension HubClimate {
     }
 }
 
-extension HubClimate {
+extension HubConditions {
     var hasGossip: Bool { settings.registry.passesOn }
 
     mutating func drawGossip(of seed: UInt64) {

@@ -5,7 +5,7 @@ internal import ProcessHub
 internal import Synchronization
 
 /// Stores items in a hub, one process per item, tagged with the label.
-final class ClusterShelf: Shelf {
+final class ClusterItemStore: ItemStore {
     /// Larger data goes into separate page processes, because each claim changes the item's metadata and the hub then
     /// sends the whole child to all members again.
     static let mostOwnBytes = 16 << 10
@@ -18,16 +18,16 @@ final class ClusterShelf: Shelf {
 
     let label: String
     let hub: Hub
-    private let desk: Desk
+    private let shared: SharedHandoffState
     private let counted = Mutex<(census: Census, at: ContinuousClock.Instant)?>(nil)
 
     var codec: Codec { hub.node.codec }
     var logger: Logger { hub.node.log }
-    var bell: Bell { desk.bell }
+    var signal: ItemSignal { shared.signal }
 
     init(label: String, on node: Node) throws(HubError) {
         self.label = label
-        (hub, desk) = try Desk.open(on: node)
+        (hub, shared) = try SharedHandoffState.open(on: node)
     }
 
     func whenReady() async throws(HandoffError) {
@@ -46,7 +46,7 @@ final class ClusterShelf: Shelf {
 
 // MARK: - Waiting items
 
-extension ClusterShelf {
+extension ClusterItemStore {
     var records: [String: ItemRecord] {
         let entries = hub.tagged(label).compactMap { entry in
             entry.itemRecord.map { (entry.id.rawValue, $0) }
@@ -60,12 +60,12 @@ extension ClusterShelf {
         if record.isCompleted || record.isOverdue { return false }
         guard let claim = record.claim else { return true }
         if claim.node == hub.node.name { return isLost(claim) }
-        return !hub.members.contains { $0.name == claim.node && $0.incarnation == claim.life }
+        return !hub.members.contains { $0.name == claim.node && $0.incarnation == claim.incarnation }
     }
 
     /// Whether a claim names this node but is unknown here, because the reply was lost or an earlier incarnation made
     /// the claim.
-    private func isLost(_ claim: Claim) -> Bool { claim.node == hub.node.name && !desk.knows(claim) }
+    private func isLost(_ claim: Claim) -> Bool { claim.node == hub.node.name && !shared.knows(claim) }
 }
 
 extension RegistryEntry {
@@ -74,7 +74,7 @@ extension RegistryEntry {
 
 // MARK: - Leaving
 
-extension ClusterShelf {
+extension ClusterItemStore {
     func put(
         _ bytes: [UInt8], _ record: ItemRecord, within limits: HandoffLimits, isEnding: Bool
     ) async throws(HandoffError) -> Placed {
@@ -173,18 +173,18 @@ extension ClusterShelf {
 
 // MARK: - Claiming
 
-extension ClusterShelf {
+extension ClusterItemStore {
     func claim(_ id: String) async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? {
         // A draining node claims nothing, so it cannot take back the items that it just left.
         guard let member = hub.members.first(where: { $0.name == hub.node.name }), member.service != .draining
         else { return nil }
-        let claim = Claim(node: member.name, life: member.incarnation)
+        let claim = Claim(node: member.name, incarnation: member.incarnation)
         let lost = record(of: id)?.claim.flatMap { isLost($0) ? $0.token : nil }
-        desk.begin(claim)
+        shared.begin(claim)
         return try await unstoppable { () async throws(HandoffError) -> (held: HeldItem, bytes: [UInt8])? in
             do {
                 let found = try await withDeadline(Self.patience) { try await self.take(id, claim, insteadOf: lost) }
-                if found == nil { self.desk.end(claim) }
+                if found == nil { self.shared.end(claim) }
                 return found
             } catch {
                 self.letGo(id, claim, because: nil)
@@ -222,7 +222,7 @@ extension ClusterShelf {
                 throw Self.unavailable("an item of \(self.label) could not be completed", error)
             }
         }
-        desk.end(item.claim)
+        shared.end(item.claim)
         guard isHeld else {
             throw HandoffError(
                 .notHeld, "an item of \(label) is gone, or was claimed by another node while this one was unreachable")
@@ -237,8 +237,8 @@ extension ClusterShelf {
     private func letGo(_ id: String, _ claim: Claim, because problem: String?) {
         Task {
             defer {
-                desk.end(claim)
-                bell.ring()
+                shared.end(claim)
+                signal.ring()
             }
             let keeper = try hub.process(ChildID(id), as: ItemKeeper.self)
             try await keeper.letGo(claim.token, because: problem)

@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// Draws the conditions of a world from its seed.
+enum ConditionsMaker {
+    static func conditions(seed: UInt64, nodes: Int, profile: Profile?) -> Conditions {
+        var chance = Chance.conditions.stream(of: seed)
+        var conditions = Conditions()
+        drawNetwork(&conditions, &chance)
+        conditions.seeds = chance.pick(Conditions.Seeds.allCases)
+        conditions.startSpread = .milliseconds(chance.pick([0, 200, 1_000, 4_000]))
+        conditions.skewPerMillion = chance.pick([0, 100, 10_000])
+        conditions.callers = chance.index(below: 4) == 0 ? 0 : 1 + chance.index(below: 2)
+        switch profile {
+        case .lossy:
+            drawLosses(&conditions, &chance)
+            if nodes > 2, chance.below(2) == 0 { conditions.slowNode = chance.index(below: nodes) }
+        case .slow: conditions.slowNode = chance.index(below: nodes)
+        case nil:
+            if chance.below(2) == 0 { drawLosses(&conditions, &chance) }
+            if chance.below(8) == 0, nodes > 2 { conditions.slowNode = chance.index(below: nodes) }
+            if chance.below(4) == 0 { drawLimits(&conditions, &chance) }
+        default: break
+        }
+        // With one clock far ahead, all stamps count up from it, so isolated nodes produce equal times.
+        if chance.below(5) == 0 { conditions.wallSpread = 3_600_000 }
+        conditions.addressesAreShown = chance.below(3) == 0
+        conditions.hubs = HubConditionsMaker.conditions(seed: seed, nodes: nodes)
+        if profile == .moves { drawMoves(&conditions) }
+        var sides = Chance.sides.stream(of: seed)
+        if profile == .quorums || (profile == nil && sides.below(6) == 0) {
+            conditions.hubs.drawQuorum(of: (nodes + conditions.hubs.everySeat - 1) / conditions.hubs.everySeat, &sides)
+        }
+        var stores = Chance.stores.stream(of: seed)
+        if stores.below(4) == 0 {
+            conditions.hubs.settings.registry.isRecorded = true
+            conditions.hubs.settings.reunion = .seconds(2)
+        }
+        var copies = Chance.copies.stream(of: seed)
+        let hasReplicasOnly = profile == .copies || (profile == .records && seed % 3 == 0)
+        conditions.hubs.hasRecords = profile == .records
+        if hasReplicasOnly || (profile == nil && copies.below(4) == 0) {
+            conditions.hubs.copies = copies.pick([2, 2, 3])
+        }
+        guard profile?.keepsState == true else { return conditions }
+        drawMoves(&conditions)
+        if profile != .forks { conditions.hubs.settings.partition = .majority(initialSize: nodes) }
+        if !hasReplicasOnly { drawStores(&conditions.hubs, forks: profile == .forks, &copies) }
+        return conditions
+    }
+
+    private static func drawStores(_ conditions: inout HubConditions, forks: Bool, _ chance: inout SeededGenerator) {
+        conditions.copies = chance.pick([1, 1, 2, 3])
+        conditions.store = !forks && chance.below(4) == 0 ? .shared : .local
+        conditions.areStoresFaulty = chance.below(2) == 0
+        conditions.losesDisks = !forks && !conditions.areStoresFaulty && chance.below(2) == 0
+        conditions.idle = chance.pick([nil, .milliseconds(700), .seconds(3)])
+        conditions.merges = chance.below(2) == 0
+        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
+        conditions.settings.registry.isRecorded = true
+        // Longer than any outage in a world that must not fork.
+        conditions.settings.reunion = .seconds(forks ? 2 : 8)
+    }
+
+    /// Children with states are called all the time, and nothing keeps them from moving.
+    private static func drawMoves(_ conditions: inout Conditions) {
+        conditions.callers = 3
+        conditions.wallSpread = 50
+        conditions.hubs.clients = 1
+        (conditions.hubs.areChildrenKept, conditions.hubs.isEachIDUsedOnce) = (true, false)
+        conditions.hubs.settings.migration = HotSwap()
+        conditions.hubs.settings.registry = RegistrySettings()
+        (conditions.hubs.settings.parallelMoves, conditions.hubs.settings.parallelStarts) = (64, 256)
+        conditions.hubs.drainDeadline = Limits.drainDeadline
+    }
+
+    private static func drawNetwork(_ conditions: inout Conditions, _ chance: inout SeededGenerator) {
+        conditions.delay = chance.pick([20_000, 200_000, .milliseconds(1), .milliseconds(10)])
+        conditions.jitter = conditions.delay * chance.pick([0, 1, 3])
+        conditions.driverPause = chance.pick([0, 50_000, .milliseconds(2)])
+        conditions.cutsHold = chance.below(2) == 0
+        conditions.noticing = .milliseconds(chance.pick([0, 20, 500]))
+    }
+
+    private static func drawLosses(_ conditions: inout Conditions, _ chance: inout SeededGenerator) {
+        conditions.lossPerMillion = 1_000 + chance.below(9_001)
+        conditions.doublePerMillion = chance.below(20_000)
+        conditions.latePerMillion = chance.below(10_000)
+        conditions.lateness = .milliseconds(chance.pick([100, 800, 3_000]))
+    }
+
+    /// Draws non-default settings.
+    private static func drawLimits(_ conditions: inout Conditions, _ chance: inout SeededGenerator) {
+        conditions.membership.probeInterval = .milliseconds(chance.pick([250, 500, 1_000]))
+        conditions.membership.settleTime = .milliseconds(chance.pick([100, 500, 1_000]))
+        conditions.membership.discoveredTime = .seconds(chance.pick([1, 10, 600]))
+        conditions.links.dialBackoffMaximum = .milliseconds(chance.pick([500, 2_000, 5_000]))
+    }
+}
