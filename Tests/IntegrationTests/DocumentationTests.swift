@@ -303,7 +303,10 @@ struct DocumentationTests {
         let found = try #require(guide.firstMatch(of: Self.manifest)).output.split(separator: "\n")
         let example = try Repository.text(of: "Examples/hello-hub/Package.swift")
             .replacing("// SPDX-License-Identifier: Apache-2.0\n", with: "")
-            .replacing(#"name: "swift-process-hub", path: "../..""#, with: #"path: "../swift-process-hub""#)
+            .replacing(
+                #"name: "swift-process-hub", path: "../..""#,
+                with: #"url: "https://github.com/OWNER/swift-process-hub", from: "1.0.0""#
+            )
             .replacing("hello-hub", with: "shop")
         #expect(found.dropFirst().dropLast() == example.split(separator: "\n")[...])
     }

@@ -245,7 +245,7 @@ extension Hosting {
         if move.stage != .offered, child.phase == .active { hub.step.unseal(instance(place, &hub)) }
         if let id = instance(place, &hub)?.child { hub.step.send(.move(.declined(id, move.epoch)), to: move.target) }
         let slot = child.slot.slot
-        // Try a non-owner only during a drain, because the child would move twice for one change (L6).
+        // Try a non-owner only during a drain, because the child would move twice for one change.
         if rest == nil, hub.drain != nil, let next = move.next(among: others(for: slot, &hub)) {
             let kept = child.phase == .active ? nil : move.kept
             return offer(place, to: next, tried: move.tried, kept: kept, &hub)

@@ -322,7 +322,7 @@ struct HubClusterTests {
         return epochs
     }
 
-    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice (L6)")
+    @Test("a joiner gets its share: each child moves at most once, none is lost, none runs twice")
     func join() {
         let cluster = cluster(2)
         let all = children(300)

@@ -64,7 +64,7 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a joiner gets its share, and every answered call is in the state (S3, L6)", arguments: ["cart", "heavy"])
+    @Test("a joiner gets its share, and every answered call is in the state (S3)", arguments: ["cart", "heavy"])
     func join(kind: String) {
         let cluster = cluster(2)
         let all = carts(60, kind: ProcessKind(kind))

@@ -44,7 +44,7 @@ private final class Side {
 
 @Suite("QuorumWatch")
 struct QuorumWatchTests {
-    @Test("quorum needs a majority of the largest cluster size seen (J01 to J14)")
+    @Test("quorum needs a majority of the largest cluster size seen")
     func majority() {
         let side = Side(.majority)
         #expect(side.sees("a"))

@@ -20,7 +20,7 @@ struct RendezvousHashingTests {
         RendezvousHashing().owners(of: Self.children, copies: 1, in: view).map { $0[0] }
     }
 
-    @Test("no node owns more than 1.08 times its share (L6)", arguments: [2, 3, 5, 10])
+    @Test("no node owns more than 1.08 times its share", arguments: [2, 3, 5, 10])
     func spread(nodes: Int) {
         let counts = Dictionary(grouping: owners(view(nodes))) { $0 }.mapValues(\.count)
         let share = Double(Self.children.count) / Double(nodes)
@@ -28,7 +28,7 @@ struct RendezvousHashingTests {
         for (node, count) in counts { #expect(Double(count) <= 1.08 * share, "\(node)") }
     }
 
-    @Test("a node that joins takes children, and nothing else moves (L6)", arguments: [2, 3, 9])
+    @Test("a node that joins takes children, and nothing else moves", arguments: [2, 3, 9])
     func join(nodes: Int) {
         let (before, after) = (owners(view(nodes)), owners(view(nodes + 1)))
         let newcomer = NodeName(rawValue: "node-\(nodes)")
@@ -38,7 +38,7 @@ struct RendezvousHashingTests {
         #expect(abs(Double(moved.count) - least) <= 0.1 * least)
     }
 
-    @Test("a node that leaves gives its children away, and nothing else moves (L6)")
+    @Test("a node that leaves gives its children away, and nothing else moves")
     func leave() {
         let (before, after) = (owners(view(5)), owners(view(5, without: 2)))
         for (old, new) in zip(before, after) where old != "node-2" { #expect(old == new) }

@@ -20,7 +20,7 @@ struct HookDispatcherTests {
             check: { child throws(HubError) in try ChildRules.check(child) })
     }
 
-    @Test("hooks of a key run by priority, then in the order of registration (K01)")
+    @Test("hooks of a key run by priority, then in the order of registration")
     func order() async throws {
         let (hooks, journal) = (dispatcher(limit: patience), Journal())
         try hooks.add(

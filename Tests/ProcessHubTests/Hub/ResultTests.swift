@@ -25,7 +25,7 @@ struct ResultTests {
         OperationOutcome(children: answers.map { ($0.0, .done($0.1)) }).stopped()
     }
 
-    @Test("a start where every child runs (Q03, Q05, Q07, Q09, Q11, Q13, Q15, Q17, Q19)")
+    @Test("a start where every child runs")
     func allStarted() throws {
         let result = started(
             ("a", .started(route("n"), holders: 2)), ("b", .started(route("m"), holders: 1)),
@@ -38,7 +38,7 @@ struct ResultTests {
         #expect(try result.processes(as: Bench.self).map(\.id.child) == ["a", "b", "c"])
     }
 
-    @Test("a partly failed start throws the first error, which says that part of it was executed (Q02)")
+    @Test("a partly failed start throws the first error, which says that part of it was executed")
     func someFailed() throws {
         let result = started(
             ("a", .failed(.noOwner)), ("b", .started(route("n"), holders: 1)),
@@ -50,7 +50,7 @@ struct ResultTests {
         #expect(error?.message.contains("1 more failed") == true)
     }
 
-    @Test("a start of which nothing runs (Q08, Q10, Q12, Q14, Q16, Q18, Q20)")
+    @Test("a start of which nothing runs")
     func noneStarted() throws {
         let result = started(("a", .failed(.alreadyStarted(route("n")))))
         #expect(result.status == .failed && result.ids.isEmpty && result.nodes.isEmpty)
@@ -60,7 +60,7 @@ struct ResultTests {
         #expect(error?.code == .alreadyStarted && error?.outcome == .notExecuted)
     }
 
-    @Test("a rolled-back start distinguishes failed children from rolled-back ones (Q01)")
+    @Test("a rolled-back start distinguishes failed children from rolled-back ones")
     func rolledBack() {
         let result = started(
             ("good", .failed(.rolledBack)), ("bad", .failed(.startFailed(.timedOut, on: "n"))), rolledBack: true)
@@ -71,7 +71,7 @@ struct ResultTests {
         #expect(error?.message.contains("rolled back") == true)
     }
 
-    @Test("a stop, whole and in part (Q21, Q22, Q24 to Q33)")
+    @Test("a stop, whole and in part")
     func stops() throws {
         let whole = stopped(
             ("a", .stopped(hosts: ["n", "m"], holders: 2)), ("b", .stopped(hosts: ["m"], holders: 2)))
