@@ -5,6 +5,7 @@ public import ProcessHub
 
 /// A process with slow calls, to demonstrate that other calls wait for their turn.
 public distributed actor Slow: HubProcess {
+    /// Creates an instance, which has no state.
     public init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
 
     /// Replies after the given delay.
@@ -14,5 +15,6 @@ public distributed actor Slow: HubProcess {
         return "done after \(time) s"
     }
 
+    /// `slow`.
     public static var kind: ProcessKind { "slow" }
 }

@@ -15,6 +15,8 @@ public struct EtcdAuthority: Authority {
     /// Shared by all leases, because it remembers which member responds.
     private let etcd: Result<EtcdClient, HubError>
 
+    /// Creates an authority without connecting. Invalid settings fail the hub's initializer.
+    ///
     /// - Parameters:
     ///   - endpoints: the client URLs of all etcd members, such as `http://10.0.0.1:2379`.
     ///   - tls: a private certificate authority or a client certificate for `https` endpoints.
@@ -33,10 +35,13 @@ public struct EtcdAuthority: Authority {
         self.prefix = prefix
     }
 
+    /// Checks the endpoints, the TLS files and the lease time without connecting, and throws `HubError` if one is
+    /// invalid.
     public func validate() throws(HubError) {
         _ = try client()
     }
 
+    /// Acquires an etcd lease that lasts for the lease time, and throws if no member of etcd grants it.
     public func lease(
         for hub: HubID, in cluster: ClusterName, to node: NodeName
     ) async throws -> any OwnershipLease {

@@ -39,6 +39,8 @@ public struct EtcdStore: HubStore {
     private let client: Result<EtcdClient, HubError>
     private let removal: RemovalLease
 
+    /// Creates a store without connecting. Invalid settings fail the hub's initializer.
+    ///
     /// - Parameters:
     ///   - endpoints: the client URLs of all etcd members, such as `http://10.0.0.1:2379`.
     ///   - tls: a private certificate authority or a client certificate for `https` endpoints.
@@ -81,6 +83,9 @@ extension HubStore where Self == EtcdStore {
 // MARK: - Writing
 
 extension EtcdStore {
+    /// Writes the records in as many transactions as etcd needs, and returns the keys of the stale ones.
+    ///
+    /// - Throws: `OversizedRecords` for values that etcd cannot take, after writing the rest.
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         let client = try client.get()
         var refused: Set<StoredRecord.Key> = []
@@ -181,6 +186,7 @@ extension EtcdStore {
 // MARK: - Reading
 
 extension EtcdStore {
+    /// Returns the records that exist, in several requests if they are many or large.
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         let client = try client.get()
         var found: [StoredRecord] = []
@@ -208,10 +214,12 @@ extension EtcdStore {
         return answer.entries.compactMap { entry in names[entry.key].map { StoredRecord($0, entry) } }
     }
 
+    /// Lists a page of child records, which is shorter than `limit` if the answer would be too large.
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         try await list(.child, of: hub, after: last, limit: limit)
     }
 
+    /// Lists a page of states, whose length adapts to the sizes of the states that were listed last.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         let width = hints.listWidth.load(ordering: .relaxed)
         // After a timeout, the retry asks for less.

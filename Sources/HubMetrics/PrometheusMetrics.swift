@@ -23,6 +23,8 @@ public final class PrometheusMetrics: MetricsFactory {
     private let registry: Mutex<Registry>
     private let help: [String: String]
 
+    /// Creates a backend that exports up to 10,000 metrics by default.
+    ///
     /// - Parameters:
     ///   - limit: The maximum number of metrics, counting each combination of label and dimensions. Further metrics
     ///     are usable but not exported; `metrics_refused_total` counts them.
@@ -59,20 +61,24 @@ public final class PrometheusMetrics: MetricsFactory {
 }
 
 extension PrometheusMetrics {
+    /// Returns a Prometheus counter, which all callers with this label and these dimensions share.
     public func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
         instrument(.counter, label, dimensions, make: Count.init)
     }
 
+    /// Returns the same Prometheus counter as `makeCounter(label:dimensions:)` does.
     public func makeFloatingPointCounter(
         label: String, dimensions: [(String, String)]
     ) -> any FloatingPointCounterHandler {
         instrument(.counter, label, dimensions, make: Count.init)
     }
 
+    /// Returns a Prometheus gauge.
     public func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
         instrument(.gauge, label, dimensions, make: Level.init)
     }
 
+    /// Returns a histogram with buckets from 1 to a million, or a gauge if `aggregate` is `false`.
     public func makeRecorder(
         label: String, dimensions: [(String, String)], aggregate: Bool
     ) -> any RecorderHandler {
@@ -80,13 +86,19 @@ extension PrometheusMetrics {
         return instrument(.values, label, dimensions) { Histogram($0, bounds: Histogram.valueBounds) }
     }
 
+    /// Returns a histogram in seconds, with buckets from 100 µs to 10 s.
     public func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
         instrument(.times, label, dimensions) { Histogram($0, bounds: Histogram.secondBounds) }
     }
 
+    /// Stops exporting the counter once everyone who made it has destroyed it.
     public func destroyCounter(_ handler: any CounterHandler) { release(handler) }
+    /// Stops exporting the counter once everyone who made it has destroyed it.
     public func destroyFloatingPointCounter(_ handler: any FloatingPointCounterHandler) { release(handler) }
+    /// Stops exporting the gauge once everyone who made it has destroyed it.
     public func destroyMeter(_ handler: any MeterHandler) { release(handler) }
+    /// Stops exporting the histogram or gauge once everyone who made it has destroyed it.
     public func destroyRecorder(_ handler: any RecorderHandler) { release(handler) }
+    /// Stops exporting the histogram once everyone who made it has destroyed it.
     public func destroyTimer(_ handler: any TimerHandler) { release(handler) }
 }

@@ -14,6 +14,8 @@ public struct PostgresAuthority: Authority {
     private let database: Database
     private let leaseTime: Duration
 
+    /// Creates an authority without connecting. Invalid settings fail the hub's initializer.
+    ///
     /// - Parameters:
     ///   - driver: sends the statements. Renewals must not wait behind long ones, so leave it a free connection.
     ///   - leaseTime: from 2 seconds to a day. A lost node's children restart elsewhere after this time. A node that
@@ -23,6 +25,7 @@ public struct PostgresAuthority: Authority {
         self.leaseTime = leaseTime
     }
 
+    /// Throws `HubError` if the lease time is not from 2 seconds to a day, or the driver's settings are invalid.
     public func validate() throws(HubError) {
         guard PostgresLimits.leaseTimes.contains(leaseTime) else {
             throw HubError(
@@ -32,6 +35,7 @@ public struct PostgresAuthority: Authority {
         try database.driver.validate()
     }
 
+    /// Acquires a lease that expires by the database's clock, and throws the driver's errors.
     public func lease(
         for hub: HubID, in cluster: ClusterName, to node: NodeName
     ) async throws -> any OwnershipLease {
@@ -53,6 +57,7 @@ extension Authority where Self == PostgresAuthority {
             PostgresAuthority(LibpqDriver(address), leaseTime: leaseTime)
         }
     #else
+        /// Unavailable without the package trait `Postgres`; enable it, or pass a driver of your own.
         @available(*, unavailable, message: "add traits: [\"Postgres\"] to the dependency on swift-process-hub")
         public static func postgres(_ address: String, leaseTime: Duration = .seconds(10)) -> PostgresAuthority {
             preconditionFailure()

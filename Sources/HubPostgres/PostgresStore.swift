@@ -28,6 +28,7 @@ public struct PostgresStore: HubStore {
         return store
     }
 
+    /// Writes the records in batches of one transaction each, and returns the keys of the stale ones.
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         var refused: Set<StoredRecord.Key> = []
         for batch in WriteBatches.of(records) {
@@ -40,6 +41,7 @@ public struct PostgresStore: HubStore {
         return refused
     }
 
+    /// Returns the records that exist, with one statement for all keys.
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         if keys.isEmpty { return [] }
         // The limit makes each key a lookup in the index, whatever the table's statistics say.
@@ -52,10 +54,12 @@ public struct PostgresStore: HubStore {
             .map { StoredRecord(key: try key(in: $0), version: $0[3], value: $0[4]) }
     }
 
+    /// Lists a page of child records, which ends early once its values reach 4 MiB.
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         try await list(.child, of: hub, after: last, limit: limit)
     }
 
+    /// Lists a page of states, which ends early once its values reach 4 MiB.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         try await list(.state, of: hub, after: last, limit: limit)
     }
@@ -104,6 +108,7 @@ extension HubStore where Self == PostgresStore {
         /// A store in PostgreSQL, through libpq. See ``LibpqDriver/init(_:connections:timeLimit:)``.
         public static func postgres(_ address: String) -> PostgresStore { PostgresStore(LibpqDriver(address)) }
     #else
+        /// Unavailable without the package trait `Postgres`; enable it, or pass a driver of your own.
         @available(*, unavailable, message: "add traits: [\"Postgres\"] to the dependency on swift-process-hub")
         public static func postgres(_ address: String) -> PostgresStore { preconditionFailure() }
     #endif

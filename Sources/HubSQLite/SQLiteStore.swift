@@ -40,8 +40,10 @@
             }
         }
 
+        /// Always `false`: each node has its own database, so nodes query each other.
         public var isShared: Bool { false }
 
+        /// Writes all records in one transaction, and returns the keys of the stale ones.
         public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
             try await database.write { database in
                 let statement = try database.cachedStatement(
@@ -63,6 +65,7 @@
             }
         }
 
+        /// Returns the records that exist, in the order of `keys`.
         public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
             try await database.read { database in
                 let statement = try database.cachedStatement(
@@ -75,10 +78,12 @@
             }
         }
 
+        /// Lists a page of child records, which ends early once its values reach 4 MiB.
         public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
             try await list(.child, of: hub, after: last, limit: limit)
         }
 
+        /// Lists a page of states, which ends early once its values reach 4 MiB.
         public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
             try await list(.state, of: hub, after: last, limit: limit)
         }

@@ -54,9 +54,12 @@ public protocol HubStore: Sendable {
 }
 
 extension HubStore {
+    /// By default `true`, as for a database server.
     public var isShared: Bool { true }
+    /// By default, it returns this store for every cluster.
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore { self }
 
+    /// By default, it throws `HubError` with `invalidConfiguration`, so backups and lists of stored processes fail.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         throw HubError(
             .invalidConfiguration, "the store \(Self.self) lacks states(of:after:limit:)", outcome: .notExecuted)
@@ -65,11 +68,16 @@ extension HubStore {
 
 /// A versioned value in a store.
 public struct StoredRecord: Hashable, Sendable {
+    /// Identifies a record. A store keeps only the highest version for each key.
     public struct Key: Hashable, Sendable {
+        /// The hub's id, or for some of the hub's own records a name that is derived from it.
         public let hub: HubID
+        /// Whether the record holds a specification, a state or data of the hub.
         public let part: Part
+        /// The child's id, or for some of the hub's own records a name that the hub chose.
         public let child: ChildID
 
+        /// Creates a key, for example from the columns of a row.
         public init(hub: HubID, part: Part, child: ChildID) {
             self.hub = hub
             self.part = part
@@ -77,6 +85,7 @@ public struct StoredRecord: Hashable, Sendable {
         }
     }
 
+    /// What a record holds. The raw value suits a text column.
     public enum Part: String, Hashable, Sendable, CaseIterable {
         /// The child's specification and whether it should run. Read when a node starts.
         case child
@@ -86,6 +95,7 @@ public struct StoredRecord: Hashable, Sendable {
         case hub
     }
 
+    /// The hub, part and child under which the record is stored.
     public let key: Key
     /// At most 32 bytes, compared lexicographically.
     public let version: [UInt8]
@@ -93,6 +103,7 @@ public struct StoredRecord: Hashable, Sendable {
     /// store may delete a tombstone after 30 days.
     public let value: [UInt8]
 
+    /// Creates a record without checking the sizes of its version and value.
     public init(key: Key, version: [UInt8], value: [UInt8]) {
         self.key = key
         self.version = version

@@ -7,8 +7,10 @@ internal import Synchronization
 public final class MemoryStore: HubStore {
     private let records = Mutex<[StoredRecord.Key: StoredRecord]>([:])
 
+    /// Creates an empty store, whose records last as long as the object.
     public init() {}
 
+    /// Writes all records at once, and returns the keys of the stale ones.
     public func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> {
         records.withLock { records in
             var refused: Set<StoredRecord.Key> = []
@@ -23,14 +25,17 @@ public final class MemoryStore: HubStore {
         }
     }
 
+    /// Returns the records that exist, in the order of `keys`.
     public func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] {
         records.withLock { records in keys.compactMap { records[$0] } }
     }
 
+    /// Lists up to `limit` child records; each call scans the whole store.
     public func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         list(.child, of: hub, after: last, limit: limit)
     }
 
+    /// Lists up to `limit` states, whatever their sizes; each call scans the whole store.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         list(.state, of: hub, after: last, limit: limit)
     }

@@ -11,6 +11,7 @@ public struct OversizedRecords: Error, Hashable, Sendable, CustomStringConvertib
     /// The other records of the write that were rejected as stale.
     public let refused: Set<StoredRecord.Key>
 
+    /// Creates the error that a store throws after it has written the records that fit.
     public init(sizes: [StoredRecord.Key: Int], limitBytes: Int, refused: Set<StoredRecord.Key> = []) {
         self.sizes = sizes
         self.limitBytes = limitBytes

@@ -21,6 +21,7 @@ public final class TestCluster: Sendable {
         /// Where the nodes log; by default only errors are logged.
         public var logger: Logger?
 
+        /// Creates options; by default, the hub is named `test`, calls have 30 seconds and cause no moves.
         public init(
             movesAfterEveryCall: Bool = false, hub: HubID = "test", callDeadline: Duration = .seconds(30),
             logger: Logger? = nil

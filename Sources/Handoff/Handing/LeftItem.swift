@@ -2,6 +2,7 @@
 
 /// A receipt for data that was left for a successor.
 public struct LeftItem: Sendable {
+    /// The id under which `StateHandoff.waiting()` lists the item.
     public let id: String
     /// How many nodes hold the data: 1 for the local scope and for a single node.
     public let copies: Int

@@ -36,6 +36,7 @@ extension StateHandoff {
 
     /// A claimed item.
     public struct Item: Sendable {
+        /// The data that was left, migrated if it has a lower version.
         public let data: Data
         /// The version of the ``StateHandoff`` that left the item.
         public let version: Int
@@ -77,11 +78,14 @@ extension StateHandoff {
             }
         }
 
+        /// A claimant: each item that it returns is claimed for the caller.
         public struct AsyncIterator: AsyncIteratorProtocol, Sendable {
             public typealias Failure = Never
 
             var claimant: Claimant?
 
+            /// Waits for an item and claims it; `nil` once the node has left, or the task is cancelled or shuts down
+            /// gracefully.
             public mutating func next() async -> Item? { await claimant?.nextOrWait() }
             public mutating func next(isolation actor: isolated (any Actor)?) async -> Item? { await next() }
         }
@@ -90,10 +94,13 @@ extension StateHandoff {
 
 /// An item that is not completed yet, whether claimed or not.
 public struct WaitingItem: Hashable, Sendable {
+    /// The same id as in the ``LeftItem`` that leaving it returned.
     public let id: String
+    /// The version of the ``StateHandoff`` that left the item.
     public let version: Int
     /// The size of the encoded data.
     public let bytes: Int
+    /// The time since the item was left, by the wall clock.
     public let age: Duration
     /// The node that has claimed the item, if any.
     public let claimant: String?

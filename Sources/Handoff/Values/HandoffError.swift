@@ -4,7 +4,9 @@ internal import ProcessHub
 
 /// An error from a handoff operation.
 public struct HandoffError: Error, CustomStringConvertible, Sendable {
+    /// What went wrong, in a form that a program can match.
     public var code: Code
+    /// The details for a person, without the cause.
     public var message: String
     /// Whether the operation may have taken effect, or still may: an item may have been left or completed. If `false`,
     /// it is safe to retry.
@@ -19,6 +21,7 @@ public struct HandoffError: Error, CustomStringConvertible, Sendable {
         self.cause = cause
     }
 
+    /// The code, the message and the cause, without any handoff data.
     public var description: String {
         // Print only the type of an unknown error: its description may contain handoff data.
         "\(code): \(message)" + (cause.map { ", because: \($0.named)" } ?? "")

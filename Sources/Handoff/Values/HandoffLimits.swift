@@ -9,6 +9,8 @@ public struct HandoffLimits: Hashable, Sendable {
     /// How long an item may wait. If it is not completed by then, it is dropped and an error is logged.
     public var age: Duration
 
+    /// Creates limits for the items that wait under one label.
+    ///
     /// - Parameters:
     ///   - items: 10 000 by default.
     ///   - bytes: 64 MiB by default. In a cluster, every node holds a full copy.

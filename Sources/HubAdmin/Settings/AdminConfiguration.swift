@@ -22,6 +22,7 @@ public struct AdminConfiguration: Sendable {
     /// Called once with the URL of the API when it starts listening.
     package var onListening: @Sendable (String) -> Void = { _ in }
 
+    /// Creates a configuration; by default, plain HTTP on a free loopback port, without metrics.
     public init(
         listen: Listen = .loopback(0), tls: TLS? = nil, directory: StatusDirectory = .standard, hosts: [String] = [],
         metrics: (@Sendable () -> String)? = nil

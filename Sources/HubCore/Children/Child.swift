@@ -6,6 +6,7 @@
 public struct Child: Hashable, Sendable {
     /// The child's id, unique within its hub.
     public let id: ChildID
+    /// The name of the process type, which must be registered on the node that runs the child.
     public let kind: ProcessKind
     /// The encoded arguments of the kind.
     package var arguments: [UInt8]

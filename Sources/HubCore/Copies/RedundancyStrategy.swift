@@ -27,13 +27,17 @@ public protocol RedundancyStrategy: Sendable {
 }
 
 extension RedundancyStrategy {
+    /// By default, the strategy registers no hooks.
     public var hooks: [Hook] { [] }
+    /// By default, processes are notified of both roles.
     public var signal: RoleSignal { .all }
+    /// By default, only the primary is active.
     public func active(of child: ChildID, among hosts: [NodeName]) -> Set<NodeName> { Set(hosts.prefix(1)) }
 }
 
 /// The roles that a process is notified of when it starts and when its role changes.
 public enum RoleSignal: Hashable, Sendable, CaseIterable {
+    /// A process is notified of no role, only of becoming active, only of becoming passive, or of both.
     case none, active, passive, all
 
     package func tells(_ role: Role) -> Bool {
@@ -56,24 +60,32 @@ public enum RedundancyModel: Hashable, Sendable, CaseIterable {
 
 /// Each child has one instance.
 public struct SingleInstance: RedundancyStrategy, Hashable {
+    /// Creates the strategy that `.single` returns.
     public init() {}
+    /// Returns 1 for every child.
     public func copies(of child: Child, in view: PlacementView) -> Int { 1 }
 }
 
 /// Each child has an instance on several nodes.
 public struct ReplicatedInstances: RedundancyStrategy, Hashable {
+    /// The number of instances of each child, including the primary; at least 1.
     public var copies: Int
+    /// Whether only the primary is active, or all instances are.
     public var model: RedundancyModel
+    /// The roles for which a process's `roleChanged(to:)` is called.
     public var signal: RoleSignal
 
+    /// Creates the strategy; by default, with a primary and one passive replica.
     public init(_ copies: Int = 2, model: RedundancyModel = .activePassive, signal: RoleSignal = .all) {
         self.copies = copies
         self.model = model
         self.signal = signal
     }
 
+    /// Returns the same number for every child, even if there are fewer members.
     public func copies(of child: Child, in view: PlacementView) -> Int { copies }
 
+    /// Returns all hosts for `.activeActive`, and otherwise only the primary.
     public func active(of child: ChildID, among hosts: [NodeName]) -> Set<NodeName> {
         model == .activeActive ? Set(hosts) : Set(hosts.prefix(1))
     }
@@ -85,6 +97,8 @@ extension RedundancyStrategy where Self == SingleInstance {
 }
 
 extension RedundancyStrategy where Self == ReplicatedInstances {
+    /// Runs instances of each child on several members; by default, a primary and one passive replica.
+    ///
     /// - Parameters:
     ///   - copies: the number of instances of each child, including the primary.
     ///   - model: whether one instance is active, or all are.

@@ -10,6 +10,7 @@
 public struct Hook: Sendable {
     /// An identifier that is unique among the hooks of the same key.
     public let id: String
+    /// Among the hooks of one key, a higher priority runs first; 0 by default.
     public let priority: Int
     /// The name of the key it is registered for.
     package let key: String
@@ -52,6 +53,8 @@ public struct Hook: Sendable {
 ///
 /// To define your own key, give it a name and a payload type: `HookKey<Invoice>("invoicePaid")`.
 public struct HookKey<Payload: Sendable>: Hashable, Sendable {
+    /// Identifies the event: keys with the same name share their hooks.
     public let name: String
+    /// Creates a key; choose a name that no other key has.
     public init(_ name: String) { self.name = name }
 }

@@ -11,16 +11,22 @@ extension HookKey where Payload == NodesRedistribution {
 
 /// The membership change that caused a redistribution.
 public struct NodesRedistribution: Hashable, Sendable {
+    /// The node that joined or left.
     public var member: Member
+    /// Whether `member` joined or left.
     public var change: Change
 
+    /// Creates a payload, for example to test a hook.
     public init(member: Member, change: Change) {
         self.member = member
         self.change = change
     }
 
+    /// The direction of a membership change.
     public enum Change: UInt8, Hashable, Sendable, CaseIterable {
+        /// The node became a member of the hub.
         case joined = 0
+        /// The node is no longer a member, whether it left gracefully or was lost.
         case left = 1
     }
 }
@@ -32,10 +38,12 @@ extension HookKey where Payload == ChildrenRedistribution {
 
 /// Children that are about to change nodes.
 public struct ChildrenRedistribution: Hashable, Sendable {
+    /// The children that have the same destination; other destinations get events of their own.
     public var children: [ChildID]
     /// The destination node.
     public var to: NodeName
 
+    /// Creates a payload, for example to test a hook.
     public init(children: [ChildID], to: NodeName) {
         self.children = children
         self.to = to
@@ -49,8 +57,10 @@ extension HookKey where Payload == LockState {
 
 /// Whether children are being redistributed.
 public struct LockState: Hashable, Sendable {
+    /// `true` when a redistribution starts, and `false` when it has finished.
     public var isLocked: Bool
 
+    /// Creates a payload, for example to test a hook.
     public init(isLocked: Bool) { self.isLocked = isLocked }
 }
 
@@ -61,11 +71,14 @@ extension HookKey where Payload == PartitionState {
 
 /// Whether a side of the cluster may run children.
 public struct PartitionState: Hashable, Sendable {
+    /// `true` if this side has lost its quorum, and `false` if it has regained it.
     public var isPartitioned: Bool
-    /// The number of members that this node sees. `size` is the peak number, minus the members that left.
+    /// The number of members that this node sees.
     public var members: Int
+    /// The peak number of members, minus those that have left gracefully since.
     public var size: Int
 
+    /// Creates a payload, for example to test a hook.
     public init(isPartitioned: Bool, members: Int, size: Int) {
         self.isPartitioned = isPartitioned
         self.members = members
@@ -80,12 +93,14 @@ extension HookKey where Payload == ScoreboardUpdate {
 
 /// A member's load report.
 public struct ScoreboardUpdate: Hashable, Sendable {
+    /// The member that measured the load.
     public var node: NodeName
     /// The load from 0 to 1, as a weighted average of recent measurements.
     public var load: Double
     /// The previous load, or `nil` if none was known.
     public var before: Double?
 
+    /// Creates a payload, for example to test a hook.
     public init(node: NodeName, load: Double, before: Double? = nil) {
         self.node = node
         self.load = load

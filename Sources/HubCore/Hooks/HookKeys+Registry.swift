@@ -13,10 +13,14 @@ extension HookKey where Payload == RegisteredChild {
 
 /// An activation of a child, as lookups show it.
 public struct RegisteredChild: Hashable, Sendable {
+    /// The child whose location changed.
     public var child: ChildID
+    /// The node of the activation; for a removal, the node that no longer runs it.
     public var node: NodeName
+    /// The epoch of the activation; for an update, the new one.
     public var epoch: Epoch
 
+    /// Creates a payload, for example to test a hook.
     public init(child: ChildID, node: NodeName, epoch: Epoch) {
         self.child = child
         self.node = node

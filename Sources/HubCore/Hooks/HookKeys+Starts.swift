@@ -15,9 +15,12 @@ extension HookKey where Payload == ChildrenStarted {
 
 /// The results of starting children on this node.
 public struct ChildrenStarted: Hashable, Sendable {
+    /// The children whose initializers returned.
     public var started: [ChildID]
+    /// The children whose instances could not be created, with the reasons.
     public var failed: [Failure]
 
+    /// Creates a payload, for example to test a hook.
     public init(started: [ChildID], failed: [Failure] = []) {
         self.started = started
         self.failed = failed
@@ -25,9 +28,12 @@ public struct ChildrenStarted: Hashable, Sendable {
 
     /// A child whose instance could not be created. The hub retries, unless the failure rolls back the start.
     public struct Failure: Hashable, Sendable {
+        /// The child that has no instance.
         public var child: ChildID
+        /// The message of the start's error, for a person to read.
         public var why: String
 
+        /// Creates a payload, for example to test a hook.
         public init(child: ChildID, why: String) {
             self.child = child
             self.why = why
@@ -47,9 +53,12 @@ extension HookKey where Payload == ForwardedStart {
 
 /// Children whose start was forwarded.
 public struct ForwardedStart: Hashable, Sendable {
+    /// The children that were forwarded in one request.
     public var children: [ChildID]
+    /// The node that this node takes for their owner.
     public var to: NodeName
 
+    /// Creates a payload, for example to test a hook.
     public init(children: [ChildID], to: NodeName) {
         self.children = children
         self.to = to

@@ -7,7 +7,9 @@ extension HookKey where Payload == ProcessTrap {
 
 /// A trap in the code of a process.
 public struct ProcessTrap: Hashable, Sendable {
+    /// The process whose code trapped.
     public let child: ChildID
+    /// The kind of that process, which is quarantined as a whole if several of its processes keep trapping.
     public let kind: ProcessKind
     /// Where it happened, such as `withdraw(_:)`, `run()` or `init`.
     public let method: String
@@ -31,7 +33,9 @@ extension HookKey where Payload == Quarantine {
 public struct Quarantine: Hashable, Sendable {
     /// The process; `nil` if all processes of the kind are quarantined.
     public let child: ChildID?
+    /// The quarantined kind, or the kind of the quarantined process.
     public let kind: ProcessKind
+    /// The most recent of the traps that led to the quarantine.
     public let lastTrap: ProcessTrap
     /// What callers are told.
     public let reason: String

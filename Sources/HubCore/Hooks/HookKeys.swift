@@ -20,9 +20,12 @@ extension HookKey where Payload == ChildrenStart {
 
 /// Children that are started together on this node.
 public struct ChildrenStart: Hashable, Sendable {
+    /// The specifications of the children, whose instances do not exist yet.
     public var children: [Child]
+    /// Why they are activated, which is the same for the whole batch.
     public var cause: ActivationCause
 
+    /// Creates a payload, for example to test a hook.
     public init(children: [Child], cause: ActivationCause) {
         self.children = children
         self.cause = cause
@@ -36,10 +39,14 @@ extension HookKey where Payload == ChildrenMigrated {
 
 /// Children that moved.
 public struct ChildrenMigrated: Hashable, Sendable {
+    /// The children that took the same route; other routes get events of their own.
     public var children: [ChildID]
+    /// The node that ran them before.
     public var from: NodeName
+    /// The node that runs them now.
     public var to: NodeName
 
+    /// Creates a payload, for example to test a hook.
     public init(children: [ChildID], from: NodeName, to: NodeName) {
         self.children = children
         self.from = from
@@ -52,12 +59,18 @@ extension HookKey where Payload == ActivatedChild {
     public static var activated: Self { Self("activated") }
 }
 
+/// An instance that has started serving calls on this node.
 public struct ActivatedChild: Hashable, Sendable {
+    /// The child that the instance runs.
     public var child: ChildID
+    /// The epoch of the new activation.
     public var epoch: Epoch
+    /// Whether the instance started fresh, from a handover or from a copy.
     public var activation: Activation
+    /// Whether a start, a move, a failover or a restart led to it.
     public var cause: ActivationCause
 
+    /// Creates a payload, for example to test a hook.
     public init(child: ChildID, epoch: Epoch, activation: Activation, cause: ActivationCause) {
         self.child = child
         self.epoch = epoch
@@ -71,11 +84,16 @@ extension HookKey where Payload == DeactivatedChild {
     public static var deactivated: Self { Self("deactivated") }
 }
 
+/// An instance that has ended on this node.
 public struct DeactivatedChild: Hashable, Sendable {
+    /// The child that the instance ran, which may continue in another instance.
     public var child: ChildID
+    /// The epoch of the activation that ended.
     public var epoch: Epoch
+    /// Whether the instance stopped itself, failed or was stopped.
     public var reason: ExitReason
 
+    /// Creates a payload, for example to test a hook.
     public init(child: ChildID, epoch: Epoch, reason: ExitReason) {
         self.child = child
         self.epoch = epoch
@@ -88,12 +106,16 @@ extension HookKey where Payload == ResolvedConflict {
     public static var conflictResolved: Self { Self("conflictResolved") }
 }
 
+/// The outcome of a conflict between two activations of one child.
 public struct ResolvedConflict: Hashable, Sendable {
+    /// The child that had two activations.
     public var child: ChildID
-    /// The epoch of the activation that continues. `ended` is the epoch of the other one.
+    /// The epoch of the activation that continues.
     public var kept: Epoch
+    /// The epoch of the activation that gave way.
     public var ended: Epoch
 
+    /// Creates a payload, for example to test a hook.
     public init(child: ChildID, kept: Epoch, ended: Epoch) {
         self.child = child
         self.kept = kept
@@ -106,10 +128,14 @@ extension HookKey where Payload == QuarantinedChild {
     public static var childQuarantined: Self { Self("childQuarantined") }
 }
 
+/// A child that keeps failing. Unlike a process in a `Quarantine`, it is still restarted.
 public struct QuarantinedChild: Hashable, Sendable {
+    /// The failing child, which is hosted on this node.
     public var child: ChildID
+    /// The number of consecutive failures, which has just reached `RestartSettings.failingAfter`.
     public var failures: Int
 
+    /// Creates a payload, for example to test a hook.
     public init(child: ChildID, failures: Int) {
         self.child = child
         self.failures = failures

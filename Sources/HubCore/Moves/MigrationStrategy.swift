@@ -7,18 +7,25 @@
 public protocol MigrationStrategy: Sendable {
     /// Hooks that are registered while the hub uses this strategy. Empty by default.
     var hooks: [Hook] { get }
+    /// Decides whether `child` moves to `target` now, and how. After a plan that postpones the move, it is called
+    /// again.
     func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan
 }
 
 extension MigrationStrategy {
+    /// By default, the strategy registers no hooks.
     public var hooks: [Hook] { [] }
 }
 
 /// A child that belongs on another node.
 public struct MovingChild: Hashable, Sendable {
+    /// The child's id, unique within its hub.
     public var id: ChildID
+    /// The name of the child's process type.
     public var kind: ProcessKind
+    /// The metadata in the registry, without the changes of `alter` hooks.
     public var metadata: [String: MetadataValue]
+    /// The tags in the registry, without the changes of `alter` hooks.
     public var tags: Set<String>
     /// Whether the child's kind supports state handover.
     public var handsOver: Bool
@@ -79,16 +86,20 @@ public struct MovePlan: Hashable, Sendable {
 public struct HotSwap: MigrationStrategy, Hashable {
     let plan: MovePlan
 
+    /// Creates the strategy; `retention` is how long running turns may take to finish before a move.
     public init(retention: Duration = .seconds(5), handover: Bool = true) {
         plan = .hot(retention: retention, handover: handover)
     }
 
+    /// Returns the same hot plan for every child and cause.
     public func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan { plan }
 }
 
 /// A strategy that ends the old instance before creating the new one, without a handover.
 public struct ColdSwap: MigrationStrategy, Hashable {
+    /// Creates the strategy that `.coldSwap` returns.
     public init() {}
+    /// Returns `.cold` for every child and cause.
     public func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan { .cold }
 }
 

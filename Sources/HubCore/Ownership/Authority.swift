@@ -20,6 +20,7 @@ public protocol Authority: Sendable {
 }
 
 extension Authority {
+    /// By default, all settings are accepted.
     public func validate() throws(HubError) {}
 }
 
@@ -67,7 +68,9 @@ public protocol OwnershipLease: Sendable {
 }
 
 extension OwnershipLease {
+    /// By default, it returns at once and reports nothing.
     public func watch(_ report: @escaping @Sendable (OwnershipChange) -> Void) async {}
+    /// By default, it keeps no note and returns none.
     public func notes(leaving note: String?) async throws -> [NodeName: String] { [:] }
 }
 
@@ -81,12 +84,14 @@ public enum OwnershipChange: Hashable, Sendable {
 
 /// An activation's request to own its child.
 public struct OwnershipClaim: Hashable, Sendable {
+    /// The child to own, within the hub of the lease.
     public var child: ChildID
     /// The activation's epoch, which is unique for the child.
     public var epoch: Epoch
     /// The activation that handed the child over and no longer serves it, if any.
     public var predecessor: Epoch?
 
+    /// Creates a claim, which has a predecessor only after a handover.
     public init(child: ChildID, epoch: Epoch, predecessor: Epoch? = nil) {
         self.child = child
         self.epoch = epoch
@@ -98,6 +103,7 @@ public struct OwnershipClaim: Hashable, Sendable {
 
 /// An authority's answer to a claim.
 public enum OwnershipAnswer: Hashable, Sendable {
+    /// The lease owns the child under the claim's epoch.
     case granted
     /// Another node owns the child. Retry after this duration.
     case taken(for: Duration)

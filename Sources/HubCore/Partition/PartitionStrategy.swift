@@ -30,8 +30,11 @@ public protocol PartitionStrategy: Sendable {
 }
 
 extension PartitionStrategy {
+    /// By default, the strategy registers no hooks.
     public var hooks: [Hook] { [] }
+    /// By default 1, so a node that starts alone may run children.
     public var initialSize: Int { 1 }
+    /// By default 5 seconds, which the hub scales up on high-latency networks.
     public var takeoverMargin: Duration { Limits.takeoverMargin }
 }
 
@@ -46,6 +49,7 @@ public struct ClusterView: Hashable, Sendable {
     /// Members that disappeared without leaving gracefully and have not returned, oldest first.
     public var lost: [Loss]
 
+    /// Creates a view, for example to test a strategy.
     public init(node: NodeName, members: [Member], size: Int, lost: [Loss] = []) {
         self.node = node
         self.members = members
@@ -55,10 +59,12 @@ public struct ClusterView: Hashable, Sendable {
 
     /// A member that is missing.
     public struct Loss: Hashable, Sendable {
+        /// The name that the node had as a member.
         public var name: NodeName
         /// How long the member has been missing. Frozen while this side lacks quorum, so waiting cannot restore it.
         public var age: Duration
 
+        /// Creates a loss, for example to test a strategy.
         public init(name: NodeName, age: Duration) {
             self.name = name
             self.age = age

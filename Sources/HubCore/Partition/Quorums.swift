@@ -2,24 +2,31 @@
 
 /// A strategy that keeps every side of a split running, regardless of its size.
 public struct Divergence: PartitionStrategy, Hashable {
+    /// Creates the strategy that `.divergence` returns.
     public init() {}
 
+    /// Zero, because no side stops its children, so there is nothing to wait for.
     public var takeoverMargin: Duration { .zero }
+    /// Always returns `true`.
     public func hasQuorum(in view: ClusterView) -> Bool { true }
 }
 
 /// A strategy that requires a fixed number of members, or all members if the cluster is smaller.
 public struct StaticQuorum: PartitionStrategy, Hashable {
+    /// The size of the quorum, counting this node.
     public var members: Int
     /// Whether the quorum must be reached before the first child starts.
     public var confirmAtStart: Bool
 
+    /// Creates the strategy. Choose more than half of your nodes, or two sides may both keep running.
     public init(_ members: Int, confirmAtStart: Bool = false) {
         self.members = members
         self.confirmAtStart = confirmAtStart
     }
 
+    /// The size of the quorum if `confirmAtStart` is set, and otherwise 1.
     public var initialSize: Int { confirmAtStart ? members : 1 }
+    /// Returns whether this side has `members` members, or the whole of a smaller cluster.
     public func hasQuorum(in view: ClusterView) -> Bool { view.members.count >= min(members, view.size) }
 }
 
@@ -30,11 +37,13 @@ public struct DynamicQuorum: PartitionStrategy, Hashable {
     /// How long a missing member counts toward the cluster size.
     public var threshold: Duration
 
+    /// Creates the strategy; by default, half of the members of the last 30 seconds must remain.
     public init(percent: Int = 50, threshold: Duration = .seconds(30)) {
         self.percent = percent
         self.threshold = threshold
     }
 
+    /// Returns whether at least `percent` of the members remain, counting those lost within `threshold`.
     public func hasQuorum(in view: ClusterView) -> Bool {
         let lost = view.lost.count { $0.age <= threshold }
         return view.members.count * 100 >= percent * (view.members.count + lost)
@@ -43,15 +52,18 @@ public struct DynamicQuorum: PartitionStrategy, Hashable {
 
 /// A strategy that requires more than half of the members.
 public struct MajorityQuorum: PartitionStrategy, Hashable {
+    /// The expected number of nodes, of which more than half must connect before any child starts.
     public var initialSize: Int
     /// Whether the cluster size grows beyond `initialSize` as members join.
     public var tracksGrowth: Bool
 
+    /// Creates the strategy; by default, the cluster size starts at 1 and grows as members join.
     public init(initialSize: Int = 1, tracksGrowth: Bool = true) {
         self.initialSize = initialSize
         self.tracksGrowth = tracksGrowth
     }
 
+    /// Returns whether this side has more than half of the cluster size, capped unless `tracksGrowth` is set.
     public func hasQuorum(in view: ClusterView) -> Bool {
         let size = tracksGrowth ? view.size : min(view.size, initialSize)
         return view.members.count > size / 2

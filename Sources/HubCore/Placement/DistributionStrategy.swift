@@ -65,11 +65,17 @@ public protocol DistributionStrategy: Sendable {
 }
 
 extension DistributionStrategy {
+    /// By default, every node computes the owners itself.
     public var decidedBy: DecidedBy { .everyNode }
+    /// By default, children move to a joining node that owns them.
     public var movesOnJoin: Bool { true }
+    /// By default, the strategy registers no hooks.
     public var hooks: [Hook] { [] }
+    /// By default `nil`, so nodes do not measure their load.
     public var loadMeasurement: LoadMeasurement? { nil }
+    /// By default, every start is accepted.
     public func validate(_ children: [Child], _ options: StartOptions) throws(HubError) {}
+    /// By default, it returns `nil`, or the children's owners if `decidedBy` is `.leader`.
     public func place(
         _ children: [Child], _ options: StartOptions?, copies: Int, in view: PlacementView
     ) -> [[NodeName]]? {

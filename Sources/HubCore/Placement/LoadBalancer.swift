@@ -6,16 +6,21 @@
 /// By default, each child is placed once and stays until its node is lost. A node that has not reported its load yet is
 /// assumed to have the average load.
 public struct LoadBalancer: DistributionStrategy, Hashable {
+    /// How often nodes measure their load, and how they average it.
     public var measurement: LoadMeasurement
+    /// Whether children are placed again when a node joins; `false` by default.
     public var movesOnJoin: Bool
 
+    /// Creates the strategy; by default, it averages 30 measurements that are 10 seconds apart.
     public init(measurement: LoadMeasurement = LoadMeasurement(), movesOnJoin: Bool = false) {
         self.measurement = measurement
         self.movesOnJoin = movesOnJoin
     }
 
+    /// The same as `measurement`; never `nil`.
     public var loadMeasurement: LoadMeasurement? { measurement }
 
+    /// Chooses by hashing with the view's weights, without regard to load.
     public func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]] {
         RendezvousHashing().owners(of: children, copies: copies, in: view)
     }

@@ -2,12 +2,14 @@
 
 /// How often a node measures its load, and how it averages the measurements.
 public struct LoadMeasurement: Hashable, Sendable {
+    /// The time between measurements; anything below 100 ms counts as 100 ms.
     public var interval: Duration
     /// The number of measurements to average.
     public var history: Int
     /// The weight of each measurement relative to the next newer one, from 0 to 1.
     public var decay: Double
 
+    /// Creates the settings; by default, the average covers the last five minutes.
     public init(interval: Duration = .seconds(10), history: Int = 30, decay: Double = 0.9) {
         self.interval = interval
         self.history = history

@@ -7,8 +7,10 @@
 /// Mappings to Increase Hit Rates* (1998); weights after Schindelhauer and Schomaker, *Weighted Distributed Hash
 /// Tables* (2005).
 public struct RendezvousHashing: DistributionStrategy, Hashable {
+    /// Creates the strategy that `.consistentHashing` returns.
     public init() {}
 
+    /// Returns the members with the best scores for each child, best first, leaving out those with weight 0.
     public func owners(of children: [ChildID], copies: Int, in view: PlacementView) -> [[NodeName]] {
         let table = RendezvousTable(view)
         let isSpread = copies > 1 && view.members.contains { $0.zone != nil }

@@ -7,6 +7,7 @@ public struct StartOptions: Hashable, Sendable {
 
     /// The time limit for the whole operation, across all nodes.
     public var deadline: Duration
+    /// Whether the other children keep running when one fails to start; by default they do.
     public var onFailure: FailurePolicy
     /// Whether an already started child is an error. If not, the start ensures that the child runs.
     public var existing: ExistingPolicy
@@ -19,6 +20,7 @@ public struct StartOptions: Hashable, Sendable {
     /// The value is ``StartItem/sleptUnder``.
     package var sleepers: [ChildID: Epoch] = [:]
 
+    /// Creates options; by default, a start has ten seconds, refuses existing children and rolls nothing back.
     public init(
         deadline: Duration = Self.defaultDeadline, onFailure: FailurePolicy = .continue,
         existing: ExistingPolicy = .refuse, nodes: [ChildID: [NodeName]] = [:]
@@ -31,11 +33,13 @@ public struct StartOptions: Hashable, Sendable {
 
     /// What happens to the other children when one fails to start.
     public enum FailurePolicy: UInt8, Hashable, Sendable, CaseIterable {
+        /// The other children start and keep running.
         case `continue` = 0
         /// The children that this operation started are stopped again.
         case rollBack = 1
     }
 
+    /// What a start does about a child whose id is already started.
     public enum ExistingPolicy: UInt8, Hashable, Sendable, CaseIterable {
         /// The existing child fails with `alreadyStarted`. The other children continue.
         case refuse = 0
@@ -56,5 +60,6 @@ public struct StopOptions: Hashable, Sendable {
     /// The children that are asleep, which the registry does not know, with the epochs of their stored states.
     package var sleepers: [ChildID: Epoch] = [:]
 
+    /// Creates options; by default, a stop has ten seconds.
     public init(deadline: Duration = Self.defaultDeadline) { self.deadline = deadline }
 }

@@ -15,5 +15,6 @@ public struct RestartSettings: Hashable, Sendable {
     /// How long a process rests after a trap, 15 s by default. Make it longer than a node needs to come back.
     public var trapWait = Limits.trapWait
 
+    /// Creates the default settings, with delays from 50 ms to 30 s.
     public init() {}
 }

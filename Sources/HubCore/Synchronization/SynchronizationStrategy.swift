@@ -35,16 +35,21 @@ public protocol SynchronizationStrategy: Sendable {
 }
 
 extension SynchronizationStrategy {
+    /// By default, the strategy registers no hooks.
     public var hooks: [Hook] { [] }
+    /// By default, registries are compared every 15 seconds.
     public var interval: Duration { Limits.antiEntropyInterval }
 }
 
 /// A strategy in which each node sends its changes to all other members.
 public struct PubSub: SynchronizationStrategy, Hashable {
+    /// How often a node compares its whole registry with each other member; must be positive.
     public var interval: Duration
 
+    /// Creates the strategy that `.pubSub(interval:)` returns.
     public init(interval: Duration = .seconds(15)) { self.interval = interval }
 
+    /// Returns all members except `node`.
     public func recipients(of node: Member, among members: [Member]) -> [NodeName] {
         members.map(\.name).filter { $0 != node.name }
     }
@@ -54,8 +59,10 @@ public struct PubSub: SynchronizationStrategy, Hashable {
 public struct Gossip: SynchronizationStrategy, Hashable {
     /// The number of members that each node sends changes to.
     public var fanout: Int
+    /// How often a node compares its whole registry with its recipients; must be positive.
     public var interval: Duration
 
+    /// Creates the strategy; a `fanout` below 1 counts as 1.
     public init(fanout: Int = 3, interval: Duration = .seconds(15)) {
         self.fanout = fanout
         self.interval = interval

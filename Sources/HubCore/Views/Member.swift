@@ -2,6 +2,7 @@
 
 /// One node of the cluster, as strategies and users see it.
 public struct Member: Hashable, Sendable {
+    /// The node's name, which is unique in the cluster and outlasts its incarnations.
     public var name: NodeName
     /// The node's current incarnation.
     public var incarnation: Incarnation
@@ -9,6 +10,7 @@ public struct Member: Hashable, Sendable {
     public var traits: NodeTraits
     /// The hubs that run on the node, sorted.
     public var hubs: [HubID]
+    /// Whether the node accepts new children, only keeps its own, or is moving them away.
     public var service: Service
     /// Where the node can be dialed, `nil` if it does not listen.
     package var address: PeerAddress?
@@ -31,6 +33,7 @@ public struct Member: Hashable, Sendable {
 
     /// Whether a node accepts children.
     public enum Service: UInt8, Hashable, Sendable, CaseIterable {
+        /// The node accepts new children.
         case inService = 0
         /// The node is moving all its children away and accepts no new ones.
         case draining = 1
@@ -45,8 +48,10 @@ public struct NodeTraits: Hashable, Sendable {
     public var weight: Double
     /// The node's failure domain. Nodes in one zone are expected to fail together.
     public var zone: String?
+    /// Your own attributes for strategies: at most 32, with keys and values of up to 255 UTF-8 bytes.
     public var labels: [String: String]
 
+    /// Creates traits; by default, a node has weight 1, no zone and no labels.
     public init(weight: Double = 1, zone: String? = nil, labels: [String: String] = [:]) {
         self.weight = weight
         self.zone = zone

@@ -9,6 +9,7 @@ public struct PlacementView: Hashable, Sendable {
     /// The members that accept children, sorted by name.
     public var members: [Candidate]
 
+    /// Creates a view, for example to test a strategy. Pass the members sorted by name.
     public init(version: UInt64, node: NodeName, members: [Candidate]) {
         self.version = version
         self.node = node
@@ -17,14 +18,18 @@ public struct PlacementView: Hashable, Sendable {
 
     /// A member that accepts children.
     public struct Candidate: Hashable, Sendable {
+        /// The name by which a strategy returns this member.
         public var name: NodeName
         /// The node's share of children relative to other nodes; 1 by default.
         public var weight: Double
+        /// The node's failure domain, or `nil` if its traits name none.
         public var zone: String?
+        /// The labels of the node's traits.
         public var labels: [String: String]
         /// The load that the node reported, from 0 to 1, or `nil` if it reported none.
         public var load: Double?
 
+        /// Creates a candidate, for example to test a strategy.
         public init(
             name: NodeName, weight: Double = 1, zone: String? = nil, labels: [String: String] = [:],
             load: Double? = nil

@@ -14,13 +14,16 @@ public enum Outcome: UInt8, Hashable, Codable, Sendable, CaseIterable {
 ///
 /// The description never includes the state of a process. Unprintable characters in the message are escaped.
 public struct HubError: Error, CustomStringConvertible, Sendable {
+    /// What went wrong, in a form that a program can match.
     public var code: Code
+    /// The details for a person. Unlike `description`, it is not escaped.
     public var message: String
     /// Whether the operation was executed despite the error.
     public var outcome: Outcome
     /// The underlying error, if any.
     public var cause: (any Error)?
 
+    /// Creates an error, for example in a strategy, a store or an interceptor of your own.
     public init(_ code: Code, _ message: String, outcome: Outcome, cause: (any Error)? = nil) {
         self.code = code
         self.message = message
@@ -28,6 +31,7 @@ public struct HubError: Error, CustomStringConvertible, Sendable {
         self.cause = cause
     }
 
+    /// The code, the escaped message and the outcome. A cause that is not a `HubError` shows only its type.
     public var description: String {
         // Show only the type of a foreign error: its description may contain process state.
         let because =

@@ -4,15 +4,22 @@
 ///
 /// Unlike with `Double`, two NaN values are equal, so a child's metadata always equals itself.
 public enum MetadataValue: Hashable, Codable, Sendable {
+    /// Text, which a string literal creates.
     case string(String)
+    /// A whole number, which an integer literal creates. It never equals a `double`.
     case integer(Int64)
+    /// A floating-point number, which a literal such as `1.0` creates.
     case double(Double)
+    /// A flag, which `true` or `false` creates.
     case bool(Bool)
+    /// Values in order, which may be of different types.
     case list([MetadataValue])
+    /// Values by key, which a dictionary literal creates.
     case map([String: MetadataValue])
 }
 
 extension MetadataValue {
+    /// Returns whether both have the same case and value; NaN equals NaN.
     public static func == (left: MetadataValue, right: MetadataValue) -> Bool {
         switch (left, right) {
         case (.string(let left), .string(let right)): left == right
@@ -45,6 +52,7 @@ extension MetadataValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral
     public init(floatLiteral value: Double) { self = .double(value) }
     public init(booleanLiteral value: Bool) { self = .bool(value) }
     public init(arrayLiteral elements: MetadataValue...) { self = .list(elements) }
+    /// Creates a map in which the last value of a repeated key wins.
     public init(dictionaryLiteral elements: (String, MetadataValue)...) {
         self = .map(Dictionary(elements) { _, last in last })
     }

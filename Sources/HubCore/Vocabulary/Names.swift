@@ -8,21 +8,25 @@
 public protocol TextName: RawRepresentable, Hashable, Comparable, Codable, Sendable, ExpressibleByStringInterpolation,
     CustomStringConvertible
 where RawValue == String, StringLiteralType == String {
+    /// Creates a name from any text, without validating it.
     init(rawValue: String)
     /// The word used for this sort of name in an error message.
     static var noun: String { get }
 }
 
 extension TextName {
+    /// Creates a name from any text, without validating it.
     public init(_ text: String) { self.init(rawValue: text) }
     public init(stringLiteral text: String) { self.init(rawValue: text) }
     /// The name with unprintable characters escaped, safe for a terminal or a log.
     public var description: String { rawValue.escaped }
 
     // Inlinable because all modules compare and hash names often.
+    /// Compares the UTF-8 bytes, not the Unicode characters.
     @inlinable
     public static func == (left: Self, right: Self) -> Bool { NameBytes.equal(left.rawValue, right.rawValue) }
 
+    /// Orders names by their UTF-8 bytes.
     @inlinable
     public static func < (left: Self, right: Self) -> Bool { NameBytes.precedes(left.rawValue, right.rawValue) }
 
@@ -179,6 +183,7 @@ private enum NameFault {
 /// The name of a hub: nodes that run a hub of the same id form its members.
 public struct HubID: TextName {
     public let rawValue: String
+    /// Error messages call this name a "hub id".
     public static let noun = "hub id"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
@@ -186,6 +191,7 @@ public struct HubID: TextName {
 /// The id of a child, unique in its hub: 1 to 255 UTF-8 bytes without control characters.
 public struct ChildID: TextName {
     public let rawValue: String
+    /// Error messages call this name a "child id".
     public static let noun = "child id"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
@@ -193,6 +199,7 @@ public struct ChildID: TextName {
 /// The name of a node, unique in its cluster; with TLS, the subject alternative name of its certificate.
 public struct NodeName: TextName {
     public let rawValue: String
+    /// Error messages call this name a "node name".
     public static let noun = "node name"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
@@ -200,6 +207,7 @@ public struct NodeName: TextName {
 /// The name of a cluster: nodes of different clusters refuse each other.
 public struct ClusterName: TextName {
     public let rawValue: String
+    /// Error messages call this name a "cluster name".
     public static let noun = "cluster name"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
@@ -207,6 +215,7 @@ public struct ClusterName: TextName {
 /// The stable wire name of a process type.
 public struct ProcessKind: TextName {
     public let rawValue: String
+    /// Error messages call this name a "process kind".
     public static let noun = "process kind"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
@@ -214,6 +223,7 @@ public struct ProcessKind: TextName {
 /// The stable wire name of a distributed method, labels included: `increment(by:)`; a property reads `value()`.
 public struct MethodName: TextName {
     public let rawValue: String
+    /// Error messages call this name a "method name".
     public static let noun = "method name"
     public init(rawValue: String) { self.rawValue = rawValue }
 }

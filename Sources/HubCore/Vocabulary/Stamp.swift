@@ -15,13 +15,16 @@ public struct Incarnation: RawRepresentable, Hashable, Comparable, Codable, Send
 public struct Stamp: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
     /// Wall-clock milliseconds × 65 536, or one more than the highest time the minting node had seen.
     public let time: UInt64
+    /// The run of the node that created the stamp, which orders stamps of the same time.
     public let incarnation: Incarnation
 
+    /// Creates a stamp from its parts, for example to read one back from your own storage.
     public init(time: UInt64, incarnation: Incarnation) {
         self.time = time
         self.incarnation = incarnation
     }
 
+    /// The lowest stamp, below any that a node creates.
     public static let zero = Stamp(time: 0, incarnation: Incarnation(rawValue: 0))
 
     public static func < (left: Self, right: Self) -> Bool {
@@ -84,8 +87,10 @@ extension Stamp {
 /// A process can read its epoch from ``ProcessContext`` and use it as a fencing token: a store that has seen a higher
 /// epoch rejects writes with a lower one.
 public struct Epoch: Hashable, Comparable, Codable, Sendable, CustomStringConvertible {
+    /// The time and the incarnation by which epochs are ordered.
     public let stamp: Stamp
 
+    /// Creates an epoch from a stamp, for example in a test; a hub creates those of its activations.
     public init(_ stamp: Stamp) { self.stamp = stamp }
 
     /// An epoch lower than that of any activation.

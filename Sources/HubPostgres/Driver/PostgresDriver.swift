@@ -21,6 +21,7 @@ public protocol PostgresDriver: Sendable {
 }
 
 extension PostgresDriver {
+    /// By default, all settings are accepted.
     public func validate() throws(HubError) {}
 }
 

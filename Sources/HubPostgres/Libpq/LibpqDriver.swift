@@ -10,6 +10,8 @@
     public final class LibpqDriver: PostgresDriver {
         private let pool: Result<ConnectionPool, HubError>
 
+        /// Creates a pool without connecting. Invalid settings fail the hub's initializer.
+        ///
         /// - Parameters:
         ///   - address: a connection string of libpq, such as `postgresql://shop@db/shop?sslmode=verify-full`. What
         ///     it leaves out comes from libpq's environment variables and password file.
@@ -29,8 +31,11 @@
 
         deinit { try? pool.get().close() }
 
+        /// Throws `HubError` if the connection string is malformed or a limit is not positive; it does not connect.
         public func validate() throws(HubError) { _ = try pool.get() }
 
+        /// Runs a statement on a connection of the pool, and waits for one if all are busy.
+        ///
         /// - Throws: ``PostgresFailure``, after which the statement may or may not have been committed.
         public func rows(of statement: String, _ parameters: [PostgresParameter]) async throws -> [[[UInt8]]] {
             let (pool, request) = (try pool.get(), Request(statement, parameters))

@@ -28,6 +28,8 @@ public final class DirectoryStore: HubStore {
     private let worker: DirectoryWorker
     private let path: String
 
+    /// Creates a store without opening the directory yet.
+    ///
     /// - Parameter path: the directory. A relative path is resolved against the current working directory.
     public convenience init(_ path: String) { self.init(path, limits: .init()) }
 
@@ -42,8 +44,10 @@ public final class DirectoryStore: HubStore {
         worker = .of(whole, limits: limits)
     }
 
+    /// Always `false`: each node has its own directory, so nodes query each other.
     public var isShared: Bool { false }
 
+    /// Writes the records, and returns the keys of the stale ones once the others are on the disk.
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         if records.isEmpty { return [] }
         for record in records {
@@ -57,14 +61,17 @@ public final class DirectoryStore: HubStore {
         return try await worker.write(records)
     }
 
+    /// Returns the records that exist, omitting missing ones.
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         try await worker.read { try $0.read(keys) }
     }
 
+    /// Lists a page of child records, which skips damaged ones and ends early once its values reach 4 MiB.
     public func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         try await worker.read { try $0.list(.child, of: hub, after: last, limit: limit) }
     }
 
+    /// Lists a page of states, which skips damaged ones and ends early once its values reach 4 MiB.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {
         try await worker.read { try $0.list(.state, of: hub, after: last, limit: limit) }
     }

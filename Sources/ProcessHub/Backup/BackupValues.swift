@@ -14,10 +14,12 @@ public struct RestoreOptions: Hashable, Sendable {
         case overwrite
     }
 
+    /// What to do about processes that already exist; by default, the restore fails.
     public var existing: Existing
     /// The only process to restore; `nil` for all.
     public var only: ChildID?
 
+    /// Creates options; by default, all processes are restored, and none of them may exist.
     public init(existing: Existing = .refuse, only: ChildID? = nil) {
         self.existing = existing
         self.only = only
@@ -34,6 +36,7 @@ public struct BackupProgress: Hashable, Sendable {
 
 /// A backup file cannot be written or used.
 public struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The file that could not be written or read.
     public let path: String
     /// What is wrong, such as "it is cut off".
     public let reason: String

@@ -4,6 +4,7 @@ public import HubCore
 
 /// The failure of an operation for one child.
 public struct ChildFailure: Sendable, CustomStringConvertible {
+    /// The id that the request named, which need not exist.
     public let child: ChildID
     /// The node where the failure occurred, if the operation reached one.
     public let node: NodeName?

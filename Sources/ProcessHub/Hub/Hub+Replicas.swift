@@ -6,7 +6,9 @@ internal import Synchronization
 
 /// One instance of a replicated child.
 public struct Replica<Process: HubProcess>: Sendable {
+    /// The node that the instance is assigned to; it may not exist there yet.
     public let node: NodeName
+    /// Whether the instance was active or on standby when the replicas were listed.
     public let role: Role
     private let process: Process
     /// Whether ordinary calls are routed to this instance.
@@ -48,6 +50,7 @@ extension Hub {
 
 /// The result of reading from a copy of a process.
 public struct CopiedValue<Value: Sendable>: Sendable {
+    /// What the closure returned.
     public let value: Value
     /// The age of the state that was read; zero if the process itself answered.
     public let age: Duration

@@ -9,6 +9,7 @@ public struct SetAsideState: Hashable, Sendable {
     public let id: String
     /// The process that it belongs to.
     public let child: ChildID
+    /// The kind that wrote the state, and the only one that can read or restore it.
     public let kind: ProcessKind
     /// The epoch of the instance that had it.
     public let epoch: Epoch

@@ -12,6 +12,7 @@ public struct StoredProcess: Hashable, Sendable {
     /// The epoch of its last saved state; `nil` if there is none.
     public let epoch: Epoch?
 
+    /// The child's id; pass the last one of a page as `after` to get the next page.
     public var id: ChildID { child.id }
 }
 

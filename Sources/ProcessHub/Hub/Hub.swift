@@ -12,7 +12,9 @@ public import HubCore
 /// Operations requested before the node runs wait for it, up to their deadline. Lookups, lists and references use local
 /// data: they never wait or use the network.
 public final class Hub: Sendable {
+    /// The hub's name, which is the same on all its members and unique on a node.
     public let id: HubID
+    /// The local node, on which this hub was created.
     public let node: Node
     let runtime: HubRuntime
     let resolver: Resolver

@@ -6,6 +6,7 @@ public import HubCore
 public struct StartResult: Sendable {
     /// A child that runs.
     public struct Started: Hashable, Sendable {
+        /// The id by which to call or stop the child.
         public let child: ChildID
         /// Where it runs, and under which epoch.
         public let host: Host
@@ -17,6 +18,7 @@ public struct StartResult: Sendable {
         public var hosts: [Host] { [host] + replicas }
     }
 
+    /// Whether a start succeeded for all its children.
     public enum Status: Hashable, Sendable {
         /// Every child runs.
         case ok
@@ -46,6 +48,7 @@ public struct StartResult: Sendable {
         self.resolver = resolver
     }
 
+    /// `.ok` if no child failed and nothing was rolled back.
     public var status: Status { errors.isEmpty && !isRolledBack ? .ok : .failed }
     /// The ids of the running children.
     public var ids: [ChildID] { started.map(\.child) }
@@ -88,6 +91,7 @@ public struct StartResult: Sendable {
 public struct StopResult: Sendable {
     /// A child that is stopped.
     public struct Stopped: Hashable, Sendable {
+        /// The child's id, which a later start may use again.
         public let child: ChildID
         /// The nodes that ran it.
         public let nodes: [NodeName]
@@ -95,6 +99,7 @@ public struct StopResult: Sendable {
         public let holders: Int
     }
 
+    /// Whether a stop succeeded for all its children.
     public enum Status: Hashable, Sendable {
         /// Every child is stopped.
         case ok
@@ -107,6 +112,7 @@ public struct StopResult: Sendable {
     /// The children whose stop failed or is unconfirmed, in request order.
     public let errors: [ChildFailure]
 
+    /// `.ok` if `errors` is empty.
     public var status: Status { errors.isEmpty ? .ok : .failed }
     /// The ids of the stopped children.
     public var ids: [ChildID] { stopped.map(\.child) }

@@ -30,6 +30,7 @@ public struct InterceptedCall: Sendable {
         case process
     }
 
+    /// Whether the interceptor runs in the caller's task or in the process's turn.
     public let side: Side
     /// The hub and the child id of the called process.
     public let id: ProcessID

@@ -29,8 +29,10 @@ public final class MetricsInterceptor: CallInterceptor {
     /// Bounded by the methods in the program.
     private let instruments = Mutex<[Key: Instruments]>([:])
 
+    /// Creates an interceptor for the current backend, so call `MetricsSystem.bootstrap` first.
     public init() {}
 
+    /// Counts and times the call, and counts and rethrows its error.
     public func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws {
         let instruments = instruments(for: Key(hub: call.id.hub, kind: call.kind, method: call.method, side: call.side))
         let began = Clock.elapsedNanoseconds()

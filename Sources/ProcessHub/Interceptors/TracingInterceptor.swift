@@ -8,8 +8,10 @@ internal import Tracing
 /// A call has a client span and a server span, named like `Cart/add(_:)`, with OpenTelemetry's `rpc.*` attributes. See
 /// <doc:OperatingACluster>.
 public struct TracingInterceptor: CallInterceptor {
+    /// Creates the interceptor that `.tracing` returns.
     public init() {}
 
+    /// Runs the call in a span, and records and rethrows its error. A cast has a producer and a consumer span.
     public func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws {
         let kind: SpanKind =
             switch call.side {

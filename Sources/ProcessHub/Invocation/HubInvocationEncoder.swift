@@ -9,6 +9,8 @@ public struct HubInvocationEncoder: DistributedTargetInvocationEncoder {
 
     @usableFromInline var arguments = Arguments()
 
+    /// Always throws, because generic distributed methods are not supported.
+    ///
     /// - Throws: ``HubError`` with ``HubError/Code/unsupportedMethod``: a generic method cannot be called by name; not
     ///   executed.
     public mutating func recordGenericSubstitution<T>(_ type: T.Type) throws {

@@ -4,11 +4,15 @@ public import HubCore
 
 /// This node's information about a desired child.
 public struct RegistryEntry: Hashable, Sendable {
+    /// The child's id, unique within its hub.
     public let id: ChildID
+    /// The name of the child's process type, which this node need not have registered.
     public let kind: ProcessKind
     /// The host that receives calls; `nil` while the child is starting, moving or restarting.
     public let host: Host?
+    /// The tags from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var tags: Set<String> = []
+    /// The metadata from the child's start or last update, without the changes of `alter` hooks.
     public internal(set) var metadata: [String: MetadataValue] = [:]
     /// The number of consecutive exits or failed starts; 0 while the child runs. The hub retries with a backoff that
     /// grows with this count. `hub.restart` retries immediately.
@@ -39,6 +43,7 @@ public typealias ChildHost = Host
 ///
 /// In a file that imports Foundation, write ``ChildHost``.
 public struct Host: Hashable, Sendable, CustomStringConvertible {
+    /// The name of the member, which may be this node.
     public let node: NodeName
     /// The stamp of the activation there.
     public let epoch: Epoch

@@ -15,6 +15,7 @@ public struct Containment: Hashable, Sendable {
     /// Whether the program's tasks run on a pool that adds threads while others are blocked. It ignores priorities.
     public var growsPool: Bool
 
+    /// Creates settings; by default, traps are caught, a blocked node stays, and the pool does not grow.
     public init(catchesTraps: Bool = true, endsWhenBlocked: Duration? = nil, growsPool: Bool = false) {
         self.catchesTraps = catchesTraps
         self.endsWhenBlocked = endsWhenBlocked

@@ -23,6 +23,7 @@ public final class Node: Service, Home {
     /// The default timeout for a call, including queueing, routing and retries: 5 seconds.
     public static let defaultCallDeadline = Limits.callDeadline
 
+    /// The node's name, which must be unique in its cluster.
     public let name: NodeName
     /// Resolves references to the processes of all hubs of this node.
     public let actorSystem: HubActorSystem

@@ -88,6 +88,8 @@ public struct TLS: Hashable, Sendable {
     package let privateKey: String
     package let authority: String
 
+    /// Names the files, without reading them yet.
+    ///
     /// - Parameters:
     ///   - certificateChain: path of the node's certificate in PEM form, intermediate ones after it. A DNS name among
     ///     its subject alternative names must be the node's name.

@@ -9,6 +9,7 @@ internal import HubCore
 public struct StatusDirectory: Hashable, Sendable {
     package let path: String
 
+    /// Names a directory, which a node creates for its owner alone if it is missing. Its parent must exist.
     public init(_ path: String) { self.path = path }
 
     /// `phub` in the user's runtime directory (`XDG_RUNTIME_DIR`), or else `/tmp/phub-<uid>`.

@@ -31,6 +31,7 @@ extension HubProcess {
             outcome: .notExecuted)
     }
 
+    // Specializing more than halves the cost, and inlining avoids an unnecessary executor hop.
     /// Runs a closure inside the process, as one turn, if it runs on this node.
     ///
     /// Use this instead of the standard `whenLocal`, which always returns `nil` for a hub reference.
@@ -39,7 +40,6 @@ extension HubProcess {
     ///   then.
     /// - Throws: ``HubError`` if the process is here and the turn was not admitted (not executed) or the node lost its
     ///   quorum or lease during it (unknown), and what the closure throws.
-    // Specializing more than halves the cost, and inlining avoids an unnecessary executor hop.
     @inlinable
     @inline(__always)
     public nonisolated func withLocal<T: Sendable>(

@@ -64,9 +64,13 @@ public protocol Handover: HubProcess {
 }
 
 extension Handover {
+    /// By default 1.
     public static var stateVersion: Int { 1 }
+    /// By default, a change is saved within about a second.
     public static var saving: CopyPace { .every(.seconds(1)) }
+    /// By default empty, so every method counts as changing the state.
     public static var reads: Set<MethodName> { [] }
+    /// By default, it decodes an earlier version as the current `State`, and throws `HubError` for a later one.
     public static func migrate(_ old: EncodedState) throws -> State {
         guard old.version <= stateVersion else {
             throw HubError(
@@ -75,6 +79,7 @@ extension Handover {
         }
         return try old.decode(State.self)
     }
+    /// By default, it keeps `mine` and merges nothing.
     public static func resolveConflict(mine: Held<State>, theirs: Held<State>) -> State {
         ConflictTrial.current?.keepsMine = true
         return mine.state
@@ -83,6 +88,7 @@ extension Handover {
 
 /// The state of one of two conflicting instances of a process.
 public struct Held<State: Sendable>: Sendable {
+    /// The state as `prepareHandoverState()` returned it, converted to the current version.
     public let state: State
     /// The number of finished calls in this state's history.
     public let turns: Int

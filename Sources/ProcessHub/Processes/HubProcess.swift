@@ -62,21 +62,32 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
 }
 
 extension HubProcess {
+    /// By default, the type's name without its module, so renaming the type changes the kind.
     public static var kind: ProcessKind { ProcessKind(_typeName(Self.self, qualified: false)) }
+    /// By default empty, so callers receive the kind's own errors as a ``RemoteError``.
     public static var errors: [any (Error & Codable & Sendable).Type] { [] }
+    /// By default empty, so no method is taken as safe to run twice.
     public static var idempotent: Set<MethodName> { [] }
+    /// By default, calls run one at a time.
     public static var turns: Turns { .one }
+    /// By default 10 seconds.
     public static var startDeadline: Duration { StartOptions.defaultDeadline }
+    /// By default empty, so creating the hub checks no dependency for this kind.
     public static var dependencies: [any Any.Type] { [] }
+    /// By default, answers are kept for a day, and for at most 1,000 keys.
     public static var keyRetention: KeyRetention { KeyRetention() }
 
+    /// By default, it returns at once, and the process only serves calls.
     public func run() async throws { actorSystem.plan(of: Self.self)?.noteUsualBody() }
+    /// By default, it does nothing.
     public func terminate(_ reason: TerminationReason) async { actorSystem.plan(of: Self.self)?.noteUsualEnd() }
+    /// By default, it does nothing.
     public func roleChanged(to role: Role) async {}
 }
 
 /// The arguments of a process that needs none.
 public struct NoArguments: Codable, Sendable, Hashable {
+    /// Creates the only value of this type.
     public init() {}
 }
 

@@ -44,8 +44,10 @@ public protocol Journaled: Handover {
 }
 
 extension Journaled {
+    /// By default 1.
     public static var changeVersion: Int { 1 }
 
+    /// By default, it decodes an earlier version as the current `Change`, and throws `HubError` for a later one.
     public static func migrate(change old: EncodedState) throws -> Change {
         guard old.version <= changeVersion else {
             let why = "a change has version \(old.version), but \(kind) reads only \(changeVersion)"

@@ -6,6 +6,7 @@ internal import Logging
 
 /// Information about a running process, available only inside that process.
 public struct ProcessContext: Sendable {
+    /// The process's hub and child id, which stay the same through restarts and moves.
     public let id: ProcessID
     private let info: InstanceInfo
     let actorSystem: HubActorSystem
@@ -24,8 +25,11 @@ public struct ProcessContext: Sendable {
     /// The clock to read and sleep on, so that a test can advance it. See <doc:TestingYourProcesses>.
     public var clock: HubClock { actorSystem.clock }
 
+    /// Whether this instance is active or on standby now; always active without replicas.
     public var role: Role { info.facts.role }
+    /// The child's current metadata. Changes by `alter` hooks show until the metadata or tags are updated.
     public var metadata: [String: MetadataValue] { info.facts.metadata }
+    /// The child's current tags. Changes by `alter` hooks show until the metadata or tags are updated.
     public var tags: Set<String> { info.facts.tags }
 
     /// Asks the hub to stop this process, like ``Hub/stop(_:options:)->()``. Regardless of its restart policy, it stays

@@ -31,6 +31,7 @@ public protocol Publishing: Handover {
 }
 
 extension Publishing {
+    /// By default, the last 1,000 events, up to 1 MiB.
     public static var eventRetention: EventRetention { EventRetention() }
 
     /// Adds an event to the process's log. It never waits for readers.

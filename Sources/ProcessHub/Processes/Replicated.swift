@@ -14,8 +14,11 @@ public protocol Replicated: Handover {
 }
 
 extension Replicated {
+    /// By default, a change reaches the replicas within about 100 ms.
     public static var replication: CopyPace { .every(.milliseconds(100)) }
+    /// By default empty, so a replica answers no calls.
     public static var reads: Set<MethodName> { [] }
+    /// By default, changes reach the store at the same pace as the replicas.
     public static var saving: CopyPace { replication }
 
     static var copyPlan: CopyPlan {

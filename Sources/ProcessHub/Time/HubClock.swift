@@ -12,6 +12,7 @@ public struct HubClock: _Concurrency.Clock, Sendable {
         /// The time since the start of 1970 in UTC.
         public var since1970: Duration
 
+        /// Creates an instant from the time since the start of 1970 in UTC.
         public init(since1970: Duration) { self.since1970 = since1970 }
 
         public func advanced(by duration: Duration) -> Instant { Instant(since1970: since1970 + duration) }
@@ -31,8 +32,10 @@ public struct HubClock: _Concurrency.Clock, Sendable {
 
     package init(_ hand: ManualClock.Hand) { self.hand = hand }
 
+    /// The system's wall-clock time, or the test cluster's time in a test cluster.
     public var now: Instant { hand?.clock.now ?? Instant(since1970: .nanoseconds(Clock.wallNanoseconds())) }
 
+    /// One microsecond.
     public var minimumResolution: Duration { .microseconds(1) }
 
     /// Suspends until the clock has reached `deadline`.

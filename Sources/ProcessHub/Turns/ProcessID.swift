@@ -5,7 +5,9 @@ public import HubCore
 /// The identity of a process: its hub and its child id. This is what a reference carries when it is sent to another
 /// node.
 public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
+    /// The hub that supervises the process; empty for an actor that you initialized directly.
     public let hub: HubID
+    /// The process's id, which is unique only within `hub`.
     public let child: ChildID
 
     /// Node-local data that keeps a late `deinit` from being mistaken for the instance's successor. It is excluded from
