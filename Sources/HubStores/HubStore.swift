@@ -4,7 +4,8 @@ public import HubCore
 
 /// Durable storage for a hub's desired children, and for the states of those that conform to `Handover`.
 ///
-/// ``DirectoryStore`` needs only a disk. A custom store implements three functions, each with one SQL statement:
+/// ``DirectoryStore`` needs only a disk, and the products `HubPostgres`, `HubEtcd` and `HubSQLite` each provide a
+/// store. A custom store implements three functions, and a fourth for backups, each with one SQL statement:
 ///
 /// ```sql
 /// create table hub_records (

@@ -5,9 +5,9 @@ internal import ProcessHub
 extension TestCluster {
     /// Moves ``clock`` forward, and returns when what was due has run and the cluster has settled.
     ///
-    /// The clock stops at each instant at which a task sleeps on it, a timer is due or a process becomes idle, so a loop that sleeps
-    /// for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps on the clock
-    /// again. If it does neither within half a second, the clock moves on without it.
+    /// The clock stops at each instant at which a task sleeps on it, a timer is due or a process becomes idle, so a
+    /// loop that sleeps for an hour runs 24 times in a day. At each stop, the woken code runs until it ends or sleeps
+    /// on the clock again. If it does neither within half a second, the clock moves on without it.
     ///
     /// Deadlines, backoffs and failure detection keep real time, so advancing fails no call and kills no node.
     ///

@@ -88,6 +88,7 @@ public enum DecidedBy: UInt8, Hashable, Sendable, CaseIterable {
     /// Each node calls the strategy as needed, so the result must be the same on all nodes.
     case everyNode = 0
     /// One node calls the strategy once. The result is recorded with the child, so it need not be deterministic.
+    /// Prefer to implement `place(_:_:copies:in:)`, whose result is always recorded.
     case leader = 1
 }
 

@@ -191,7 +191,8 @@ extension HubError {
         public static let notStored = Code(.notStored)
         /// The process trapped during this call (outcome unknown), or is in its back-off after a trap (not executed).
         public static let trapped = Code(.trapped)
-        /// The process or its kind kept trapping, and does not run until it is restarted or another release is deployed.
+        /// The process or its kind kept trapping, and does not run until it is restarted or another release is
+        /// deployed.
         public static let quarantined = Code(.quarantined)
         /// The call would have waited for a turn that waits for it. The message lists the cycle.
         public static let deadlock = Code(.deadlock)

@@ -18,8 +18,8 @@ public struct PublishedEvent<Value: Sendable>: Sendable {
 /// lasts until that task is cancelled or nothing holds the stream.
 ///
 /// Iterating throws `CancellationError`, or ``HubError`` with ``HubError/Code/fellBehind``, ``HubError/Code/rewound``,
-/// ``HubError/Code/undecodableResult`` or ``HubError/Code/nodeStopped``. After an event that cannot be decoded, the next
-/// iteration goes on with the following one.
+/// ``HubError/Code/undecodableResult`` or ``HubError/Code/nodeStopped``. After an event that cannot be decoded, the
+/// next iteration goes on with the following one.
 public struct EventStream<Value: Sendable>: AsyncSequence, Sendable {
     /// The cursor that the stream's first event follows; `nil` if it began with the events that were yet to come.
     public let start: EventCursor?

@@ -12,8 +12,8 @@ extension Hub {
     ///   - path: the file, which only its owner can read.
     ///   - progress: called after each page.
     /// - Returns: the number of processes in the file.
-    /// - Throws: ``BackupError`` if the file cannot be written, and ``HubError`` as ``stored(kind:after:limit:)`` does or
-    ///   if the hub has no store.
+    /// - Throws: ``BackupError`` if the file cannot be written, and ``HubError`` as ``stored(kind:after:limit:)`` does
+    ///   or if the hub has no store.
     @discardableResult
     public func backup(to path: String, progress: (BackupProgress) -> Void = { _ in }) async throws -> Int {
         try await Backup.write([id], to: path, from: OwnHub(hub: self), progress: progress)

@@ -29,7 +29,8 @@ public struct PendingActions: Hashable, Sendable {
 }
 
 extension Hub {
-    /// The timers and sends of a process, wherever it runs. A sleeping process is not woken, and a busy one not waited for.
+    /// The timers and sends of a process, wherever it runs. A sleeping process is not woken, and a busy one not waited
+    /// for.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess``, or ``HubError/Code/deadlineExceeded`` if it has no
     ///   instance or its host does not answer, as a node of a release without timers does not.

@@ -25,8 +25,8 @@ public struct HubConfiguration: Sendable {
     /// How many nodes hold an instance of each child; one by default. The extra instances are standbys, which receive
     /// the state if the kind conforms to ``Replicated``.
     public var redundancy: any RedundancyStrategy = .single
-    /// Persists processes and their state across a full restart; `nil` by default. Use a directory, the etcd store in
-    /// the product `HubEtcd`, or your own store.
+    /// Persists processes and their state across a full restart; `nil` by default. Use a directory, a store from the
+    /// product `HubPostgres`, `HubEtcd` or `HubSQLite`, or your own store.
     public var store: (any HubStore)?
     /// After a full restart, how long processes wait for previous members, which may hold newer state. With a shared
     /// store, processes do not wait.
@@ -37,7 +37,7 @@ public struct HubConfiguration: Sendable {
     /// Which side of a network partition keeps running. By default, every side does.
     public var partition: any PartitionStrategy = .divergence
     /// Grants ownership of children, so that none ever runs twice; `nil` by default. All members must use the same
-    /// authority. The product `HubEtcd` provides one backed by etcd.
+    /// authority. The product `HubPostgres` provides one backed by PostgreSQL, and `HubEtcd` one backed by etcd.
     public var authority: (any Authority)?
     /// How a node announces starts, moves and stops: to all members or, in large clusters, to a few that relay them.
     /// All members should use the same strategy, but you can change it in a rolling deploy.

@@ -63,7 +63,7 @@ public final class Node: Service, Home {
     ///   - status: where the node keeps a file for `phub nodes`; by default it keeps none.
     ///   - callDeadline: the timeout for calls made on this node outside ``withCallDeadline(_:isolation:_:)``; must be
     ///     positive. A local turn that runs longer is logged.
-    ///   - turnsOnEventLoops: ignored. Process code never runs on an event loop.
+    ///   - turnsOnEventLoops: ignored, so omit it. Process code never runs on an event loop.
     ///   - logger: where the node and its hubs log.
     public init(
         name: NodeName, listen: Listen = .loopback(0), advertise: String? = nil, discovery: Discovery = .none,

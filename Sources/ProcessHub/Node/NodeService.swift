@@ -268,7 +268,7 @@ extension Node {
     /// Whether the node may be alone only because DNS has not returned any address yet.
     package var awaitsNameServer: Bool { lacksAddresses.load(ordering: .relaxed) && members.count < 2 }
 
-    /// Waits until the node listens, and returns its address as `host:port`, with the real port if you asked for port 0.
+    /// Waits until the node listens, and returns its address as `host:port`, with the real port in place of port 0.
     ///
     /// Unless the host is a wildcard, other nodes can pass the address to ``connect(to:)``.
     ///

@@ -29,6 +29,7 @@ public protocol Handover: HubProcess {
     /// The version of ``State``, from 1, which is the default. Increase it when the format or its meaning changes.
     static var stateVersion: Int { get }
     /// How soon changes are saved to the ``HubConfiguration/store``, if there is one; within a second by default.
+    /// For a ``Replicated`` kind, the default is its `replication`.
     static var saving: CopyPace { get }
     /// The methods that change nothing, so that no state is taken after them. None by default.
     static var reads: Set<MethodName> { get }

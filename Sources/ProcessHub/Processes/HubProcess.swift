@@ -21,8 +21,8 @@ public import Distributed
 /// ```
 ///
 /// Any cluster member can call any `distributed` method, even a `private` one. A trap in a process ends its node; see
-/// <doc:WhenAProcessMisbehaves>. If you add a property to `Arguments` later, make it optional or decode it manually: synthesized
-/// decoding ignores default values.
+/// <doc:WhenAProcessMisbehaves>. If you add a property to `Arguments` later, make it optional or decode it manually:
+/// synthesized decoding ignores default values.
 public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem {
     /// The arguments passed to the initializer.
     associatedtype Arguments: Codable & Sendable = NoArguments

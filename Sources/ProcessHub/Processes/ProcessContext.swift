@@ -50,7 +50,8 @@ public struct ProcessContext: Sendable {
     /// Stops this process because its work is done, even if ``HubProcess/run()`` was cancelled meanwhile.
     ///
     /// Like ``stop()``, but it also holds during a move, a restart, a suspension or a node's shutdown, so no later
-    /// instance repeats the work. Do not call it merely because `run()` was cancelled: every move would stop the process.
+    /// instance repeats the work. Do not call it merely because `run()` was cancelled: every move would stop the
+    /// process.
     public func finish() { info.requestStop(always: true) }
 }
 

@@ -19,8 +19,8 @@ extension HubProcess {
     /// - Parameters:
     ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
-    /// - Throws: ``HubError`` if the arguments cannot be encoded, or with ``HubError/Code/overloaded`` if too many sends
-    ///   are pending. Nothing is sent then.
+    /// - Throws: ``HubError`` if the arguments cannot be encoded, or with ``HubError/Code/overloaded`` if too many
+    ///   sends are pending. Nothing is sent then.
     public func send<Other: HubProcess, T>(to receiver: Other, _ call: @Sendable (Other) async throws -> T) async throws
     {
         let id = receiver.id

@@ -18,7 +18,8 @@ extension HubProcess {
     ///   - time: on ``ProcessContext/clock``. A time that has passed means now.
     ///   - deadline: how long the method may run; by default, the node's call deadline.
     ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
-    /// - Throws: ``HubError`` if the name is invalid, the arguments cannot be encoded, or the process has too many timers.
+    /// - Throws: ``HubError`` if the name is invalid, the arguments cannot be encoded, or the process has too many
+    ///   timers.
     public func schedule<T>(
         _ name: String, at time: HubClock.Instant, deadline: Duration? = nil, _ call: @Sendable (Self) async throws -> T
     ) async throws {
@@ -148,8 +149,9 @@ extension ProcessContext {
         id.info?.record?.state.withLock { $0.agenda.state.allTimers }.map(ScheduledTimer.init) ?? []
     }
 
-    /// In the method of a timer, a send or a call with an idempotency key: an id that stays the same if a crash makes the
-    /// call run again. Pass it to other services, together with the process's id, to make their effects happen once.
+    /// In the method of a timer, a send or a call with an idempotency key: an id that stays the same if a crash makes
+    /// the call run again. Pass it to other services, together with the process's id, to make their effects happen
+    /// once.
     public var callID: String? { onceCall?.id }
 
     /// In the method of a periodic timer: how many more ticks have passed than the one that it is called for.
