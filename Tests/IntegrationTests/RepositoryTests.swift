@@ -43,6 +43,26 @@ struct RepositoryTests {
         }
     }
 
+    @Test("each public declaration has a doc comment, unless it inherits one from a standard protocol")
+    func docComments() {
+        for file in Repository.swiftFiles(in: ["Sources"]) {
+            let missing = CommentRule.undocumented(in: file.lines)
+            #expect(missing.isEmpty, "\(file.path)")
+        }
+    }
+
+    @Test("a missing doc comment is noticed on a declaration, a case and a requirement")
+    func missingDocComments() {
+        let lines: [String] = [
+            "/// Text.", "public enum A {", "    case a", "    public var description: String { b }", "}",
+            "public protocol B {", "    func b()", "}",
+            "enum C {", "    case c", "}",
+            "/// Text.", "@inlinable", "public func d() {}",
+        ]
+        let expected: [String] = ["case a", "public protocol B {", "func b()"]
+        #expect(CommentRule.undocumented(in: lines) == expected)
+    }
+
     @Test(
         "a target imports only what its layer may import",
         arguments: [
