@@ -44,12 +44,7 @@ public struct PostgresStore: HubStore {
     /// Returns the records that exist, with one statement for all keys.
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         if keys.isEmpty { return [] }
-        // The limit makes each key a lookup in the index, whatever the table's statistics say.
-        let statement = """
-            select wanted.*, found.* from unnest($2, $3, $4) wanted (hub, part, child), lateral (
-                select version, value from process_hub_records
-                where (cluster, hub, part, child) = ($1, wanted.hub, wanted.part, wanted.child) limit 1) found
-            """
+        let statement = "select * from process_hub_read($1, $2, $3, $4)"
         return try await database.rows(of: statement, parameters(for: Array(Set(keys))), columns: 5)
             .map { StoredRecord(key: try key(in: $0), version: $0[3], value: $0[4]) }
     }
@@ -67,14 +62,7 @@ public struct PostgresStore: HubStore {
     private func list(
         _ part: StoredRecord.Part, of hub: HubID, after last: ChildID?, limit: Int
     ) async throws -> [StoredRecord] {
-        let statement = """
-            select child, version, value from (
-                select *, sum(length(value)) over (order by child rows unbounded preceding) - length(value) as earlier
-                from (
-                    select child, version, value from process_hub_records
-                    where (cluster, hub, part) = ($1, $2, $3) and child > $4 order by child limit $5) page
-            ) counted where earlier < $6 order by child
-            """
+        let statement = "select * from process_hub_list($1, $2, $3, $4, $5, $6)"
         let parameters: [PostgresParameter] = [
             .name(cluster), .name(hub), .bytes(Array(part.rawValue.utf8)), .name(last ?? ""),
             .number(Int64(max(0, limit))), .number(Int64(Limits.storeBatchBytes)),

@@ -100,6 +100,45 @@
             #expect(text.contains("version 99"))
         }
 
+        @Test("tables that were dropped are created again", .live)
+        func dropped() async throws {
+            let database = try TestDatabase()
+            _ = try await PostgresStore.postgres(database.address).write([Self.state("x", 1)])
+            let tables = ["records", "owners", "leases", "floors", "schema"].map { "process_hub_\($0)" }
+            try database.execute("drop table \(tables.joined(separator: ", "))")
+            let (store, record) = (PostgresStore.postgres(database.address), Self.state("y", 1))
+            _ = try await store.write([record])
+            #expect(try await store.states(of: "h", after: nil, limit: 9) == [record])
+        }
+
+        @Test("reads wait only a limited time for a lock", .live)
+        func lockTimeout() async throws {
+            let database = try TestDatabase()
+            let (store, record) = (PostgresStore.postgres(database.address), Self.state("x", 1))
+            _ = try await store.write([record])
+            // The view shows a read the setting that it runs under.
+            try database.execute(
+                """
+                alter table process_hub_records rename to kept;
+                create view process_hub_records as
+                select cluster, hub, part, child, version, convert_to(current_setting('lock_timeout'), 'UTF8') as value
+                from kept
+                """)
+            let seen = try await store.read([record.key]) + store.states(of: "h", after: nil, limit: 1)
+            #expect(seen.map { String(decoding: $0.value, as: UTF8.self) } == ["10s", "10s"])
+        }
+
+        @Test(
+            "a commit waits for a synchronous standby, whatever the role's setting", .live,
+            arguments: [("off", "on"), ("local", "on"), ("remote_apply", "remote_apply")])
+        func synchronousCommit(setting: String, used: String) async throws {
+            let address = try TestDatabase().address + "?options=-csynchronous_commit%3D\(setting)"
+            let driver = LibpqDriver(address)
+            _ = try await PostgresStore(driver).write([Self.state("x", 1)])
+            let statement = "select convert_to(current_setting('synchronous_commit'), 'UTF8') from process_hub_begin()"
+            #expect(try await driver.rows(of: statement, []) == [[Array(used.utf8)]])
+        }
+
         @Test("an isolation level that would break the fence is refused by name", .live)
         func isolation() async throws {
             let options = "?options=-cdefault_transaction_isolation%3Dserializable"
@@ -134,6 +173,7 @@
                 "", "mysql://u:sesame@127.0.0.1/d", "postgresql://u:sesame%zz@127.0.0.1/d",
                 "postgresql://u:a@sesame@127.0.0.1/d", "postgresql://u:sesame/a@127.0.0.1/d", "password=open sesame",
                 "postgresql://u:sesame@[::1/d", "postgresql://u:sesame@127.0.0.1/d?colour=red", "password=sesame<NUL>",
+                "postgresql://127.0.0.1?password=a@sesame",
             ])
         func malformed(address: String) async {
             // A zero byte in the test's output would make it a binary file.

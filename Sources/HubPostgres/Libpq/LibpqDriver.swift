@@ -14,7 +14,9 @@
         ///
         /// - Parameters:
         ///   - address: a connection string of libpq, such as `postgresql://shop@db/shop?sslmode=verify-full`. What
-        ///     it leaves out comes from libpq's environment variables and password file.
+        ///     it leaves out comes from libpq's environment variables and password file, except `connect_timeout` and
+        ///     `target_session_attrs`: unless the string sets them, they are 4 seconds and `read-write`, whatever
+        ///     `PGCONNECT_TIMEOUT` and `PGTARGETSESSIONATTRS` say.
         ///   - connections: how many may be open at once.
         ///   - timeLimit: how long a statement may wait for a connection, and how long the server may be silent.
         public init(_ address: String, connections: Int = 4, timeLimit: Duration = .seconds(30)) {

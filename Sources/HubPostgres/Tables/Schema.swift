@@ -8,8 +8,9 @@
 /// A hub has one advisory lock. Grants take it exclusively and state writes share it, so a write is either committed
 /// before a grant, and read by the new owner, or sees the grant and is refused.
 enum Schema {
-    /// Step `n` leads from version `n` to the next. A step that was released never changes.
-    static let steps = [[tables, helpers, write, leases, claim, release].joined(separator: "\n")]
+    /// Step `n` leads from version `n` to the next. A step that was released never changes. Functions outlast
+    /// `drop table`, so they are replaced.
+    static let steps = [[tables, helpers, reads, write, leases, claim, release].joined(separator: "\n")]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
     static let version = "select convert_to(max(version)::text, 'UTF8') from process_hub_schema having count(*) > 0"
@@ -48,26 +49,53 @@ enum Schema {
         create table process_hub_floors (cluster bytea, hub bytea, epoch bytea not null, primary key (cluster, hub));
         """
 
-    /// A stricter isolation level would hide what was committed while a function waited for the hub's lock.
+    /// A stricter isolation level would hide what was committed while a function waited for the hub's lock. A `local`
+    /// commit does not wait for a synchronous standby.
     private static let helpers = """
-        create function process_hub_begin() returns void language plpgsql as $$ begin
+        create or replace function process_hub_begin() returns void language plpgsql as $$ begin
             if current_setting('transaction_isolation') not in ('read committed', 'read uncommitted') then
                 raise exception 'the hub needs default_transaction_isolation = ''read committed'' for its role';
             end if;
-            if current_setting('synchronous_commit') = 'off' then
+            if current_setting('synchronous_commit') in ('off', 'local') then
                 perform set_config('synchronous_commit', 'on', true);
             end if;
             perform set_config('lock_timeout', '10s', true);
         end $$;
-        create function process_hub_lock(_cluster bytea, _hub bytea) returns bigint language sql immutable as $$
+        create or replace function process_hub_lock(_cluster bytea, _hub bytea)
+        returns bigint language sql immutable as $$
             select hashtextextended(encode(_cluster, 'hex') || '/' || encode(_hub, 'hex'), 0)
         $$;
+        """
+
+    /// The server does not notice that a client has given up, so a read must not wait for a locked table without end.
+    /// The limit makes each key a lookup in the index, whatever the table's statistics say.
+    private static let reads = """
+        create or replace function process_hub_read(_cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[])
+        returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea) language plpgsql
+        set lock_timeout = '10s' set enable_seqscan = off as $$ begin
+            return query select wanted.*, stored.*
+            from unnest(_hubs, _parts, _children) wanted (hub, part, child), lateral (
+                select version, value from process_hub_records
+                where (cluster, hub, part, child) = (_cluster, wanted.hub, wanted.part, wanted.child) limit 1) stored;
+        end $$;
+        create or replace function process_hub_list(
+            _cluster bytea, _hub bytea, _part bytea, _last bytea, _count bigint, _bytes bigint)
+        returns table (_child bytea, _version bytea, _value bytea) language plpgsql
+        set lock_timeout = '10s' set enable_seqscan = off as $$ begin
+            return query select child, version, value from (
+                select *, sum(length(value)) over (order by child rows unbounded preceding) - length(value) as earlier
+                from (
+                    select child, version, value from process_hub_records
+                    where (cluster, hub, part) = (_cluster, _hub, _part) and child > _last
+                    order by child limit _count) page
+            ) counted where earlier < _bytes order by child;
+        end $$;
         """
 
     /// Returns the keys that were refused. Rows are locked in key order, so writers cannot deadlock. Whoever adds
     /// tombstones deletes twice as many old ones. A session keeps its plans, so they must suit tables that have grown.
     private static let write = """
-        create function process_hub_write(
+        create or replace function process_hub_write(
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[])
         returns table (refused_hub bytea, refused_part bytea, refused_child bytea) language plpgsql
         set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
@@ -98,13 +126,15 @@ enum Schema {
 
     /// A node serves until its lease expires. If an operator deletes the row before that, it is only not renewed.
     private static let leases = """
-        create function process_hub_revoke() returns trigger language plpgsql set search_path from current as $$ begin
+        create or replace function process_hub_revoke()
+        returns trigger language plpgsql set search_path from current as $$ begin
             update process_hub_leases set revoked = true where (cluster, hub, lease) = (old.cluster, old.hub, old.lease);
             return null;
         end $$;
         create trigger process_hub_revoke before delete on process_hub_leases
         for each row when (old.expires > clock_timestamp()) execute function process_hub_revoke();
-        create function process_hub_lease(_cluster bytea, _hub bytea, _lease bytea, _node bytea, _milliseconds bigint)
+        create or replace function process_hub_lease(
+            _cluster bytea, _hub bytea, _lease bytea, _node bytea, _milliseconds bigint)
         returns setof bytea language plpgsql as $$ begin
             perform process_hub_begin();
             delete from process_hub_leases where ctid = any (array (
@@ -114,7 +144,8 @@ enum Schema {
             values (_cluster, _hub, _lease, _node, clock_timestamp() + _milliseconds * interval '1 millisecond')
             on conflict do nothing;
         end $$;
-        create function process_hub_renew(_cluster bytea, _hub bytea, _lease bytea, _milliseconds bigint)
+        create or replace function process_hub_renew(
+            _cluster bytea, _hub bytea, _lease bytea, _milliseconds bigint)
         returns setof bytea language plpgsql as $$ begin
             perform process_hub_begin();
             return query update process_hub_leases
@@ -127,7 +158,7 @@ enum Schema {
     /// A lease has ended once its row is gone. Deleting it waits for a renewal that is under way, which a look at its
     /// time would miss.
     private static let claim = """
-        create function process_hub_claim(
+        create or replace function process_hub_claim(
             _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[], _predecessors bytea[])
         returns table (verdict bytea, detail bytea) language plpgsql set enable_seqscan = off as $$
         declare
@@ -170,7 +201,8 @@ enum Schema {
 
     /// The floor is the highest epoch that was released. It stands in for the rows that are deleted.
     private static let release = """
-        create function process_hub_release(_cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[])
+        create or replace function process_hub_release(
+            _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[])
         returns setof bytea language plpgsql set enable_seqscan = off as $$
         declare
             _claim record;
