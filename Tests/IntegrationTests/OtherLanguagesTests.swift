@@ -46,6 +46,25 @@ struct OtherLanguagesTests {
         }
     }
 
+    @Test("a scoped token cannot wake a sleeper of another kind by asking to start its id")
+    func sleeperOfAnotherKind() async throws {
+        let store = MemoryStore()
+        try await AdminCluster.run {
+            $0.store = store
+        } _: { cluster in
+            let hub = cluster.hubs[0]
+            _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(1)
+            try await until("it sleeps") { hub.lookup("c") == nil }
+            let before = try await hub.stored()
+            let grant = Grant(call: ["auction": ["*"]], start: ["auction"])
+            let token = try ScopedToken.made("bidder", grant, in: cluster.directory).token.text
+            let body = #"{"method": "highest", "start": {"kind": "auction"}}"#
+            let (status, text) = try await cluster.send(.POST, "/v1/processes/c/call", body, token: token)
+            #expect(status == 409 && text.contains("wrongKind"), "\(text)")
+            #expect(try await hub.stored() == before)
+        }
+    }
+
     @Test("a token file reads the same in UTF-16, and one with a typo or open to others gives no rights")
     func tokenFiles() async throws {
         try await AdminCluster.run { cluster in

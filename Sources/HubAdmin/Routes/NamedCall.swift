@@ -79,8 +79,8 @@ struct NamedCall: Sendable {
             throw AdminFault.lacking("--start \(start.kind)", to: "start a process of the kind \(start.kind)")
         }
         let (hub, kind) = try hubs.hub(running: start.kind, named: request.hub())
-        if let known = hub.lookup(id), known.kind != kind {
-            throw HubError(.wrongKind, "\(id) is a \(known.kind), not a \(kind)", outcome: .notExecuted)
+        if let known = try await hub.kind(of: id), known != kind {
+            throw HubError(.wrongKind, "\(id) is a \(known), not a \(kind)", outcome: .notExecuted)
         }
         return (hub, kind, try start.child(of: kind, in: hub))
     }
