@@ -636,9 +636,13 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [batches, next]
+                required: [batches, unreadable, next]
                 properties:
                   batches: {type: array, items: {type: string, contentEncoding: base64}}
+                  unreadable:
+                    type: array
+                    items: {type: string}
+                    description: The ids that are left out, because their states cannot be read
                   next: {type: [string, "null"], description: "Goes into `after` for the next page; null on the last"}
         default: {$ref: "#/components/responses/Fault"}
   /v1/backup/existing:
@@ -674,7 +678,10 @@ paths:
       - {$ref: "#/components/parameters/hub"}
     post:
       tags: [state]
-      summary: Restores one batch of a backup; this body may have 96 MiB
+      summary: Takes one step of a restore for one batch of a backup; this body may have 96 MiB
+      description: >-
+        Take each step for all batches before the next. `stop` is only for `overwrite`, and `start` is taken once, with
+        an empty batch.
       operationId: restore
       requestBody:
         required: true
@@ -682,8 +689,9 @@ paths:
           application/json:
             schema:
               type: object
-              required: [batch, existing]
+              required: [step, batch, existing]
               properties:
+                step: {enum: [check, stop, save, record, start, release]}
                 batch: {type: string, contentEncoding: base64}
                 existing: {enum: [refuse, keep, overwrite]}
       responses:
@@ -693,10 +701,10 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [outcome, restored]
+                required: [outcome, processes]
                 properties:
                   outcome: {$ref: "#/components/schemas/Outcome"}
-                  restored: {type: integer}
+                  processes: {type: integer, description: How many were stopped or saved; 0 for the other steps}
         default: {$ref: "#/components/responses/Fault"}
 components:
   securitySchemes:

@@ -72,6 +72,26 @@ final class StoredCommandsTests: Sendable {
         }
     }
 
+    @Test("phub backup names a state that it cannot read and fails, and phub restore replaces that state")
+    func unreadable() async throws {
+        let (store, file): (any HubStore, String) = (MemoryStore(), "\(folder)/backup")
+        try await AdminCluster.run {
+            $0.store = store
+        } _: { cluster in
+            let hub = cluster.hubs[0]
+            _ = try await hub.process("c", as: Counter.self, orStart: .init(), idle: .milliseconds(50)).add(41)
+            try await until("it sleeps") { hub.lookup("c") == nil }
+            #expect(try await cluster.phub("backup", file).status == 0)
+            let state = try #require(try await store.states(of: hub.id, after: nil, limit: 1).first)
+            let damaged = StoredRecord(key: state.key, version: state.version, value: Array(state.value.prefix(9)))
+            _ = try await store.write([damaged])
+            let failed = try await cluster.phub("backup", file)
+            #expect(failed.status == 1 && failed.output.contains("c cannot be read"), "\(failed)")
+            #expect(try await cluster.phub("restore", file, "--overwrite").status == 0)
+            #expect(try await hub.process("c", as: Counter.self).value() == 41)
+        }
+    }
+
     @Test("phub lists, shows, keeps and discards a state that was set aside")
     func setAside() async throws {
         let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))

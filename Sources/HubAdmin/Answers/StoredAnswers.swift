@@ -44,6 +44,7 @@ package struct StoresAnswer: Codable, Sendable {
 
 package struct BackupPageAnswer: Codable, Sendable {
     package var batches: [Data]
+    package var unreadable: [String]
     @Nullable package var next: String?
 }
 
@@ -53,5 +54,5 @@ package struct ExistingAnswer: Codable, Sendable {
 
 package struct RestoreAnswer: Codable, Sendable {
     package var outcome = "executed"
-    package var restored: Int
+    package var processes: Int
 }

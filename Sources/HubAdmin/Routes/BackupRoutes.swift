@@ -26,6 +26,7 @@ struct BackupRoutes: Sendable {
     }
 
     private struct Restore: Decodable {
+        var step: String
         var batch: Data
         var existing: String
     }
@@ -39,7 +40,10 @@ struct BackupRoutes: Sendable {
                 let (hub, last) = (try hub(of: request), try await request.body(Page.self).after.map { ChildID($0) })
                 try last?.validate()
                 let page = try await hub.backupSite.page(of: hub.id, after: last)
-                return .json(BackupPageAnswer(batches: page.batches.map { Data($0) }, next: page.next?.rawValue))
+                return .json(
+                    BackupPageAnswer(
+                        batches: page.batches.map { Data($0) }, unreadable: page.unreadable.map(\.rawValue),
+                        next: page.next?.rawValue))
             },
             .post("/v1/backup/existing", query: ["hub"]) { request in
                 let (hub, ids) = (try hub(of: request), try await request.body(Existing.self).ids.map { ChildID($0) })
@@ -63,9 +67,12 @@ struct BackupRoutes: Sendable {
                 guard let existing = RestoreOptions.Existing(rawValue: body.existing) else {
                     throw AdminFault.bad("\"existing\" must be one of refuse, keep, overwrite")
                 }
-                return .json(
-                    RestoreAnswer(restored: try await hub.backupSite.restore(Array(body.batch), into: hub.id, existing))
-                )
+                guard let step = RestoreStep(rawValue: body.step) else {
+                    let steps = RestoreStep.allCases.map(\.rawValue).joined(separator: ", ")
+                    throw AdminFault.bad("\"step\" must be one of \(steps)")
+                }
+                let count = try await hub.backupSite.restore(step, Array(body.batch), into: hub.id, existing)
+                return .json(RestoreAnswer(processes: count))
             },
         ]
     }

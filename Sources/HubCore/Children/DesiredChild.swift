@@ -33,6 +33,8 @@ package struct DesiredChild: Hashable, Sendable {
 
     /// The origin of a stop that puts an idle child to sleep. Its stored state is kept, and a call wakes it.
     package static let sleep = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
+    /// The origin of a start that was restored from a backup. It is in the stores before it is in the registry.
+    package static let restore = RequestID(caller: Incarnation(rawValue: 1), sequence: 0)
 
     package var isRunning: Bool {
         if case .running = content { true } else { false }

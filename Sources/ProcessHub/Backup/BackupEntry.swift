@@ -15,12 +15,20 @@ struct BackupEntry: Sendable {
     init(_ child: Child, _ saved: FoundCopy?) {
         let none = HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none))
         var copy = saved ?? FoundCopy(state: none, number: 0)
+        // Its due time is not known, and a wake finds it.
+        if copy.isHeld { copy.state.due = 0 }
         // Replies and lines mean nothing to the cluster that restores it.
         (copy.state.gate.replies, copy.state.gate.watermarks, copy.state.line) = ([], [], nil)
         (copy.child, copy.number) = (child, 1)
         self.child = child
         self.copy = copy
     }
+
+    /// Whether it would wake by itself, and so is saved without its due time at first.
+    var isHeld: Bool { child.idle != nil && copy.state.due != nil }
+
+    /// Without the state's bytes, which only one step of a restore needs.
+    var head: BackupEntry { BackupEntry(child, copy.head) }
 
     /// The state to store: the first of a new line, which replaces whatever is left of the id.
     func renewed(under epoch: Epoch, copies: Int, replacing earlier: [FoundCopy]) -> FoundCopy {
@@ -29,6 +37,7 @@ struct BackupEntry: Sendable {
         let marks = Array(Set(earlier.map(\.mark))).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLines)
         copy.state.line = StateLine(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
         copy.child = child.idle == nil ? nil : child
+        if isHeld { (copy.state.due, copy.number) = (nil, 0) }
         return copy
     }
 
@@ -47,5 +56,17 @@ struct BackupEntry: Sendable {
             }
             return BackupEntry(child, copy)
         }
+    }
+}
+
+extension FoundCopy {
+    /// Whether a restore has saved this state of a sleeper, and has yet to give it its due time. No instance uses its
+    /// epoch, and instances number their snapshots from 1.
+    var isHeld: Bool { number == 0 && child != nil && state.line != nil && state.due == nil }
+
+    func released(due: Int64?) -> FoundCopy {
+        var copy = self
+        (copy.state.due, copy.number) = (due, 1)
+        return copy
     }
 }

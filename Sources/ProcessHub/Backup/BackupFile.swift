@@ -102,11 +102,11 @@ extension BackupFile {
         }
     }
 
-    /// Makes the file durable, and gives it its name.
-    func finish() async throws {
+    /// Makes the file durable, and gives it a name in the same folder.
+    func finish(as path: String) async throws {
         try await append(.end, [])
         guard let draft else { return }
-        _ = try await blocking { [path] descriptor -> Bool? in
+        _ = try await blocking { descriptor -> Bool? in
             guard fsync(descriptor) == 0, rename(draft, path) == 0 else { return nil }
             let folder = open(URL(filePath: path).deletingLastPathComponent().path, O_RDONLY | O_CLOEXEC)
             guard folder >= 0 else { return true }

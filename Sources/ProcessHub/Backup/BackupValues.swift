@@ -44,6 +44,22 @@ public struct BackupError: Error, Hashable, Sendable, CustomStringConvertible {
     public var description: String { "\(path): \(reason)".escaped }
 }
 
+/// A backup lacks processes whose stored states cannot be read. It has all others, and restores like any backup.
+public struct IncompleteBackup: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The file that was written: the requested path with `.incomplete` appended.
+    public let path: String
+    /// The number of processes in the file.
+    public let processes: Int
+    /// The processes that were left out. Their states are damaged, or only a later release can read them.
+    public let unreadable: [ProcessID]
+
+    public var description: String {
+        let named = unreadable.prefix(20).map(\.description).joined(separator: ", ")
+        let more = unreadable.count > 20 ? " and \(unreadable.count - 20) more" : ""
+        return "the stored states of \(named)\(more) cannot be read; the other processes are in \(path)".escaped
+    }
+}
+
 extension HubError {
     init(existing child: ChildID, in hub: HubID) {
         self.init(

@@ -297,6 +297,9 @@ extension CallDriver {
 
     private func failure(_ code: HubError.Code, _ outcome: Outcome, of call: RemoteCall) -> HubError {
         let entry = table[call.id]
+        if code == .processStopped, call.id.origin != nil, let entry, entry.kind != call.method.kind {
+            return HubError(.wrongKind, "\(call.id) is a \(entry.kind), not a \(call.method.kind)", outcome: outcome)
+        }
         if code == .unknownProcess, let entry, let hold = holds.vacancy(of: call.id, entry.kind) {
             return HubError(hold, call.place, outcome: outcome)
         }

@@ -22,7 +22,7 @@ extension HubStorage {
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
         states: [ChildID: FoundCopy], faults: [ChildID: String]
     ) {
-        var (heads, faults) = try await heads(of: children)
+        var (heads, faults, _) = try await heads(of: children)
         for (child, head) in heads where !head.runs.isEmpty {
             writer.saw(head, of: child)
             if known[child]?.covers(head.copy.mark) == true { continue }
@@ -36,9 +36,13 @@ extension HubStorage {
     }
 
     /// The states without their pieces.
-    func heads(of children: [ChildID]) async throws -> (heads: [ChildID: StoredHead], faults: [ChildID: String]) {
+    ///
+    /// - Returns: also the records that cannot be decoded, of which `faults` has those of a later release.
+    func heads(of children: [ChildID]) async throws -> (
+        heads: [ChildID: StoredHead], faults: [ChildID: String], undecodable: [StoredState]
+    ) {
         defer { logProblems() }
-        var (heads, faults) = ([ChildID: StoredHead](), [ChildID: String]())
+        var (heads, faults, undecodable) = ([ChildID: StoredHead](), [ChildID: String](), [StoredState]())
         for child in children {
             heads[child] = try writer.unwritten(.state(child)).flatMap {
                 try StoredHead($0, at: Clock.wallMilliseconds())
@@ -52,8 +56,11 @@ extension HubStorage {
             do { heads[child] = try head(in: record) } catch {
                 (heads[child], faults[child]) = (nil, error.description)
             }
+            if heads[child] == nil, !record.value.isEmpty {
+                undecodable.append(StoredState(undecodable: child, version: record.version))
+            }
         }
-        return (heads, faults)
+        return (heads, faults, undecodable)
     }
 
     /// The states that the store has already, without their pieces.
@@ -100,8 +107,8 @@ extension HubStorage {
         throw Fault(description: "\(child): its journal changes faster than it can be read")
     }
 
-    /// The next page of all states, each of them whole. The first page waits for pending writes.
-    func states(after last: ChildID?) async throws -> [StoredState] {
+    /// The next page of all states, without their pieces. The first page waits for pending writes.
+    func records(after last: ChildID?) async throws -> [StoredRecord] {
         let page = try await reader.inTime { [self] in
             if last == nil {
                 let isWritten = Latch()
@@ -113,15 +120,27 @@ extension HubStorage {
         guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
             throw Fault(description: "the store's pages of states are not in order")
         }
+        return page
+    }
+
+    /// The next page of all states, each of them whole.
+    ///
+    /// - Parameter withUnreadable: whether a state that cannot be read is returned as its record is, instead of failing
+    ///   the page. Such a record must not be copied to another store.
+    func states(after last: ChildID?, withUnreadable: Bool = false) async throws -> [StoredState] {
         var (states, bytes) = ([StoredState](), 0)
-        for record in page where bytes < Limits.storeBatchBytes {
+        for record in try await records(after: last) where bytes < Limits.storeBatchBytes {
             let child = record.key.child
-            guard StoredForm.mayHavePieces(record.value), let head = try head(in: record), !head.runs.isEmpty else {
+            guard StoredForm.mayHavePieces(record.value),
+                let head = withUnreadable ? try? head(in: record) : try head(in: record), !head.runs.isEmpty
+            else {
                 states.append(StoredState(record))
                 continue
             }
             guard let copy = try await whole(head, of: child) else {
-                throw Fault(description: "\(child): its stored journal is damaged")
+                guard withUnreadable else { throw Fault(description: "\(child): its stored journal is damaged") }
+                states.append(StoredState(record))
+                continue
             }
             let value = copy.isErased ? [] : try StoredForm.bytes(of: copy, at: Clock.wallMilliseconds())
             states.append(StoredState(child: child, version: copy.version, value: value))

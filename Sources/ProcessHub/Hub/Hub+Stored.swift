@@ -20,6 +20,7 @@ extension Hub {
     /// Lists processes by id, including those that sleep, without waking any.
     ///
     /// It reads the store, or with directories those of all members. A `kind` is found by reading past the others.
+    /// A sleeping process is left out if its own record cannot be decoded.
     ///
     /// - Parameters:
     ///   - kind: only processes of this kind.
@@ -88,10 +89,8 @@ extension Hub {
         }
         let child = runtime.child(id) ?? Child(id: id, kind: kind)
         if let host = lookup(id)?.host?.node,
-            let copy = try runtime.copies(
-                in: await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).flatMap(\.self)
-            )
-            .first
+            let copy = try await runtime.ask([(host, StoreInquiry(.live, about: [id]))]).joined().lazy
+                .compactMap({ try? $0.copy() }).first
         {
             return try await inspect(copy, of: child, isLive: true)
         }

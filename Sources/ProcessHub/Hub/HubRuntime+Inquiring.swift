@@ -34,13 +34,12 @@ extension HubRuntime {
     }
 
     func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
-        // Decoding a page is too much work for an event loop.
+        if StoreInquiry.isAnswer(bytes) { return inquiries.heard(bytes, to: number, from: peer) }
+        // Decoding states is too much work for an event loop.
         inquiries.answer { [self] in
-            let inquiry = StoreInquiry(bytes)
-            if let inquiry, inquiry.isAnswer { return inquiries.heard(inquiry, to: number, from: peer) }
             var reply = StoreInquiry(failure: "its release does not know the request")
             do {
-                if let inquiry { reply = StoreInquiry(.answer, try await answer(inquiry)) }
+                if let inquiry = StoreInquiry(bytes) { reply = StoreInquiry(.answer, try await answer(inquiry)) }
             } catch {
                 reply = StoreInquiry(
                     failure: ((error as? HubError)?.message ?? "\(error)").capped(bytes: Limits.shownBytes))
@@ -56,34 +55,39 @@ extension HubRuntime {
         switch question.topic {
         case .page:
             // A large state after many small ones would exceed what one transfer carries.
-            return try await ownStorage.states(after: ids.first).batches(bytes: 2 * Limits.storeBatchBytes).first ?? []
+            return try await ownStorage.states(after: ids.first, withUnreadable: true)
+                .batches(bytes: 2 * Limits.storeBatchBytes).first ?? []
         case .heads:
-            return try await ownStorage.states(after: ids.first).map { state in
-                guard let copy = try? state.copy() else { return state }
+            return try await ownStorage.records(after: ids.first).map(StoredState.init).map { state in
+                guard let copy = try? state.copy() else {
+                    return state.value.isEmpty ? state : StoredState(undecodable: state.child, version: state.version)
+                }
                 return try StoredState(state.child, copy.head)
             }
         case .find:
-            let (heads, faults) = try await ownStorage.heads(of: ids)
-            if let why = faults.values.first { throw HubError(.notStored, why, outcome: .notExecuted) }
-            return try heads.map { try StoredState($0.key, $0.value.copy.head) }
+            let (heads, _, undecodable) = try await ownStorage.heads(of: ids)
+            return try heads.map { try StoredState($0.key, $0.value.copy.head) } + undecodable
         case .live: if let id = ids.first { return try await liveState(of: id) }
         case .save:
             for state in question.states {
                 if let copy = try state.copy() { try ownStorage.perform(.saveState(state.child, copy), for: .none) }
             }
             try await untilWritten(ids)
-            // Timers may be long overdue, and only a whole sweep finds those.
-            state.withLock { $0.index = TimerIndex() }
         case .desire:
             var records = DesiredRecords()
             records.desiredEntries = try question.states.map { try StoredForm.desiredEntry(from: $0.value) }
             try ownStorage.record(records) { _ in true }
             try await untilWritten(ids)
-            driver.post(.recalled(records, members: []))
         case .sleepers:
             try ownStorage.noteSleepers()
             durability.recorded()
             try await untilWritten([])
+        case .kinds:
+            return question.states.filter {
+                calls.kinds.plan(of: ProcessKind(String(decoding: $0.value, as: UTF8.self))) != nil
+            }
+        case .recall: try await startRestored()
+        case .release: try await releaseHeld(question.states)
         case .answer, .failure: break
         }
         return []
@@ -98,7 +102,7 @@ extension HubRuntime {
         }
     }
 
-    private func untilWritten(_ children: [ChildID]) async throws {
+    func untilWritten(_ children: [ChildID]) async throws {
         let (storage, fault, isOver) = (try ownStorage, Promise<String?>(), Latch())
         storage.afterWrites(of: children) {
             fault.fulfill($0)
@@ -125,7 +129,7 @@ extension HubRuntime {
 
 extension FoundCopy {
     /// Enough to choose among states, and to describe their process.
-    fileprivate var head: FoundCopy {
+    var head: FoundCopy {
         var copy = self
         (copy.state.content, copy.state.continues) = ([], nil)
         (copy.state.gate.replies, copy.state.gate.watermarks) = ([], [])

@@ -14,40 +14,64 @@ extension HubRuntime {
         let copy: FoundCopy?
     }
 
+    struct Listing {
+        var all: [Listed] = []
+        /// The processes that a backup must leave out, because their newest states cannot be read.
+        var unreadable: [ChildID] = []
+        /// The id to continue after; `nil` at the end.
+        var next: ChildID?
+    }
+
     /// The next processes by id. A page may be empty before the end.
     ///
-    /// - Parameter withStates: for a backup, which has what a full restart would bring back. Otherwise the states' bytes
-    ///   are left out, and processes that are not stored are included.
-    /// - Returns: also the id to continue after; `nil` at the end.
-    func listing(after last: ChildID?, withStates: Bool) async throws(HubError) -> (all: [Listed], next: ChildID?) {
+    /// - Parameter withStates: for a backup, which has what a full restart would bring back. Otherwise only the heads
+    ///   of states are read, and processes that are not stored are included.
+    func listing(after last: ChildID?, withStates: Bool) async throws(HubError) -> Listing {
         try await whenInformed()
-        var pages = StatePages()
+        var (pages, recorded) = (StatePages(), [ChildID: Child]())
         if withStates {
-            pages.add(ids: try await desired(after: last))
+            let records = try await desired(after: last)
+            pages.add(ids: records.map(\.key.child))
+            if storage?.isShared == true { recorded = running(in: records) }
         } else {
-            let ids = calls.table.listings(of: id).map(\.id).filter { $0 > last ?? "" }
-            pages.add(ids: Array(ids.sorted().prefix(Limits.storePage)))
+            let parts = (0..<calls.table.partCount).lazy.flatMap { self.calls.table.listings(of: self.id, inPart: $0) }
+            pages.add(ids: StatePages.first(Limits.storePage, of: parts.map(\.id), after: last))
         }
         if storage != nil {
             try await checkKeepers()
             let question = StoreInquiry(withStates ? .page : .heads, about: last.map { [$0] } ?? [])
             for page in try await ask(keepers.map { ($0, question) }) { pages.add(page) }
         }
-        var all: [Listed] = []
+        var listing = Listing(next: pages.horizon)
         for (id, states) in pages.merged {
-            let copy = StateChoice(among: try copies(in: states)).winner
-            let awake = isKnown(id) ? child(id) : nil
-            guard let child = awake ?? copy?.child, !withStates || child.restart != .temporary || child.idle != nil
-            else { continue }
-            all.append(Listed(child: child, isAsleep: awake == nil, copy: copy))
+            let (stored, awake) = (StoredCopies(states), (isKnown(id) ? child(id) : nil) ?? recorded[id])
+            let child = awake ?? stored.winner?.child
+            if withStates, let child, child.restart == .temporary, child.idle == nil { continue }
+            if withStates, stored.isUnreadable, child != nil || stored.mayBeAsleep {
+                listing.unreadable.append(id)
+            } else if let child {
+                listing.all.append(Listed(child: child, isAsleep: awake == nil, copy: stored.winner))
+            }
         }
-        return (all, pages.horizon)
+        return listing
     }
 
-    private func desired(after last: ChildID?) async throws(HubError) -> [ChildID] {
+    /// The children that these records want to run. A shared store also has those of nodes that are out of reach.
+    func running(in records: [StoredRecord]) -> [ChildID: Child] {
+        var children: [ChildID: Child] = [:]
+        for record in records {
+            guard case .running(let child, _)? = (try? StoredForm.desiredEntry(from: record.value))?.content else {
+                continue
+            }
+            children[record.key.child] = child
+        }
+        return children
+    }
+
+    private func desired(after last: ChildID?) async throws(HubError) -> [StoredRecord] {
         let storage = try ownStorage
         do {
-            return try await storage.page(of: id, after: last)?.map(\.key.child) ?? []
+            return try await storage.page(of: id, after: last) ?? []
         } catch {
             throw HubError(.notStored, "the store cannot be read: \(error)", outcome: .notExecuted)
         }
@@ -65,20 +89,37 @@ extension HubRuntime {
         }
     }
 
-    /// Skips a damaged record, as a wake does.
-    func copies(in states: [StoredState]) throws(HubError) -> [FoundCopy] {
-        var copies: [FoundCopy] = []
-        for state in states {
-            do {
-                if let copy = try state.copy() { copies.append(copy) }
-            } catch {
-                guard error.rule != .laterVersion else {
-                    throw HubError(.notStored, "only a later release can read \(state.child)", outcome: .notExecuted)
-                }
-                if let storage { storage.unreadable(storage.key(.state(state.child)), error) }
-            }
+    /// What all stores have of these processes, without the states' bytes.
+    func heads(of ids: [ChildID]) async throws(HubError) -> [ChildID: StoredCopies] {
+        var states: [StoredState] = []
+        for first in stride(from: 0, to: ids.count, by: Limits.storePage) {
+            let question = StoreInquiry(.find, about: ids[first...].prefix(Limits.storePage))
+            states += try await ask(keepers.map { ($0, question) }).joined()
         }
-        return copies
+        return Dictionary(grouping: states, by: \.child).mapValues(StoredCopies.init)
+    }
+
+    /// The stored epochs of those that are asleep, which is all that a stop needs: their states may be unreadable.
+    ///
+    /// - Parameter time: how long to wait for heads after a lookup has failed.
+    func epochsOfSleepers(among ids: [ChildID], within time: Duration) async throws -> [ChildID: Epoch] {
+        var epochs: [ChildID: Epoch] = [:]
+        do {
+            for sleeper in try await sleeping(ids) { epochs[sleeper.child.id] = sleeper.epoch }
+        } catch let error as HubError where error.code == .notStored {
+            let stored = await calls.deadlines.within(time) {
+                try await self.checkKeepers()
+                return try await self.heads(of: ids).filter(\.value.mayBeAsleep).mapValues(\.epoch)
+            }
+            guard case .success(let epochs)? = stored else { throw error }
+            return epochs
+        }
+        // A lookup skips a damaged record, as a wake does.
+        guard let storage, storage.hasSleepers else { return epochs }
+        for state in (try? await storage.heads(of: ids.filter { epochs[$0] == nil }))?.undecodable ?? [] {
+            epochs[state.child] = StoredCopies([state]).epoch
+        }
+        return epochs
     }
 
     /// The state that the stores have of a process.

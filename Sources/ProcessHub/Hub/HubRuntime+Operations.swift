@@ -152,11 +152,12 @@ extension HubRuntime {
         if !accepted.contains(where: mayBeUnlisted) { return stop(accepted, options, as: record) }
         return prepare(record, within: options.deadline) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
-            return try await self.sleeping(accepted.filter { !self.isKnown($0) })
+            let unlisted = accepted.filter { !self.isKnown($0) }
+            return try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
         } then: { [accepted, options] sleepers, time in
             var options = options
             options.deadline = time
-            for sleeper in sleepers { options.sleepers[sleeper.child.id] = sleeper.epoch }
+            options.sleepers.merge(sleepers) { $1 }
             _ = self.stop(accepted, options, as: record)
         }
     }

@@ -1,41 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubStores
 internal import HubWire
+internal import Synchronization
 
-// Writes the processes of a backup into a running hub: first their states, then what makes them run.
+// Writes the processes of a backup into a running hub, one ``RestoreStep`` at a time. All that a step relies on is in
+// the stores, so a restore can be repeated from any node.
 
 extension HubRuntime {
     /// Those of the ids that have a process, awake or asleep.
     func existing(among ids: [ChildID]) async throws(HubError) -> [ChildID] {
         try await checkWritable()
-        let heads = try await heads(of: ids)
-        return ids.filter { isKnown($0) || StateChoice(among: heads[$0] ?? []).winner?.child != nil }
+        let (heads, recorded) = (try await heads(of: ids), try await recorded(among: ids))
+        return ids.filter { exists($0, heads[$0]) || recorded[$0] != nil }
     }
 
-    /// - Returns: how many were restored.
-    func restore(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) -> Int {
-        for entry in entries { try ChildRules.check(entry.child) }
-        let taken = try await existing(among: entries.map(\.child.id))
-        var entries = entries
-        if let first = taken.first {
-            switch policy {
-            case .refuse: throw HubError(existing: first, in: id)
-            case .keep:
-                let taken = Set(taken)
-                entries.removeAll { taken.contains($0.child.id) }
-            case .overwrite:
-                for (child, outcome) in try await stop(taken, StopOptions()).outcome().children {
-                    if let error = outcome.error(of: child), error.code != .unknownProcess { throw error }
-                }
-            }
+    /// A held state belongs to a restore that has not finished, and which the next one takes over.
+    private func exists(_ child: ChildID, _ stored: StoredCopies?) -> Bool {
+        isKnown(child) || stored.map { $0.mayBeAsleep && ($0.isUndecodable || $0.winner?.isHeld != true) } ?? false
+    }
+
+    private func recorded(among ids: [ChildID]) async throws(HubError) -> [ChildID: Child] {
+        guard let storage, storage.isShared else { return [:] }
+        do {
+            return running(in: try await storage.reader.read(ids.map { storage.key(.child($0)) }))
+        } catch {
+            throw HubError(.notStored, "the store cannot be read: \(error)", outcome: .notExecuted)
         }
-        if entries.isEmpty { return 0 }
-        if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
-        _ = calls.observe(Epoch(Stamp(time: clock.highest, incarnation: calls.incarnation)))
-        try await save(entries.filter(\.copy.hasState))
-        try await desire(entries.map(\.child).filter { $0.idle == nil })
-        return entries.count
+    }
+
+    /// - Returns: how many processes were stopped or saved; 0 for the other steps.
+    func restore(
+        _ step: RestoreStep, _ entries: [BackupEntry], _ policy: RestoreOptions.Existing
+    ) async throws(HubError) -> Int {
+        for entry in entries { try ChildRules.check(entry.child) }
+        try await checkWritable()
+        switch step {
+        case .check: try await checkKinds(of: entries.map(\.child))
+        case .stop: return try await stopExisting(among: entries.map(\.child.id))
+        case .save: return try await save(entries, policy)
+        case .record: try await record(entries.filter { $0.child.idle == nil }, policy)
+        case .start: try await tellMembers(StoreInquiry(.recall))
+        case .release:
+            let heads = entries.filter(\.isHeld).compactMap { try? StoredState($0.child.id, $0.copy.head) }
+            try await ask(keepers.map { ($0, StoreInquiry(.release, heads)) })
+        }
+        return 0
     }
 
     private func checkWritable() async throws(HubError) {
@@ -49,23 +60,56 @@ extension HubRuntime {
         try await ask(members.map { ($0.name, inquiry) })
     }
 
-    private func heads(of ids: [ChildID]) async throws(HubError) -> [ChildID: [FoundCopy]] {
-        var heads: [ChildID: [FoundCopy]] = [:]
-        for state in try await ask(keepers.map { ($0, StoreInquiry(.find, about: ids)) }).joined() {
-            heads[state.child, default: []] += try copies(in: [state])
-        }
-        return heads
+    private func checkKinds(of children: [Child]) async throws(HubError) {
+        let asked = children.map { StoredState(child: $0.id, version: [], value: Array($0.kind.rawValue.utf8)) }
+        let known = Set(try await ask(members.map { ($0.name, StoreInquiry(.kinds, asked)) }).joined().map(\.value))
+        guard let child = children.first(where: { !known.contains(Array($0.kind.rawValue.utf8)) }) else { return }
+        throw HubError(
+            .unknownKind, "no member of hub \(id) runs \(child.kind), the kind of \(child.id)", outcome: .notExecuted)
     }
 
-    private func save(_ entries: [BackupEntry]) async throws(HubError) {
+    private func stopExisting(among ids: [ChildID]) async throws(HubError) -> Int {
+        let heads = try await heads(of: ids)
+        let taken = ids.filter { exists($0, heads[$0]) }
+        if taken.isEmpty { return 0 }
+        var count = 0
+        for (child, outcome) in try await stop(taken, StopOptions()).outcome().children {
+            if let error = outcome.error(of: child) {
+                if error.code != .unknownProcess { throw error }
+            } else {
+                count += 1
+            }
+        }
+        return count
+    }
+
+    private func save(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) -> Int {
+        var entries = entries
+        if policy == .overwrite {
+            _ = try await stopExisting(among: entries.map(\.child.id))
+        } else {
+            let taken = Set(try await existing(among: entries.map(\.child.id)))
+            if policy == .refuse, let first = taken.min() { throw HubError(existing: first, in: id) }
+            entries.removeAll { taken.contains($0.child.id) }
+        }
+        if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
+        try await saveStates(of: entries.filter(\.copy.hasState))
+        return entries.count
+    }
+
+    /// What a restore writes must outrank the stops before it.
+    private func observeStops() { _ = calls.observe(Epoch(Stamp(time: clock.highest, incarnation: calls.incarnation))) }
+
+    private func saveStates(of entries: [BackupEntry]) async throws(HubError) {
         if entries.isEmpty { return }
+        observeStops()
         let ids = entries.map(\.child.id)
         let (earlier, homes) = (try await heads(of: ids), homes(of: ids))
         var (shares, marks) = ([NodeName: [StoredState]](), [StateLine.Mark]())
         for (entry, homes) in zip(entries, homes) {
-            let earlier = earlier[entry.child.id] ?? []
-            for copy in earlier + [entry.copy] { _ = calls.observe(copy.epoch) }
-            let copy = entry.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier)
+            let earlier = earlier[entry.child.id] ?? StoredCopies()
+            for epoch in [earlier.epoch, entry.copy.epoch] { _ = calls.observe(epoch) }
+            let copy = entry.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier.all)
             guard let state = try? StoredState(entry.child.id, copy) else { throw notRestored(entry.child.id) }
             for home in homes { shares[home, default: []].append(state) }
             marks.append(copy.mark)
@@ -77,14 +121,14 @@ extension HubRuntime {
         // A store refuses a stale or oversized state without failing the write.
         let stored = try await heads(of: ids)
         for (id, mark) in zip(ids, marks) {
-            guard let winner = StateChoice(among: stored[id] ?? []).winner,
+            guard let winner = stored[id]?.winner,
                 ([winner.mark] + (winner.state.line?.earlier ?? [])).contains(where: { $0.covers(mark) })
             else { throw notRestored(id) }
         }
     }
 
     private func notRestored(_ child: ChildID) -> HubError {
-        let why = "it is too large for the store, or the process was started meanwhile"
+        let why = "it is too large for the store, or the process was started or stopped meanwhile"
         return HubError(.notStored, "the state of \(child) was not restored: \(why)", outcome: .unknown)
     }
 
@@ -100,27 +144,74 @@ extension HubRuntime {
         return homes.map { $0.isEmpty ? [calls.name] : $0 }
     }
 
-    /// The members take these like the records that they read at startup, so the instances look for saved states.
-    private func desire(_ children: [Child]) async throws(HubError) {
-        if children.isEmpty { return }
+    private func record(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) {
+        let ids = entries.map(\.child.id)
+        let (heads, recorded) = (try await heads(of: ids), try await recorded(among: ids))
         var records: [StoredState] = []
-        for var child in children {
+        observeStops()
+        for entry in entries {
+            var child = entry.child
+            let isTaken = exists(child.id, heads[child.id]) || (recorded[child.id] != nil && policy != .overwrite)
+            guard !isTaken, !entry.copy.hasState || heads[child.id]?.winner != nil else {
+                if policy == .keep { continue }
+                throw notRestored(child.id)
+            }
             let nodes = isHashed ? [] : child.nodes
             child.nodes = []
-            let entry = DesiredChild(
-                id: child.id, stamp: calls.mintEpoch().stamp, origin: RequestID(caller: calls.incarnation, sequence: 0),
+            let desired = DesiredChild(
+                id: child.id, stamp: calls.mintEpoch().stamp, origin: DesiredChild.restore,
                 content: .running(child, placedOn: nodes))
-            guard let value = try? StoredForm.bytes(of: entry) else { throw notRestored(child.id) }
+            guard let value = try? StoredForm.bytes(of: desired) else { throw notRestored(child.id) }
             records.append(StoredState(child: child.id, version: [], value: value))
         }
         for batch in records.batches(bytes: Limits.storeBatchBytes) {
-            try await tellMembers(StoreInquiry(.desire, batch))
+            try await ask(keepers.map { ($0, StoreInquiry(.desire, batch)) })
         }
+    }
+}
+
+// MARK: - On each member
+
+extension HubRuntime {
+    /// Takes the restored children in one event, as at startup: each looks for its state, and finds all others listed.
+    func startRestored() async throws {
+        var (records, last) = (DesiredRecords(), ChildID?.none)
+        while let page = try await ownStorage.page(of: id, after: last) {
+            last = page.last?.key.child
+            records.desiredEntries += page.compactMap { try? StoredForm.desiredEntry(from: $0.value) }
+                .filter { $0.isRunning && $0.origin == DesiredChild.restore && !isKnown($0.id) }
+        }
+        if records.desiredEntries.isEmpty { return }
+        driver.post(.recalled(records, members: []))
         let end = Clock.elapsed().advanced(by: Limits.storeAnswer)
-        while let missing = children.last(where: { !isKnown($0.id) }) {
-            guard Clock.elapsed() < end, (try? await Task.sleep(for: Limits.tickSpacing)) != nil else {
-                throw HubError(.deadlineExceeded, "\(missing.id) was restored but is not listed", outcome: .unknown)
+        for entry in records.desiredEntries {
+            while !isKnown(entry.id), !wasStopped(entry) {
+                guard Clock.elapsed() < end else {
+                    throw HubError(.deadlineExceeded, "\(entry.id) was restored but is not listed", outcome: .unknown)
+                }
+                try await Task.sleep(for: Limits.tickSpacing)
             }
         }
+    }
+
+    private func wasStopped(_ entry: DesiredChild) -> Bool {
+        driver.look { machine in
+            guard let slot = machine.registry.peek(entry.id) else { return false }
+            return machine.registry.stamp(of: slot) > entry.stamp
+        }
+    }
+
+    /// Saves held states again with their due times, which puts them into the timer index.
+    func releaseHeld(_ heads: [StoredState]) async throws {
+        let storage = try ownStorage
+        let held = try await storage.heads(of: heads.map(\.child)).heads.filter(\.value.copy.isHeld)
+        let states = try await storage.load(Array(held.keys))
+        for head in heads {
+            guard let copy = states[head.child], copy.isHeld else { continue }
+            storage.perform(.saveState(head.child, copy.released(due: try head.copy()?.state.due)), for: .none)
+        }
+        try await untilWritten([])
+        // Timers may be long overdue, and only a whole sweep finds those.
+        state.withLock { $0.index = TimerIndex() }
     }
 }

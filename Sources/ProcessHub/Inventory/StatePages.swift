@@ -21,6 +21,18 @@ struct StatePages {
         if let last = ids.last { horizon = min(horizon ?? last, last) }
     }
 
+    /// The first ids after `last`, in order. It holds at most twice as many at a time.
+    static func first(_ count: Int, of ids: some Sequence<ChildID>, after last: ChildID?) -> [ChildID] {
+        var (least, bound) = ([ChildID](), ChildID?.none)
+        for id in ids where id > last ?? "" && bound.map({ id < $0 }) ?? true {
+            least.append(id)
+            guard least.count >= 2 * count else { continue }
+            least = Array(least.sorted().prefix(count))
+            bound = least.last
+        }
+        return Array(least.sorted().prefix(count))
+    }
+
     /// Sorted by id.
     var merged: [(id: ChildID, states: [StoredState])] {
         guard let horizon else { return [] }

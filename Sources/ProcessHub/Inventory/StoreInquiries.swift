@@ -7,7 +7,7 @@ internal import Synchronization
 final class StoreInquiries: Sendable {
     private struct Open {
         let peer: NodeName
-        let answer = Promise<StoreInquiry>()
+        let answer = Promise<[UInt8]>()
         let isAnswered = Latch()
     }
 
@@ -24,12 +24,15 @@ final class StoreInquiries: Sendable {
         defer { open.withLock { $0[number] = nil } }
         for _ in 0..<Self.attempts where !Task.isCancelled {
             send(number)
-            if await question.isAnswered.wait(atMost: Limits.storeAnswer) { return await question.answer.value() }
+            if await question.isAnswered.wait(atMost: Limits.storeAnswer) {
+                return StoreInquiry(await question.answer.value())
+            }
         }
         return nil
     }
 
-    func heard(_ answer: StoreInquiry, to number: UInt64, from peer: NodeName) {
+    /// Whoever asked decodes the answer, which is too much work for an event loop.
+    func heard(_ answer: [UInt8], to number: UInt64, from peer: NodeName) {
         guard let question = open.withLock({ $0[number] }), question.peer == peer else { return }
         question.answer.fulfill(answer)
         question.isAnswered.open()

@@ -16,10 +16,16 @@ struct StoreInquiry: Sendable {
         case live
         /// Store these states.
         case save
-        /// Record these children as desired.
+        /// Record these children as desired, in the store only.
         case desire
         /// The hub has children that sleep.
         case sleepers
+        /// Which of the kinds in the values the member runs.
+        case kinds
+        /// Start the children that a restore has recorded.
+        case recall
+        /// Give the held states of these sleepers the due times of these heads.
+        case release
         case answer = 128
         /// The value of the only state is the reason.
         case failure
@@ -47,7 +53,7 @@ struct StoreInquiry: Sendable {
         self.init(topic, states)
     }
 
-    var isAnswer: Bool { topic == .answer || topic == .failure }
+    static func isAnswer(_ bytes: [UInt8]) -> Bool { bytes.first ?? 0 >= Topic.answer.rawValue }
 
     func bytes() throws(WireFault) -> [UInt8] {
         var writer = ByteWriter()
@@ -62,6 +68,9 @@ extension StoredState {
         let value = copy.isErased ? [] : try StoredForm.bytes(of: copy, at: Clock.wallMilliseconds())
         self.init(child: child, version: copy.version, value: value)
     }
+
+    /// Stands for a record that cannot be decoded, and cannot be either.
+    init(undecodable child: ChildID, version: [UInt8]) { self.init(child: child, version: version, value: [.max]) }
 
     func copy() throws(WireFault) -> FoundCopy? {
         try StoredForm.copy(from: value, version: version, at: Clock.wallMilliseconds())

@@ -10,7 +10,10 @@ internal import ProcessHub
 struct BackupCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup", abstract: "Writes every process of a running cluster, with its state, to a file.",
-        discussion: "An existing file is replaced once the new one is complete.")
+        discussion: """
+            An existing file is replaced once the new one is complete. If some states cannot be read, the command \
+            writes the others to <file>.incomplete and fails.
+            """)
 
     @Argument(help: "The file, on this machine.") var file: String
     @Option(help: "Only this hub. Default: all that have a store.") var hub: String?
@@ -87,10 +90,12 @@ private struct RemoteHubs: BackupSite {
             within: .seconds(180))
     }
 
-    func page(of hub: HubID, after last: ChildID?) async throws -> (batches: [[UInt8]], next: ChildID?) {
+    func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage {
         let answer: BackupPageAnswer = try await ask(
             "page", of: hub, ["after": last.map { .string($0.rawValue) } ?? .null])
-        return (answer.batches.map { Array($0) }, answer.next.map { ChildID($0) })
+        return BackupPage(
+            batches: answer.batches.map { Array($0) }, unreadable: answer.unreadable.map { ChildID($0) },
+            next: answer.next.map { ChildID($0) })
     }
 
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
@@ -99,10 +104,13 @@ private struct RemoteHubs: BackupSite {
         return answer.ids.map { ChildID($0) }
     }
 
-    func restore(_ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing) async throws -> Int {
+    func restore(_ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing)
+        async throws -> Int
+    {
         let body: [String: JSONValue] = [
-            "batch": .string(Data(batch).base64EncodedString()), "existing": .string(existing.rawValue),
+            "step": .string(step.rawValue), "batch": .string(Data(batch).base64EncodedString()),
+            "existing": .string(existing.rawValue),
         ]
-        return (try await ask("restore", of: hub, body) as RestoreAnswer).restored
+        return (try await ask("restore", of: hub, body) as RestoreAnswer).processes
     }
 }

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// What a restore does, in order. It ends each step for all processes before it begins the next, so that no old process
+/// meets a restored one, and no restored process acts before the others are there.
+package enum RestoreStep: String, CaseIterable, Sendable {
+    /// Fail if no member runs the kind of one of the processes.
+    case check
+    /// Stop the processes that exist.
+    case stop
+    /// Save their states. Those of sleepers are held: they lack their due times.
+    case save
+    /// Record those that do not sleep as desired, in the stores only.
+    case record
+    /// Start all that are recorded.
+    case start
+    /// Give the held states their due times.
+    case release
+}
+
+/// One restore. It reads its file once for each step, with one frame in memory at a time.
+final class Restore {
+    /// A process that is not stopped yet may start one that is, so stops are repeated until they find none.
+    private static let stopRounds = 4
+
+    private let file: BackupFile
+    /// `nil` for all hubs in the file.
+    private let hub: HubID?
+    private let site: any BackupSite
+    private let options: RestoreOptions
+    private let progress: (BackupProgress) -> Void
+    private var (count, fraction) = (0, 0.0)
+    /// The hubs with processes that start.
+    private var starting: Set<HubID> = []
+    private var hasHeld = false
+
+    init(
+        _ file: BackupFile, _ hub: HubID?, _ site: any BackupSite, _ options: RestoreOptions,
+        _ progress: @escaping (BackupProgress) -> Void
+    ) {
+        self.file = file
+        self.hub = hub
+        self.site = site
+        self.options = options
+        self.progress = progress
+    }
+
+    /// - Returns: how many processes were restored.
+    func run() async throws -> Int {
+        try await check()
+        do {
+            try await write()
+        } catch var error as HubError {
+            if count > 0 || options.existing == .overwrite { error.outcome = .unknown }
+            throw error
+        }
+        progress(BackupProgress(processes: count, fraction: 1))
+        return count
+    }
+
+    private func check() async throws {
+        var kinds: [HubID: [ProcessKind: BackupEntry]] = [:]
+        let hubs = try await pass(0...0.1) { name, entries in
+            for entry in entries {
+                try ChildRules.check(entry.child)
+                if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
+                if entry.child.idle == nil { starting.insert(name) }
+                if entry.isHeld { hasHeld = true }
+            }
+        }
+        if let hub, !hubs.contains(hub) {
+            throw file.fault("it has no hub \(hub), but \(hubs.map(\.rawValue).joined(separator: ", "))")
+        }
+        if let only = options.only, kinds.isEmpty { throw file.fault("it has no process \(only)") }
+        // Also fails for a hub that is missing or has no store.
+        for (name, examples) in kinds.sorted(by: { $0.key < $1.key }) {
+            try await take(.check, examples.values.sorted { $0.child.id < $1.child.id }, in: name)
+        }
+        guard options.existing == .refuse else { return }
+        try await pass(0.1...0.3) { name, entries in
+            let taken = try await site.existing(among: entries.map(\.child.id), in: name)
+            if let first = taken.first { throw HubError(existing: first, in: name) }
+        }
+    }
+
+    private func write() async throws {
+        for _ in 0..<Self.stopRounds where options.existing == .overwrite {
+            var stopped = 0
+            try await pass(0.1...0.3) { stopped += try await take(.stop, $1, in: $0) }
+            if stopped == 0 { break }
+        }
+        try await pass(0.3...0.8) { count += try await take(.save, $1, in: $0) }
+        if !starting.isEmpty {
+            try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
+        }
+        for name in starting.sorted() { _ = try await site.restore(.start, [], into: name, options.existing) }
+        if hasHeld { try await pass(0.9...1) { try await take(.release, $1.filter(\.isHeld), in: $0) } }
+    }
+
+    @discardableResult
+    private func take(_ step: RestoreStep, _ entries: [BackupEntry], in hub: HubID) async throws -> Int {
+        var count = 0
+        for batch in try BackupEntry.batches(of: step == .save ? entries : entries.map(\.head)) {
+            count += try await site.restore(step, batch, into: hub, options.existing)
+        }
+        return count
+    }
+
+    /// Gives `body` the chosen processes of each frame.
+    ///
+    /// - Returns: the hubs in the file.
+    @discardableResult
+    private func pass(_ share: ClosedRange<Double>, _ body: (HubID, [BackupEntry]) async throws -> Void) async throws
+        -> [HubID]
+    {
+        var hubs: [HubID] = []
+        try await file.rewind()
+        while let (frame, payload) = try await file.next() {
+            try Task.checkCancellation()
+            if frame == .hub {
+                hubs.append(HubID(String(decoding: payload, as: UTF8.self)))
+                continue
+            }
+            guard let name = hubs.last, let entries = try? BackupEntry.entries(in: payload) else {
+                throw file.fault("it has a process that this release cannot read")
+            }
+            let chosen = entries.filter { options.only == nil || $0.child.id == options.only }
+            if hub == nil || hub == name, !chosen.isEmpty { try await body(name, chosen) }
+            fraction = max(fraction, share.lowerBound + (await file.fraction) * (share.upperBound - share.lowerBound))
+            progress(BackupProgress(processes: count, fraction: fraction))
+        }
+        return hubs
+    }
+}
