@@ -14,6 +14,8 @@ package struct Gate: Hashable, Sendable {
     package private(set) var version: UInt64
     private var phase: Phase
     private let isConcurrent: Bool
+    /// The process stops as soon as its sends are delivered. Until then it has only turns of its own.
+    package private(set) var isRetired = false
     private var running = RunningTurns()
     /// A lazily allocated copy-on-write box with at most one element.
     private var box: [Traffic] = []
@@ -106,7 +108,7 @@ extension Gate {
     ///
     /// - Parameter chain: the turns that wait for this call, at most `Limits.chainTurns`.
     package mutating func admitLocal(turn: TurnID, chain: [TurnID], hint: Epoch = .none) -> LocalAdmission {
-        if isOpen, running.isEmpty, hint <= epoch {
+        if isOpen, running.isEmpty, !isRetired, hint <= epoch {
             running.insert(Turn(id: turn, request: nil))
             return .run
         }
@@ -116,6 +118,13 @@ extension Gate {
         guard running.count < Int(limits.mailbox) else { return .refuse(.overloaded) }
         start(Turn(id: turn, request: nil))
         return .run
+    }
+
+    /// Starts a turn that no caller has asked for, also in a retired gate. It does not wait.
+    package mutating func admitOwn(turn: TurnID) -> Bool {
+        guard isOpen, running.isEmpty else { return false }
+        running.insert(Turn(id: turn, request: nil))
+        return true
     }
 
     /// Admits a remote call, or a local call that has to wait.
@@ -181,7 +190,7 @@ extension Gate {
 
     private var refusalOfPhase: Refusal? {
         switch phase {
-        case .open, .held, .sealed: nil
+        case .open, .held, .sealed: isRetired ? .notHere : nil
         case .suspended: .partitioned
         case .moved(let route): .redirect(route)
         case .stopped: .stopped
@@ -324,6 +333,14 @@ extension Gate {
         guard phase == .open || phase == .held || phase == .sealed else { return [] }
         phase = .suspended
         interrupt()
+        return removeWaiting()
+    }
+
+    /// Refuses all further calls. Their callers wait as they do for an instance that has ended.
+    ///
+    /// - Returns: the queued attempts, which will never be executed.
+    package mutating func retire() -> [TurnID] {
+        isRetired = true
         return removeWaiting()
     }
 

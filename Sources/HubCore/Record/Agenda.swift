@@ -77,6 +77,8 @@ package struct Agenda: Sendable {
         package var ended: [EndedSend] = []
         /// Run an empty turn, so that a snapshot follows, and report with ``Agenda/touched(isRun:at:)``.
         package var touches = false
+        /// The stop that ``Agenda/postponesStop()`` has put off is due.
+        package var stops = false
         /// When to ask again, on the continuous clock and on the process's.
         package var wake: Instant?
         package var alarm: WallTime?
@@ -171,6 +173,16 @@ extension Agenda {
         return settings.isSynchronous || !state.sends.isEmpty ? beginCommit(since: since) : nil
     }
 
+    /// The process asks for its stop, which would erase the saved sends with its state. If it has any, the request is
+    /// saved with them, and this instance or a successor stops after the last.
+    package mutating func postponesStop() -> Bool {
+        guard settings.hasCopies, !isOrphan, !state.sends.isEmpty else { return false }
+        if state.isStopAsked { return true }
+        for name in state.timerOrder { cancel(timer: name) }
+        record(.stopAsked)
+        return true
+    }
+
     /// The process's state is gone.
     ///
     /// - Parameter isAlone: no successor has its sends, so receivers may be told to forget them.
@@ -191,6 +203,7 @@ extension Agenda {
 
     /// When the process must be awake again; 0 for at once.
     package var due: WallTime? {
+        if state.isStopAsked { return 0 }
         let keys = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
         return [nextTimer, dueOfSends, keys].compactMap(\.self).min()
     }
@@ -238,11 +251,12 @@ extension Agenda {
         var step = Step()
         forgetKeys(at: wall, onlyAll: true)
         step.alarm = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
-        if pausedUntil <= now { nextTimers(&step, at: wall) }
+        if pausedUntil <= now, !state.isStopAsked { nextTimers(&step, at: wall) }
         nextSends(&step, at: now, wall: wall)
+        step.stops = state.isStopAsked && state.sends.isEmpty && !isOrphan
         if pausedUntil > now {
             Instant.lower(&step.wake, to: pausedUntil)
-        } else if isChanged || wantsCommit, !isTouching, !isOrphan, !isInTurn {
+        } else if isChanged || wantsCommit, !isTouching, !isOrphan, !isInTurn, !step.stops {
             (isTouching, step.touches) = (true, true)
         }
         return step

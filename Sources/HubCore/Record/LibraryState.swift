@@ -185,6 +185,8 @@ package enum RecordChange: Hashable, Sendable {
     case eventsBegin(EventCursor)
     case event(LoggedEvent)
     case eventsDropped(Int)
+    /// The process has asked for its stop, which waits for its sends.
+    case stopAsked
 }
 
 /// The part of a process's record that the library owns. It is taken in the same snapshot as the process's own state.
@@ -208,6 +210,7 @@ package struct LibraryState: Hashable, Sendable {
     package private(set) var received: [Stamp: Receipt] = [:]
 
     package private(set) var events = EventLog()
+    package private(set) var isStopAsked = false
 
     package struct Receipt: Hashable, Sendable {
         package var number: UInt64
@@ -219,7 +222,7 @@ package struct LibraryState: Hashable, Sendable {
     /// Whether a release without records loses nothing by dropping it.
     package var isEmpty: Bool {
         timers.isEmpty && keys.isEmpty && sends.isEmpty && endedSends.isEmpty && received.isEmpty
-            && events.end == .start
+            && events.end == .start && !isStopAsked
     }
 
     package mutating func apply(_ change: RecordChange) {
@@ -257,6 +260,7 @@ package struct LibraryState: Hashable, Sendable {
         case .eventsBegin(let cursor): events = EventLog(after: cursor)
         case .event(let event): events.append(event)
         case .eventsDropped(let count): events.dropFirst(count)
+        case .stopAsked: isStopAsked = true
         }
     }
 
@@ -289,6 +293,7 @@ package struct LibraryState: Hashable, Sendable {
         all += allSends.map(RecordChange.send)
         all += endedSends.sorted { $0.key < $1.key }.map { .sendEnded($0.value) }
         all += received.sorted { $0.key < $1.key }.map { .received(SendID($0.key, $0.value.number), at: $0.value.at) }
+        if isStopAsked { all.append(.stopAsked) }
         if events.start != .start { all.append(.eventsBegin(events.start)) }
         return all + events.events.map(RecordChange.event)
     }

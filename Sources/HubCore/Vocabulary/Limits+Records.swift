@@ -58,7 +58,7 @@ extension Limits {
     /// How long a receiver remembers a sender that never says it may forget, and from how many on it looks for those.
     package static let receiptTime: Duration = .seconds(30 * 86_400)
     package static let sweptReceipts = 1_024
-    /// How long a leaving node goes on with the sends of processes that have ended.
+    /// How long a leaving node waits for the next of the sends of processes that have ended.
     package static let lastSends: Duration = .seconds(2)
     /// The timers, and the sends, that a lookup lists.
     package static let shownWork = 100

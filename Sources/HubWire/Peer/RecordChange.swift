@@ -106,6 +106,7 @@ extension ByteWriter {
         case .event(let event):
             varint(event.history)
             raw(event.bytes)
+        case .stopAsked: break
         }
     }
 }
@@ -129,6 +130,7 @@ extension RecordChange {
         case .eventsBegin: 13
         case .event: 14
         case .eventsDropped: 15
+        case .stopAsked: 16
         }
     }
 }
@@ -213,6 +215,7 @@ extension ByteReader {
             let history = try varint()
             return .event(LoggedEvent(Array(rest()), history: history))
         case 15: return .eventsDropped(try number())
+        case 16: return .stopAsked
         default: throw fault(.laterVersion)
         }
     }

@@ -21,7 +21,7 @@ extension CallDriver {
         (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
         (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
-        let record = info.recordSlot.storeIfNil(
+        let record = info.adopt(
             ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))
         if let instance = info.instance { record.open(instance) }
         return record
@@ -198,9 +198,9 @@ extension CallDriver {
     func runTurn(
         in instance: Instance, of method: MethodPlan?, in task: TurnHandle, for time: Duration, _ body: () async -> Void
     ) async -> Bool {
-        guard case .entered(let waited)? = try? await enter(instance, CallFrame(), method) else { return false }
+        guard let turn = await ownTurn(in: instance, of: method) else { return false }
         let end = Clock.elapsed().advanced(by: time)
-        let scope = TurnScope(waited.scope.id, inside: nil, limit: end, of: instance.info, method)
+        let scope = TurnScope(turn, inside: nil, limit: end, of: instance.info, method)
         let timer = method.map { method in
             deadlines.add(
                 .action {
@@ -214,5 +214,14 @@ extension CallDriver {
         instance.disown(scope.id)
         try? leave(LocalTurn(instance: instance, scope: scope, method: method))
         return true
+    }
+
+    private func ownTurn(in instance: Instance, of method: MethodPlan?) async -> TurnID? {
+        if instance.gate.withLock({ $0.isRetired }) {
+            let turn = mintTurn()
+            return instance.isOwned && instance.gate.withLock { $0.admitOwn(turn: turn) } ? turn : nil
+        }
+        guard case .entered(let turn)? = try? await enter(instance, CallFrame(), method) else { return nil }
+        return turn.scope.id
     }
 }

@@ -82,8 +82,19 @@ extension CallDriver {
             table.close(instance, successor: route)
         }
         let stop = instance.gate.withLock { $0.stop() }
+        turnAway(stop.refused, from: instance, closing, with: refusal)
+        if cancellingTurns { for turn in stop.cancelled { instance.cancel(turn) } }
+        if waiting.hasCallersOfProcesses { changed(instance.id) }
+    }
+
+    /// Lets no more calls reach an instance that goes on for its sends.
+    func retire(_ instance: Instance) {
+        turnAway(instance.gate.withLock { $0.retire() }, from: instance, .ended, with: .notHere)
+    }
+
+    private func turnAway(_ waiters: [Waiter], from instance: Instance, _ closing: Closing, with refusal: Refusal) {
         var casts: [LocalCast] = []
-        for waiter in stop.refused {
+        for waiter in waiters {
             if case .cast(let cast) = waiter, closing != .stopped {
                 casts.append(cast)
             } else if case .wire(let call) = waiter, closing == .ended, instance.runs(anyOf: call.chain) {
@@ -93,7 +104,5 @@ extension CallDriver {
             }
         }
         if !casts.isEmpty { forward(casts, after: refusal, at: instance) }
-        if cancellingTurns { for turn in stop.cancelled { instance.cancel(turn) } }
-        if waiting.hasCallersOfProcesses { changed(instance.id) }
     }
 }

@@ -39,6 +39,8 @@ public struct ProcessContext: Sendable {
     /// the caller's, are cancelled only after the child's `shutdown` time. During a move or node shutdown, a turn can
     /// still request a stop, but a `run()` cancelled for that reason cannot: its request is logged and ignored. Use
     /// ``finish()`` once the work is done. Does nothing for an actor that you initialized directly.
+    ///
+    /// If the process has saved sends, it ends after the last of them, even if its node leaves or crashes first.
     public func stop() {
         if info.requestStop(always: CallFrame.current.turn?.isCall == true) { return }
         guard actorSystem.calls.table[id] != nil else { return }  // The child is stopped anyway.

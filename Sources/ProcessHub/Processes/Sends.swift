@@ -27,6 +27,10 @@ extension HubProcess {
         try id.hub.validate()
         try id.child.validate()
         try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
+            if agenda.settings.hasCopies, self.id.info?.isStopAsked == true {
+                let why = "\(self.id) has stopped, so a crash would lose the send: send before context.stop()"
+                throw HubError(.processStopped, why, outcome: .notExecuted)
+            }
             try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: id.origin)
         }
     }

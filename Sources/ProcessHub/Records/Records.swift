@@ -53,10 +53,15 @@ final class Records: Sendable {
 
     func bind(_ outlets: Outlets) { state.withLock { $0.outlets = outlets } }
 
-    /// Gives the sends of ended instances a moment before the node leaves.
+    /// Lets the sends of ended instances go on while they advance, for at most half of the time that the node has left.
     func untilSent(by end: Instant) async {
-        let end = min(end, Clock.elapsed().advanced(by: Limits.lastSends))
-        while !unsent.isEmpty, Clock.elapsed() < end, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
+        let end = Clock.elapsed().advanced(by: Clock.elapsed().duration(to: end) / 2)
+        var (fewest, patience) = (Int.max, end)
+        repeat {
+            let count = unsent.reduce(0) { $0 + $1.state.withLock { $0.agenda.state.sendCount } }
+            if count < fewest { (fewest, patience) = (count, min(end, Clock.elapsed().advanced(by: Limits.lastSends))) }
+            guard fewest > 0, (try? await Task.sleep(for: .milliseconds(5))) != nil else { break }
+        } while Clock.elapsed() < patience
         for record in unsent { record.change { $0.agenda.abandonSends() } }
         let last = Clock.elapsed().advanced(by: Limits.pauseLimit)
         while !unsent.isEmpty, Clock.elapsed() < last, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
@@ -96,6 +101,11 @@ extension Records: RecordKeeper {
         state.withLock { if !$0.isOver { $0.publishers[instance.child] = record } }
     }
 
+    func retire(_ instance: Instance) {
+        calls.retire(instance)
+        instance.cancelBody()
+    }
+
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool) {
         alarms.remove(record)
         let isKept = state.withLock { state in
@@ -132,6 +142,7 @@ extension Records: RecordKeeper {
         for send in step.abandoned { Task.detached { await self.report(send, of: work.id, for: record) } }
         for send in step.ended { Task.detached { await self.tellToForget(send, by: end, for: record) } }
         guard let instance = work.instance else { return }
+        if step.stops { instance.info.requestStop(always: true) }
         for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
         if step.touches { inTask { await self.touch(instance, for: record, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: record) } }

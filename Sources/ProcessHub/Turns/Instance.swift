@@ -177,7 +177,7 @@ final class Instance: Sendable {
     /// - Parameter task: the handle that cancels the body.
     func beginBody(in task: any TurnTask) -> Bool {
         state.withLock { state in
-            guard !endingFlag.load(ordering: .relaxed) else { return false }
+            guard !endingFlag.load(ordering: .relaxed), !gate.withLock({ $0.isRetired }) else { return false }
             if state.pause == nil { state.body = task } else { state.pause = .rests }
             return state.pause == nil
         }

@@ -167,6 +167,10 @@ extension InstanceGate {
     /// - Returns: the queued callers, which must be refused.
     mutating func suspend() -> [Waiter] { take(gate.suspend()) }
 
+    var isRetired: Bool { gate.isRetired }
+    mutating func retire() -> [Waiter] { take(gate.retire()) }
+    mutating func admitOwn(turn: TurnID) -> Bool { gate.admitOwn(turn: turn) }
+
     mutating func interrupt() { gate.interrupt() }
 
     /// Stops starting turns and redirects all calls to the process's new location.

@@ -93,10 +93,18 @@ final class InstanceInfo: Sendable {
     private let state: Mutex<State>
     /// `nil` if no hub made the actor.
     let environment: HubEnvironment?
-    let recordSlot = AtomicLazyReference<ProcessRecord>()
+    private let recordSlot = AtomicLazyReference<ProcessRecord>()
+    /// Spares each turn the slot's `load`, which looks up generic metadata.
+    private let hasRecord = Atomic(false)
 
     /// `nil` until the process needs one.
-    var record: ProcessRecord? { recordSlot.load() }
+    var record: ProcessRecord? { hasRecord.load(ordering: .acquiring) ? recordSlot.load() : nil }
+
+    /// - Returns: the instance's record, which is another if it has one already.
+    func adopt(_ record: ProcessRecord) -> ProcessRecord {
+        defer { hasRecord.store(true, ordering: .releasing) }
+        return recordSlot.storeIfNil(record)
+    }
 
     init(_ facts: Facts, _ environment: HubEnvironment? = nil) {
         state = Mutex(State(facts))
@@ -164,6 +172,7 @@ final class InstanceInfo: Sendable {
         if !always, case .running(let instance) = state.withLock({ $0.stage }), instance.isBodyInterrupted {
             return false
         }
+        if let record, let instance, record.postponesStop(of: instance) { return true }
         let (instance, holds) = state.withLock { state -> (Instance?, Bool) in
             if case .over = state.stage, !always { return (nil, false) }
             defer { state.stage = .asked(state.epoch) }

@@ -9,6 +9,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     /// The time on the clock that processes read.
     var wall: WallTime { get }
     func opened(_ record: ProcessRecord, of instance: Instance)
+    /// Ends the body and the calls of an instance whose stop waits for its sends.
+    func retire(_ instance: Instance)
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)
     /// Gives the hidden instance of a move the journal of the instance that still serves.
@@ -128,8 +130,17 @@ extension ProcessRecord {
             return commit
         }
         guard let commit else { return }
+        if state.withLock({ $0.agenda.state.isStopAsked }) { instance.owner.records?.retire(instance) }
         instance.owner.records?.opened(self, of: instance)
         turnEnded(commit, in: instance)
+    }
+
+    /// See ``Agenda/postponesStop()``.
+    func postponesStop(of instance: Instance) -> Bool {
+        guard state.withLock({ $0.instance != nil && $0.agenda.postponesStop() }) else { return false }
+        instance.owner.records?.retire(instance)
+        proceed()
+        return true
     }
 
     /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.

@@ -51,6 +51,11 @@ import Testing
         #expect(try read([UInt8](hex: committed)) == Self.changes)
     }
 
+    @Test("a stop that waits for sends is read back")
+    func stopAsked() throws {
+        #expect(try read(RecordForm.record(of: [.stopAsked], gate: Self.gate).content) == [.stopAsked])
+    }
+
     @Test("a journal with any changed byte, or without a frame in its middle, is refused")
     func damage() throws {
         var record = try RecordForm.record(of: [Self.changes[0]], gate: Self.gate)

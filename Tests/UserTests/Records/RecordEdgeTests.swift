@@ -97,4 +97,41 @@ struct RecordEdgeTests {
             #expect(log.lines == ["send of -1 to two failed: notExecuted"])
         }
     }
+
+    @Test(
+        "a process that sends and stops itself takes no more calls, and ends after its last send wherever it is by then",
+        arguments: Keeping.allCases, [false, true])
+    func sendsBeforeStop(keeping: Keeping, crashes: Bool) async throws {
+        let log = Logbook()
+        try await keeping.run([Purse.self], log: log) { cluster in
+            // The first send keeps failing, and holds the others back until the clock moves.
+            let one = try await cluster.hub.start(Purse.self, id: "one")
+            try await one.close(paying: [-1, 1, 2, 3], to: "two", stopsFirst: false)
+            if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
+            let late = await #expect(throws: HubError.self) {
+                try await withCallDeadline(.milliseconds(300)) {
+                    try await cluster.hub.process("one", as: Purse.self).take(1)
+                }
+            }
+            #expect(late?.outcome == .notExecuted)
+            try await GuideCluster.until {
+                try await cluster.advance(by: .seconds(60))
+                return cluster.hub.lookup("one") == nil
+            }
+            #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
+            #expect(log.lines.count == 1)
+            #expect(try await cluster.hub.start(Purse.self, id: "one").balance() == 100)
+        }
+    }
+
+    @Test("a send after the process has stopped itself is refused")
+    func sendAfterStop() async throws {
+        try await Keeping.sharedStore.run([Purse.self]) { cluster in
+            let one = try await cluster.hub.start(Purse.self, id: "one")
+            let error = await #expect(throws: RemoteError.self) {
+                try await one.close(paying: [1], to: "two", stopsFirst: true)
+            }
+            #expect(error?.message.contains("send before context.stop()") == true)
+        }
+    }
 }

@@ -118,6 +118,13 @@ distributed actor Purse: Replicated {
         try await pay(amount, to: context.hub.process(id, as: Purse.self, orStart: .init()))
     }
 
+    /// Pays each amount, and stops before or after that.
+    distributed func close(paying amounts: [Int], to id: ChildID, stopsFirst: Bool) async throws {
+        if stopsFirst { context.stop() }
+        for amount in amounts { try await pay(amount, toNew: id) }
+        context.stop()
+    }
+
     distributed func credit(_ amount: Int) throws {
         guard amount >= 0 else { throw Short(missing: -amount) }
         state.balance += amount
