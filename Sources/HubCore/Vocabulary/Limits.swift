@@ -235,6 +235,8 @@ package enum Limits {
 
     /// How long members remember that a child went to sleep.
     package static let sleepKept: Duration = .seconds(60)
+    /// How long new wakes wait for those under way, so that they share their messages and reads.
+    package static let wakeRound: Duration = .milliseconds(3)
     /// The retry delay after an on-demand child failed to wake.
     package static let wakingPause: Duration = .seconds(1)
     /// Records per store write, and their approximate total size.

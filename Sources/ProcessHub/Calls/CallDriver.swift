@@ -154,7 +154,6 @@ final class CallDriver: Sendable {
     func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }
 
     /// Whether a process that is not running is being started on demand.
-    func wakeIfPossible(_ id: ProcessID) -> Bool { home?.wakeIfPossible(id) ?? false }
 
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool { home?.isPartitioned(hub) ?? false }
@@ -186,11 +185,8 @@ protocol Home: AnyObject, Sendable {
     func environment(of hub: HubID) -> HubEnvironment?
     /// Whether the node has this hub and the hub's initial sync is pending.
     func isLearning(_ hub: HubID) -> Bool
-    /// Requests an on-demand start of a process that is not running, and returns whether one is in progress. Waiting
-    /// callers are notified when that changes.
-    func wakeIfPossible(_ id: ProcessID) -> Bool
-    /// Why the on-demand start failed.
-    func wakingFault(of id: ProcessID) -> HubError?
+    /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
+    func wakeIfPossible(_ id: ProcessID) -> WakeProgress
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.
@@ -214,4 +210,12 @@ private final class SystemBox: Sendable {
     func bind(_ system: (any AnyObject & Sendable)?) {
         self.system.withLock { $0 = system }
     }
+}
+
+/// Where the on-demand start of a process stands.
+enum WakeProgress: Sendable {
+    case underWay
+    /// It is not asleep, and the caller did not say how to start it.
+    case unknown
+    case failed(HubError)
 }

@@ -37,7 +37,7 @@ extension CallDriver {
         switch admission {
         case .run: run(cast, turn: turn, in: instance)
         case .waiting: break
-        case .refuse(.stopped):
+        case .refuse(.stopped), .refuse(.notHere):
             disarm(cast)
             return false  // The read table decides whether the process will run again.
         case .refuse(let refusal):
@@ -145,7 +145,7 @@ extension CallDriver {
         let machine = OutgoingCall(request: mintRequest(), deadline: cast.deadline, seen: epoch)
         let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine, once: cast.once)
         // Begin here, so that casts keep their order.
-        begin(call, routing(of: id), at: Clock.elapsed())
+        begin(call, routing(for: call), at: Clock.elapsed())
         // The task ends when the cast is sent, or at its deadline.
         Task.detached {
             if (try? await self.result(of: call)) == nil { self.meters.count(.droppedCast) }

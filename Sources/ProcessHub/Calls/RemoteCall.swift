@@ -40,6 +40,8 @@ final class RemoteCall: Sendable {
     let oldestOpen: UInt64
     let once: Once?
     private let state: Mutex<State>
+    /// At most one element. It has a lock of its own, because it is set while the machine is told.
+    private let absences = Mutex<[HubError]>([])
 
     enum Sort {
         case call(chain: [TurnID])
@@ -67,6 +69,12 @@ final class RemoteCall: Sendable {
     /// Applies an event to the state machine.
     func tell(_ event: (inout OutgoingCall) -> CallAction) -> CallAction {
         state.withLock { event(&$0.machine) }
+    }
+
+    /// Why its process was last found missing; `nil` if it does not exist.
+    var absence: HubError? {
+        get { absences.withLock { $0.first } }
+        set { absences.withLock { $0 = newValue.map { [$0] } ?? [] } }
     }
 
     var machine: OutgoingCall { state.withLock { $0.machine } }

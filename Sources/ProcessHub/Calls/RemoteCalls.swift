@@ -64,7 +64,7 @@ extension CallDriver {
             id, method, arguments, isCast ? .cast(.current) : .call(chain: chain), machine: machine,
             oldestOpen: open.oldest, once: once)
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
-        begin(call, known ?? routing(entry, of: id), at: now)
+        begin(call, known ?? routing(entry, for: call), at: now)
         let ticket = caller.map { waits.add(.remote(call), in: $0) }
         defer { waits.remove(ticket) }
         return try await result(of: call)
@@ -95,18 +95,36 @@ extension CallDriver {
     func reroute(_ call: RemoteCall) -> CallAction {
         call.tell { machine in
             if machine.isEnded || machine.sentTo != nil { return .none }
-            return machine.routeChanged(routing(of: call.id), at: Clock.elapsed())
+            return machine.routeChanged(routing(for: call), at: Clock.elapsed())
         }
     }
 
-    /// What this node knows about where a process is.
-    func routing(of id: ProcessID) -> Routing { routing(table[id], of: id) }
+    /// What this node knows about where a call's process is.
+    func routing(for call: RemoteCall) -> Routing { routing(table[call.id], for: call) }
 
-    private func routing(_ entry: ReadEntry?, of id: ProcessID) -> Routing {
-        guard let entry else { return isLearning(id.hub) || wakeIfPossible(id) ? .noHost : .unknownProcess }
+    /// If the process cannot be waited for, the reason is noted now. It may be gone by the time that the call fails.
+    private func routing(_ entry: ReadEntry?, for call: RemoteCall) -> Routing {
+        func absent(_ reason: HubError?) -> Routing {
+            call.absence = reason
+            return .unknownProcess
+        }
+        guard let entry else {
+            if isLearning(call.id.hub) { return .noHost }
+            switch home?.wakeIfPossible(call.id) ?? .unknown {
+            case .underWay: return .noHost
+            case .unknown: return absent(nil)
+            case .failed(let fault):
+                let why = "\(call.place): the process could not start: \(fault.message)"
+                return absent(HubError(fault.code, why, outcome: .notExecuted))
+            }
+        }
         guard let route = entry.route else {
-            return home?.hasNoSuccessor(id) == true || holds.vacancy(of: id, entry.kind) != nil
-                ? .unknownProcess : .noHost
+            if let hold = holds.vacancy(of: call.id, entry.kind) {
+                return absent(HubError(hold, call.place, outcome: .notExecuted))
+            }
+            guard home?.hasNoSuccessor(call.id) == true else { return .noHost }
+            let why = "\(call.place): \(name) leaves, and no member takes the process"
+            return absent(HubError(.nodeStopped, why, outcome: .notExecuted))
         }
         return entry.isComing ? .coming(route) : .route(route)
     }
@@ -296,20 +314,13 @@ extension CallDriver {
     }
 
     private func failure(_ code: HubError.Code, _ outcome: Outcome, of call: RemoteCall) -> HubError {
+        if code == .unknownProcess, var reason = call.absence {
+            reason.outcome = outcome
+            return reason
+        }
         let entry = table[call.id]
         if code == .processStopped, call.id.origin != nil, let entry, entry.kind != call.method.kind {
             return HubError(.wrongKind, "\(call.id) is a \(entry.kind), not a \(call.method.kind)", outcome: outcome)
-        }
-        if code == .unknownProcess, let entry, let hold = holds.vacancy(of: call.id, entry.kind) {
-            return HubError(hold, call.place, outcome: outcome)
-        }
-        if code == .unknownProcess, let fault = home?.wakingFault(of: call.id) {
-            return HubError(
-                fault.code, "\(call.place): the process could not start: \(fault.message)", outcome: outcome)
-        }
-        if code == .unknownProcess, entry != nil, home?.hasNoSuccessor(call.id) == true {
-            return HubError(
-                .nodeStopped, "\(call.place): \(name) leaves, and no member takes the process", outcome: outcome)
         }
         var text = "\(call.place): \(code.words)"
         if entry == nil, isLearning(call.id.hub) { text += ", before \(name) had synchronized with the hub" }

@@ -19,31 +19,34 @@ struct Wakes {
     var unlooked: [ChildID] = []
     var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
     var hasTask = false
+
+    /// - Returns: `nil` if there is nothing to do, which ends the task.
+    mutating func takeRound() -> (unlooked: [ChildID], unstarted: [(child: Child, sleptUnder: Epoch?)])? {
+        hasTask = !(unlooked.isEmpty && unstarted.isEmpty)
+        defer { (unlooked, unstarted) = ([], []) }
+        return hasTask ? (unlooked, unstarted) : nil
+    }
 }
 
 extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
-    func wakeIfPossible(_ process: ProcessID) -> Bool {
-        if isDeclaring(process.child) { return true }
+    func wakeIfPossible(_ process: ProcessID) -> WakeProgress {
+        if isDeclaring(process.child) { return .underWay }
         let origin = process.origin
-        guard origin != nil || storage != nil, !isOver else { return false }
+        guard origin != nil || storage != nil, !isOver else { return .unknown }
         return changeWakes { wakes in
             switch wakes.all[process.child] {
             case .isUnderWay: break
-            case .failed(_, let hadOrigin) where hadOrigin || origin == nil: return false
+            case .failed(let fault, let hadOrigin) where hadOrigin || origin == nil:
+                return fault.map(WakeProgress.failed) ?? .unknown
             case .failed, nil:
                 wakes.all[process.child] = .isUnderWay(
                     origin: origin, endSpan: handler.spans?.beginWake(of: process.child))
                 wakes.unlooked.append(process.child)
             }
-            return true
+            return .underWay
         }
-    }
-
-    /// The error of a recently failed on-demand start.
-    func wakingFault(of child: ChildID) -> HubError? {
-        waking.withLock { if case .failed(let fault, _)? = $0.all[child] { fault } else { nil } }
     }
 
     /// The work goes on in a task, because the caller may hold the lock of a call.
@@ -54,21 +57,40 @@ extension HubRuntime {
             if needsTask { wakes.hasTask = true }
             return (value, needsTask)
         }
-        // The task ends when the starts succeed, fail or time out.
+        // The task ends with the first round that has nothing to do.
         if needsTask { Task.detached { await self.wakeMore() } }
         return value
     }
 
+    /// Works in rounds. Each looks up the children that were called during the last, and starts those that it found.
     private func wakeMore() async {
         await untilReunited()
-        let (unlooked, unstarted) = waking.withLock { wakes in
-            defer { (wakes.unlooked, wakes.unstarted, wakes.hasTask) = ([], [], false) }
-            return (wakes.unlooked, wakes.unstarted)
+        while let (unlooked, unstarted) = waking.withLock({ $0.takeRound() }) {
+            var unknown: [ChildID] = []
+            for child in unlooked { if isKnown(child) { woke(child) } else { unknown.append(child) } }
+            let round = Round(unknown.count + unstarted.count)
+            lookUp(unknown) {
+                self.lookedUp($0, $1)
+                round.finishOne()
+            }
+            if !unstarted.isEmpty { wake(unstarted, in: round) }
+            let end = Clock.elapsed().advanced(by: Limits.wakeRound)
+            let timer = calls.deadlines.add(.action { round.isOver.fulfill(()) }, at: end)
+            await round.isOver.value()
+            calls.deadlines.cancel(timer)
         }
-        var unknown: [ChildID] = []
-        for child in unlooked { if isKnown(child) { woke(child) } else { unknown.append(child) } }
-        lookUp(unknown) { self.lookedUp($0, $1) }
-        if !unstarted.isEmpty { await wake(unstarted) }
+    }
+
+    private final class Round: Sendable {
+        let isOver = Promise<Void>()
+        private let left: Atomic<Int>
+
+        init(_ count: Int) {
+            left = Atomic(count)
+            if count == 0 { isOver.fulfill(()) }
+        }
+
+        func finishOne() { if left.subtract(1, ordering: .relaxed).newValue == 0 { isOver.fulfill(()) } }
     }
 
     private func lookedUp(_ child: ChildID, _ result: Result<SleepingChild?, HubError>) {
@@ -87,24 +109,27 @@ extension HubRuntime {
     }
 
     /// Each child's callers go on as soon as it is decided, however long the others take.
-    private func wake(_ children: [(child: Child, sleptUnder: Epoch?)]) async {
+    private func wake(_ children: [(child: Child, sleptUnder: Epoch?)], in round: Round) {
         let undecided = Undecided(children.map(\.child.id))
         let decide: @Sendable (ChildID, HubError?) -> Void = { child, fault in
             guard undecided.children.withLock({ $0.remove(child) }) != nil else { return }
             // One that has stopped again already is started anew by the calls that still wait.
             if let fault, fault.code != .unknownProcess { self.notWoken(child, fault) } else { self.woke(child) }
+            round.finishOne()
         }
         let record = OperationRecord(children.map(\.child.id)) { answers in
             for answer in answers {
                 decide(answer.child, OperationOutcome.One.done(answer.outcome).error(of: answer.child))
             }
         }
-        do throws(HubError) {
-            for (child, one) in try await start(children, as: record).outcome().children {
-                decide(child, one.error(of: child))
+        let operation = start(children, as: record)
+        // The task ends when the starts succeed, fail or time out.
+        Task.detached {
+            do throws(HubError) {
+                for (child, one) in try await operation.outcome().children { decide(child, one.error(of: child)) }
+            } catch {
+                for child in record.children { decide(child, error) }
             }
-        } catch {
-            for child in record.children { decide(child, error) }
         }
     }
 

@@ -119,8 +119,7 @@ public final class Node: Service, Home {
     func environment(of hub: HubID) -> HubEnvironment? { components[hub]?.environment }
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
-    func wakeIfPossible(_ id: ProcessID) -> Bool { components[id.hub]?.wakeIfPossible(id) ?? false }
-    func wakingFault(of id: ProcessID) -> HubError? { components[id.hub]?.wakingFault(of: id.child) }
+    func wakeIfPossible(_ id: ProcessID) -> WakeProgress { components[id.hub]?.wakeIfPossible(id) ?? .unknown }
     func isPartitioned(_ hub: HubID) -> Bool { components[hub]?.isPartitioned ?? false }
 
     func lastTurns(of id: ProcessID) -> [TurnID] { instances.lastTurns(of: id) }

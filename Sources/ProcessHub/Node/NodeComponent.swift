@@ -26,12 +26,10 @@ protocol NodeComponent: AnyObject, Sendable {
     var isInformed: Bool { get }
     /// Whether a partition bars this side of the cluster from running processes.
     var isPartitioned: Bool { get }
-    /// Requests an on-demand start of a process that is not running, and returns whether one is in progress.
-    func wakeIfPossible(_ id: ProcessID) -> Bool
+    /// Requests an on-demand start of a process that is not running.
+    func wakeIfPossible(_ id: ProcessID) -> WakeProgress
     /// Whether the component is shutting down, and no member takes the child.
     func hasNoSuccessor(_ child: ChildID) -> Bool
-    /// Why an on-demand start failed.
-    func wakingFault(of child: ChildID) -> HubError?
     /// Waits until `isInformed` is true.
     ///
     /// - Throws: ``HubError`` if the node has left, or the task is cancelled.
