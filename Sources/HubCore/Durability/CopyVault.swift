@@ -30,15 +30,19 @@ package struct CopyVault: Sendable {
     ///
     /// - Returns: whether it is kept, or was before.
     package mutating func keep(_ copy: FoundCopy, of child: ChildID, from host: NodeName, at now: Instant) -> Bool {
-        if let known = all[child]?.copy {
+        let new = Kept(copy: copy, host: host, since: now, heard: now)
+        if let place = all.index(forKey: child) {
+            let known = all.values[place].copy
             guard copy.isNewer(than: known) else {
                 let isSame = known.number == copy.number && known.epoch == copy.epoch
                 if isSame { all[child]?.heard = now }
                 return isSame
             }
             if known.epoch != copy.epoch, known.hasState, !copy.covers(known) { addStray(known, of: child) }
+            all.values[place] = new
+        } else {
+            all[child] = new
         }
-        all[child] = Kept(copy: copy, host: host, since: now, heard: now)
         return true
     }
 
@@ -57,7 +61,8 @@ package struct CopyVault: Sendable {
     ) -> Bool {
         // Another node took the child over, and goes on without this state.
         if let route, route.node != host, route.epoch > copy.epoch { return false }
-        if let known = all[child], known.epoch > copy.epoch, route == Route(node: host, epoch: copy.epoch),
+        if all[child]?.epoch ?? .none > copy.epoch, let known = all[child],
+            route == Route(node: host, epoch: copy.epoch),
             isAbandoned(known, at: now)
         {
             all[child] = nil
@@ -102,7 +107,7 @@ package struct CopyVault: Sendable {
 
     mutating func dropAll(of child: ChildID, coveredBy copy: FoundCopy) {
         if let kept = all[child], copy.covers(kept.copy) || !kept.copy.hasState { all[child] = nil }
-        if let known = strays[child] { set(known.filter { !copy.covers($0) }, of: child) }
+        if !strays.isEmpty, let known = strays[child] { set(known.filter { !copy.covers($0) }, of: child) }
     }
 
     /// The children without an update for `time`, sorted. Resets their timers.

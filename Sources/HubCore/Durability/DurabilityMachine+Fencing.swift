@@ -54,8 +54,12 @@ extension DurabilityMachine {
 
     /// Asks the members that have not been asked. One that has not introduced itself is asked when it does.
     private mutating func ask(_ number: UInt64) {
-        guard let place = fences.open.place(of: number), var fence = fences.open.lend(at: place) else { return }
-        defer { fences.open.putBack(fence, at: place) }
+        guard let place = fences.open.place(of: number), var box = fences.open.lend(at: place) else { return }
+        ask(number, &box.value)
+        fences.open.putBack(box, at: place)
+    }
+
+    private mutating func ask(_ number: UInt64, _ fence: inout Fence) {
         guard fence.resolving == nil else { return }
         for peer in audience where !fence.answered.contains(peer) && (peer == node || roster.reports[peer] != nil) {
             guard fence.asked.insert(peer).inserted else { continue }

@@ -4,12 +4,17 @@
 extension DurabilityMachine {
     /// Changes a flow, and then does what has become due for it. The flow is out of `flows` meanwhile.
     mutating func change(_ id: FlowID?, _ body: (inout DurabilityMachine, inout Flow) -> Void) {
-        guard let id, let place = flows.place(of: id), var flow = flows.lend(at: place) else { return }
+        guard let id, let place = flows.place(of: id), var box = flows.lend(at: place) else { return }
+        guard apply(body, to: &box.value) else { return flows.putBack(box, at: place) }
+        flows.release(id)
+        remove(box.value)
+    }
+
+    /// - Returns: whether the flow is over.
+    private mutating func apply(_ body: (inout DurabilityMachine, inout Flow) -> Void, to flow: inout Flow) -> Bool {
         body(&self, &flow)
         advance(&flow)
-        guard flow.isEnded, !needsStore(flow) else { return flows.putBack(flow, at: place) }
-        flows.release(id)
-        remove(flow)
+        return flow.isEnded && !needsStore(flow)
     }
 
     mutating func began(_ instance: BegunInstance) {
@@ -220,9 +225,13 @@ extension DurabilityMachine {
     }
 
     mutating func hold(_ ticket: Ticket, of id: FlowID, changed: UInt64) {
-        guard flows[id]?.isEnded == false else { return effects.append(.release(id, [ticket], .ended)) }
+        var isHeld = false
         // The turn's snapshot is under way, or has been asked for.
-        change(id) { $1.replies.append((ticket, max(changed, $1.source.version))) }
+        change(id) { _, flow in
+            isHeld = !flow.isEnded
+            if isHeld { flow.replies.append((ticket, max(changed, flow.source.version))) }
+        }
+        if !isHeld { effects.append(.release(id, [ticket], .ended)) }
     }
 
     mutating func failReplies(_ flow: inout Flow, _ loss: CopyLoss) {
@@ -281,7 +290,7 @@ extension DurabilityMachine {
         }
         let step = flow.source.next(isRestless: flow.policy.hasState && flow.policy.isRestless, at: now)
         if let wake = step.wake { self.wake(&flow, at: wake) }
-        if let latest = flow.latest {
+        if !step.receivers.isEmpty, let latest = flow.latest {
             for peer in step.receivers where !flow.policy.hasState || isReached(peer, flow.reach) {
                 copy(latest, to: peer, &flow)
             }
@@ -326,7 +335,7 @@ extension DurabilityMachine {
         guard !flow.isShort else { return }
         confirmRestore(&flow)
         flow.acknowledged = max(flow.acknowledged, flow.source.confirmed)
-        if let latest = flow.latest, latest.epoch == flow.epoch, flow.source.holds(latest.number) {
+        if flow.source.holds(flow.latest?.number ?? 0), let latest = flow.latest, latest.epoch == flow.epoch {
             flow.isLatestSafe = true
             if !flow.isEnded { vault.dropAll(of: flow.child.id, coveredBy: latest) }
         }

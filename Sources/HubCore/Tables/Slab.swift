@@ -1,10 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A dictionary for large values. They lie in an array and are read and changed there, so that a lookup copies nothing
-/// and an empty bucket costs one word.
+/// A dictionary for large values. Each lies in a box and is read and changed there, so that neither a lookup nor a loan
+/// copies it, and an empty bucket costs one word.
 struct Slab<Value: Sendable>: Sendable {
+    struct Box: Sendable {
+        /// One element, or none while the box is lent or free.
+        fileprivate var content: [Value?] = []
+
+        /// The value of a box that was lent.
+        var value: Value {
+            // `lend` returns no box without a value.
+            _read { yield content[0]! }
+            _modify { yield &content[0]! }
+        }
+    }
+
     private var places: [UInt64: Int] = [:]
-    private var values: [Value?] = []
+    private var boxes: [Box] = []
     private var free: [Int] = []
 
     var isEmpty: Bool { places.isEmpty }
@@ -12,29 +24,29 @@ struct Slab<Value: Sendable>: Sendable {
 
     subscript(key: UInt64) -> Value? {
         _read {
-            if let place = places[key] { yield values[place] } else { yield nil }
+            guard let place = places[key], !boxes[place].content.isEmpty else {
+                yield nil
+                return
+            }
+            yield boxes[place].content[0]
         }
         _modify {
-            guard let place = places[key] else {
+            guard let place = places[key], !boxes[place].content.isEmpty else {
                 var new: Value?
                 yield &new
                 if new != nil { insert(new.take(), as: key) }
                 return
             }
-            let wasHere = values[place] != nil
-            yield &values[place]
-            if wasHere, values[place] == nil { release(key) }
+            yield &boxes[place].content[0]
+            if case .none = boxes[place].content[0] { release(key) }
         }
     }
 
     private mutating func insert(_ value: consuming Value?, as key: UInt64) {
-        if free.isEmpty {
-            places[key] = values.count
-            return values.append(value)
-        }
-        let place = free.removeLast()
+        let place = places[key] ?? free.popLast() ?? boxes.count
+        if place == boxes.count { boxes.append(Box()) }
         places[key] = place
-        values[place] = value
+        boxes[place].content = [value]
     }
 
     mutating func removeValue(forKey key: UInt64) -> Value? { self[key].take() }
@@ -43,22 +55,22 @@ struct Slab<Value: Sendable>: Sendable {
     func place(of key: UInt64) -> Int? { places[key] }
 
     /// Takes a value out for a while. It must be put back, or its key released.
-    mutating func lend(at place: Int) -> Value? { values[place].take() }
-    mutating func putBack(_ value: consuming Value, at place: Int) { values[place] = consume value }
+    mutating func lend(at place: Int) -> Box? {
+        boxes[place].content.isEmpty ? nil : exchange(&boxes[place], with: Box())
+    }
+
+    mutating func putBack(_ box: consuming Box, at place: Int) { boxes[place] = box }
 
     mutating func release(_ key: UInt64) {
         guard let place = places.removeValue(forKey: key) else { return }
+        boxes[place] = Box()
         free.append(place)
-        if places.isEmpty, values.count > Limits.batchWork { self = Slab() }
+        if places.isEmpty, boxes.count > Limits.batchWork { self = Slab() }
     }
 
     mutating func changeAll(_ body: (inout Value) -> Void) {
-        for place in values.indices {
-            guard var value = values[place].take() else { continue }
-            body(&value)
-            values[place] = value
-        }
+        for place in boxes.indices where !boxes[place].content.isEmpty { body(&boxes[place].value) }
     }
 
-    func allSatisfy(_ isTrue: (Value) -> Bool) -> Bool { values.allSatisfy { $0.map(isTrue) ?? true } }
+    func allSatisfy(_ isTrue: (Value) -> Bool) -> Bool { boxes.allSatisfy { $0.content.isEmpty || isTrue($0.value) } }
 }

@@ -11,7 +11,7 @@ final class DirectoryWorker: Sendable {
 
     /// Held while opening the directory. Only the threads below take this lock.
     private let opened = Mutex<(files: RecordFiles?, wasOpen: Bool)>((nil, false))
-    private let writer = FileThreads("store-writer")
+    let writer = FileThreads("store-writer")
     private let readers = FileThreads("store-reader", count: 2)
     private let merger = FileThreads("store-merger")
 
@@ -92,6 +92,15 @@ final class DirectoryWorker: Sendable {
             for (request, refused) in zip(requests, refused) { request.answer.resume(returning: refused) }
         } catch {
             for request in requests { request.answer.resume(throwing: error) }
+        }
+    }
+
+    func trim() async {
+        await withCheckedContinuation { answer in
+            writer.add {
+                self.opened.withLock { $0.files }?.trim()
+                answer.resume()
+            }
         }
     }
 

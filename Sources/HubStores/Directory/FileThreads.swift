@@ -5,7 +5,7 @@ internal import Foundation
 internal import Synchronization
 
 /// Threads for blocking file I/O, which would stall Swift's cooperative pool.
-final class FileThreads: Sendable {
+final class FileThreads: TaskExecutor {
     typealias Job = @Sendable () -> Void
 
     private struct Queue {
@@ -31,6 +31,11 @@ final class FileThreads: Sendable {
     func add(_ job: @escaping Job) {
         queue.withLock { $0.added.append(job) }
         arrived.signal()
+    }
+
+    func enqueue(_ job: consuming ExecutorJob) {
+        let job = UnownedJob(job)
+        add { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 
     /// Ends the threads after all queued jobs have run.

@@ -43,10 +43,20 @@ struct FileAppender: Sendable {
 }
 
 /// The file to which new records are appended.
+///
+/// A busy journal is extended with zeros ahead of its records. A flush that does not change the file's size needs no
+/// commit of the file system's own journal, and takes half as long.
 struct Journal: Sendable {
     private var appender: FileAppender
     /// The number of bytes that are durable.
     private(set) var flushed = 0
+    private var flushes = 0
+    /// Where the zeros end.
+    private var zeroed = 0
+
+    /// After how many flushes a journal is busy.
+    private static let busyFlushes = 100
+    private static let zeros = [UInt8](repeating: 0, count: 256 << 10)
 
     var file: StoreFile { appender.file }
 
@@ -64,8 +74,19 @@ struct Journal: Sendable {
     }
 
     mutating func flush() throws {
+        flushes += 1
+        if flushes > Self.busyFlushes, appender.end > zeroed, appender.end - flushed < Self.zeros.count / 8 {
+            try? file.write(Self.zeros, at: appender.end)  // The records may still fit on a full disk.
+            zeroed = appender.end + Self.zeros.count
+        }
         try appender.flush()
         flushed = appender.end
+    }
+
+    /// Removes the zeros, which earlier releases report as a write that a crash has cut short.
+    mutating func trim() {
+        if zeroed > flushed { file.cut(to: flushed) }
+        (zeroed, flushes) = (0, 0)
     }
 
     /// Discards unflushed data. After an I/O error the file's tail is unknown, so it must not be appended to again.

@@ -27,7 +27,11 @@ struct RecentRecords: Sendable {
         var scanner = RecordScanner(journal, min(FileHeader.count, count)..<count, readsValues: true)
         while let record = try scanner.next() { add(record) }
         if let damage = isIntact ? scanner.damage : 0, count > 0 {
-            if damage < scanner.flushed { journal.noteDamage() } else { journal.noteCut(at: damage) }
+            if damage < scanner.flushed {
+                journal.noteDamage()
+            } else if try !isIntact || !journal.hasOnlyZeros(from: damage) {
+                journal.noteCut(at: damage)
+            }
         }
         add(journal: journal, bytes: count)
     }

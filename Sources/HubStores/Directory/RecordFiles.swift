@@ -81,6 +81,9 @@ package final class RecordFiles: Sendable {
         }
     }
 
+    /// See ``Journal/trim()``.
+    package func trim() { journal.withLock { $0?.trim() } }
+
     private func newJournal() throws -> Journal {
         let number = contents.withLock { contents in
             contents.nextNumber += 1

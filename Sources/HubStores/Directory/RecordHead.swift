@@ -81,7 +81,7 @@ package struct RecordHead: Sendable {
 
     static func bytes(for record: StoredRecord, key: RecordKey, seconds: UInt32, flushed: Int) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(longest)
+        bytes.reserveCapacity(fixedCount + (key.bytes.count + record.version.count).filledUp)
         bytes.append(number: UInt64(0))
         bytes.append(number: mark)
         bytes.append(number: UInt16(key.bytes.count))

@@ -28,10 +28,16 @@ struct RecordPlace: Sendable {
 
     /// Loads the record. If it is damaged, marks the file and returns `nil`.
     func load() throws -> LoadedRecord? {
-        let bytes = try file.bytes(at: offset, count: Int(headCount))
+        // A small value is copied, which costs less than a second read.
+        let isSmall = valueCount <= 4_096
+        var bytes = try file.bytes(at: offset, count: Int(headCount) + (isSmall ? Int(valueCount) : 0))
         let head = bytes.withUnsafeBytes { RecordHead(in: $0, at: 0) }
         if let head, head.valueCount == Int(valueCount) {
-            let value = try file.bytes(at: offset + Int(headCount), count: Int(valueCount))
+            let value =
+                isSmall
+                ? Array(bytes.dropFirst(Int(headCount)))
+                : try file.bytes(at: offset + Int(headCount), count: Int(valueCount))
+            if isSmall { bytes.removeLast(value.count) }
             if value.count == head.valueCount, XXHash64.hash(value) == head.valueSum {
                 return LoadedRecord(head: head, headBytes: bytes, value: value)
             }

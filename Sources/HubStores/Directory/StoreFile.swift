@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
 internal import Synchronization
 
 #if canImport(Glibc)
@@ -55,6 +56,13 @@ final class StoreFile: Sendable {
         }
         guard fault == 0 else { throw DirectoryStoreError(path: path, systemCode: fault) }
         return bytes
+    }
+
+    func hasOnlyZeros(from start: Int) throws -> Bool {
+        try stride(from: start, to: count(), by: 64 << 10).allSatisfy { offset in
+            let piece = try bytes(at: offset, count: 64 << 10)
+            return piece.isSame(as: [UInt8](repeating: 0, count: piece.count))
+        }
     }
 
     func write(_ bytes: [UInt8], at offset: Int) throws {

@@ -23,8 +23,10 @@ package struct TransportSettings: Sendable {
     package var filter: (any LinkFilter)?
     /// Seeds the jitter of the back-off.
     package var jitterSeed: UInt64
-    /// The event loops to run on; by default those that the whole process shares.
-    package var eventLoops: any EventLoopGroup = MultiThreadedEventLoopGroup.singleton
+    /// The event loops to run on; by default those that the whole process shares. With few cores it is one of them: a
+    /// frame from one peer often causes a frame to another, and waking a second loop for it costs more than the frame.
+    package var eventLoops: any EventLoopGroup =
+        System.coreCount <= 4 ? MultiThreadedEventLoopGroup.singleton.next() : MultiThreadedEventLoopGroup.singleton
 
     package init(identity: NodeIdentity, listen: ListenAddress?) {
         self.identity = identity

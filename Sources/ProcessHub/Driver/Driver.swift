@@ -26,6 +26,10 @@ final class Driver<M: Machine>: Sendable {
         var lastReading: UInt64 = 0
         /// A thread is draining the inbox, or will once the driver starts.
         var isDriven = true
+        /// Somebody has added an event, and owes a call of `proceed()`.
+        var isOwed = false
+        /// A task is about to call it.
+        var hasTask = false
         var isOver = false
     }
 
@@ -90,6 +94,24 @@ final class Driver<M: Machine>: Sendable {
         enter { $0.events.append(event) }
     }
 
+    /// Posts an event that is handled after the tasks that are ready to run, in one batch with theirs. It waits for a
+    /// thread of the pool, so it is not for what must go on while all of those are busy.
+    func postSoon(_ event: M.Event) {
+        let needsTask = inbox.withLock { inbox in
+            guard !inbox.isOver else { return false }
+            inbox.events.append(event)
+            guard !inbox.isDriven, !inbox.hasTask else { return false }
+            inbox.hasTask = true
+            return true
+        }
+        guard needsTask else { return }
+        // The task only drains the inbox.
+        Task.detached {
+            self.inbox.withLock { $0.hasTask = false }
+            self.proceed()
+        }
+    }
+
     func post(contentsOf events: [M.Event]) {
         enter { $0.events.append(contentsOf: events) }
     }
@@ -117,13 +139,16 @@ final class Driver<M: Machine>: Sendable {
                 inbox.shares[peer] = share + max(bytes, Limits.leastMessageBytes)
             }
             inbox.events.append(event)
-            return (true, !inbox.isDriven && inbox.events.count == 1)
+            guard !inbox.isDriven, !inbox.isOwed else { return (true, false) }
+            inbox.isOwed = true
+            return (true, true)
         }
     }
 
     /// Handles the events that were added.
     func proceed() {
         let mustDrive = inbox.withLock { inbox in
+            inbox.isOwed = false
             guard !inbox.isDriven, !inbox.events.isEmpty else { return false }
             inbox.isDriven = true
             return true
@@ -167,11 +192,14 @@ extension Driver {
     ///   loop handles one batch at a time, so the machines that share it take turns.
     private func drive(batches: Int = Limits.driverBatches) {
         // Arm the timer last: work that finishes immediately needs no alarm.
-        defer { arm(core.withLock { $0.machine.nextTick }) }
+        var due: Instant?
+        defer { arm(due) }
         for _ in 0..<batches {
             guard let work = take() else { return }
             handle(work.events)
             handle(work.tick)
+            // Not later: once the inbox is idle, another thread may hold the machine for a whole batch.
+            due = core.withLock { $0.machine.nextTick }
         }
         time.soon { self.drive(batches: 1) }
     }

@@ -207,7 +207,12 @@ extension Durability: CopyKeeper {
             settings.hasReplicas || order.child.idle != nil || (storage != nil && policy.hasState)
         else { return nil }
         let id = lastNumber.add(1, ordering: .relaxed).newValue
-        return CopyFlow(id, order, policy, reads: kind.handover?.saving.reads ?? []) { [driver] in driver.post($0) }
+        return CopyFlow(id, order, policy, reads: kind.handover?.saving.reads ?? []) { [driver] event in
+            switch event {
+            case .replyWaits, .took(_, _?, _, _): driver.postSoon(event)
+            default: driver.post(event)
+            }
+        }
     }
 
     func mayHaveState(_ kind: KindPlan) -> Bool {
@@ -227,7 +232,7 @@ extension Durability: CopyKeeper {
         guard let flow = instance.copies, !flow.hasBegun.exchange(true, ordering: .relaxed) else { return }
         state.withLock { if !$0.isOver { $0.instances[flow.id] = instance } }
         let turns = instance.gate.withLock { $0.version }
-        post(.began(BegunInstance(flow.id, activating, turns: turns, fenced: fenced)))
+        driver.postSoon(.began(BegunInstance(flow.id, activating, turns: turns, fenced: fenced)))
         if let time = flow.child.idle { idle.watch(instance, flow.id, time, turns: turns) }
     }
 

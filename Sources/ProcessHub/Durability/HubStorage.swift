@@ -52,7 +52,13 @@ final class HubStorage: Sendable {
     }
 
     /// See ``StoreWriter/finish(by:)``.
-    func finish(by end: Instant) async -> Int { await writer.finish(by: end) }
+    func finish(by end: Instant) async -> Int {
+        let left = await writer.finish(by: end)
+        if left == 0, let directory = store as? DirectoryStore {
+            _ = await calls.deadlines.within(Limits.pauseLimit) { await directory.trim() }
+        }
+        return left
+    }
 
     func key(_ key: StoreKey) -> StoredRecord.Key { StoredRecord.Key(key, of: hub) }
 

@@ -115,9 +115,11 @@ final class StoreWriter: Sendable {
     /// - Parameter fault: why the batch under way has failed.
     private func begin(patience: Duration, after fault: String? = nil) {
         let task = TurnHandle()
+        // On a directory's own thread, a batch costs no hop to that thread and back. After a fault it may be stuck.
+        let executor = fault == nil ? (store as? DirectoryStore)?.writingExecutor : nil
         // The task ends when the queue is empty, or another takes over from it.
         task.runs(
-            Task.detached {
+            Task.detached(executorPreference: executor) {
                 if let fault { await self.failed(fault) }
                 await self.work(patience: patience, in: task)
             })

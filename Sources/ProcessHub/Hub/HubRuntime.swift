@@ -111,7 +111,19 @@ final class HubRuntime: NodeComponent {
         driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: { handler.hasPerformed() }) {
             if case .place(let question) = $0 { distribution.ask(question) } else { handler.perform($0) }
         }
-        handler.bind { [driver] in driver.post($0) }
+        bindParts()
+    }
+
+    private func bindParts() {
+        let handler = handler
+        handler.bind { [driver] event in
+            switch event {
+            // Many processes wake and sleep at once, and each reports that from a task of its own.
+            case .instancesStarted(let started) where started.count == 1: driver.postSoon(event)
+            case .instanceSlept: driver.postSoon(event)
+            default: driver.post(event)
+            }
+        }
         handler.durability.bind(
             child: { [driver] id in Self.child(id, of: driver) },
             wake: { [weak self] child in
