@@ -10,6 +10,12 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("InternalImportsByDefault"),
 ]
 
+/// Naming a trait turns the default ones off, so the others enable these too.
+let usual: Set = ["Admin", "Etcd"]
+/// A package is fetched only if one of its uses is unconditional or has its trait.
+let admin = TargetDependencyCondition.when(traits: ["Admin"])
+let etcd = TargetDependencyCondition.when(traits: ["Etcd"])
+
 let package = Package(
     name: "swift-process-hub",
     platforms: [.macOS(.v15)],
@@ -28,8 +34,12 @@ let package = Package(
         .executable(name: "phub-sim", targets: ["phub-sim"]),
     ],
     traits: [
-        .trait(name: "SQLite", description: "HubSQLite, a store in an SQLite database. Needs the system's SQLite."),
-        .trait(name: "Postgres", description: "The driver of HubPostgres. Needs the system's libpq."),
+        .default(enabledTraits: usual),
+        .trait(name: "Admin", description: "HubAdmin, HubCommand and phub: the HTTP API and the command line."),
+        .trait(name: "Etcd", description: "HubEtcd, a store and an authority in etcd."),
+        .trait(name: "SQLite", description: "HubSQLite. Needs the system's SQLite.", enabledTraits: usual),
+        .trait(
+            name: "Postgres", description: "The driver of HubPostgres. Needs the system's libpq.", enabledTraits: usual),
     ],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
@@ -115,7 +125,7 @@ let package = Package(
             name: "HubEtcd",
             dependencies: [
                 "HubCore", "HubStores",
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                .product(name: "AsyncHTTPClient", package: "async-http-client", condition: etcd),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOFoundationCompat", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -134,15 +144,15 @@ let package = Package(
             name: "HubAdmin",
             dependencies: [
                 "ProcessHub",
-                .product(name: "Hummingbird", package: "hummingbird"),
-                .product(name: "HummingbirdCore", package: "hummingbird"),
-                .product(name: "HummingbirdTLS", package: "hummingbird"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
+                .product(name: "Hummingbird", package: "hummingbird", condition: admin),
+                .product(name: "HummingbirdCore", package: "hummingbird", condition: admin),
+                .product(name: "HummingbirdTLS", package: "hummingbird", condition: admin),
+                .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOFoundationCompat", package: "swift-nio"),
-                .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
+                .product(name: "NIOHTTPTypes", package: "swift-nio-extras", condition: admin),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ],
@@ -155,7 +165,7 @@ let package = Package(
             name: "HubCommand",
             dependencies: [
                 "ProcessHub", "HubAdmin", "HubMetrics",
-                .product(name: "Configuration", package: "swift-configuration"),
+                .product(name: "Configuration", package: "swift-configuration", condition: admin),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "Logging", package: "swift-log"),
@@ -166,15 +176,15 @@ let package = Package(
             dependencies: [
                 "ProcessHub", "HubAdmin", "HubCommand", "DemoProcesses",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "AsyncHTTPClient", package: "async-http-client"),
+                .product(name: "AsyncHTTPClient", package: "async-http-client", condition: admin),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOPosix", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "Crypto", package: "swift-crypto"),
-                .product(name: "SwiftASN1", package: "swift-asn1"),
-                .product(name: "X509", package: "swift-certificates"),
+                .product(name: "Crypto", package: "swift-crypto", condition: admin),
+                .product(name: "SwiftASN1", package: "swift-asn1", condition: admin),
+                .product(name: "X509", package: "swift-certificates", condition: admin),
             ],
             swiftSettings: settings),
         .plugin(name: "GenerateDocumentation", capability: .command(intent: .documentationGeneration())),

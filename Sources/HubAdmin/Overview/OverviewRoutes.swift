@@ -79,8 +79,9 @@ extension Node {
         }
         let missed = dead.filter { one in !living.contains { $0.name.rawValue == one.name } }
         // Of one death the first report, and of several deaths the last.
-        let last = Dictionary(missed.map { ($0.name, $0) }) { one, other in
-            (one.time < other.time) == (one.incarnation == other.incarnation) ? one : other
+        let last = Dictionary(missed.map { ($0.name, $0) }) { (one: DeadNode, other: DeadNode) -> DeadNode in
+            let (isEarlier, isSameDeath): (Bool, Bool) = (one.time < other.time, one.incarnation == other.incarnation)
+            return isEarlier == isSameDeath ? one : other
         }
         return (
             living.map { ShownNode($0, counts.running[$0.name] ?? [:], isSelf: $0.name == name) },

@@ -76,8 +76,6 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case quorum
         /// No node starts a child afresh while a member runs it.
         case afresh
-        /// L2: a lost node's children restart in time.
-        case recovery
         /// No batch of a hub's driver does work in proportion to the number of children.
         case work
         /// A scenario expects it.

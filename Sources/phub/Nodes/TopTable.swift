@@ -24,7 +24,8 @@ struct TopTable {
             return facts + [grouped(Int64(node.processes))] + (hasHealth ? health : []) + counts
         }
         let table = aligned(([header + kinds] + rows).map { $0.map(\.escaped) }) { $0 >= 4 }
-        let body = zip(table, [nil] + nodes.map(\.service)).map { line, service in
+        let services: [String?] = [nil] + nodes.map(\.service)
+        let body: [String] = zip(table, services).map { line, service in
             service == nil ? style.bold(line) : service == "inService" ? line : style.red(line)
         }
         let all = nodes.reduce(0) { $0 + $1.processes }

@@ -99,7 +99,7 @@ struct RecordEdgeTests {
     }
 
     @Test(
-        "a process that sends and stops itself takes no more calls, and ends after its last send wherever it is by then",
+        "a process that stops itself takes no more calls, and ends only after its last send",
         arguments: Keeping.allCases, [false, true])
     func sendsBeforeStop(keeping: Keeping, crashes: Bool) async throws {
         let log = Logbook()
