@@ -18,7 +18,8 @@ extension LinkHandler {
         }
         guard outstanding == 0 else { return }
         queue.expectLoop()
-        context.eventLoop.assumeIsolated().execute { self.drain() }
+        // A loop reads its sockets only when no task is ready.
+        context.eventLoop.assumeIsolated().scheduleTask(in: .microseconds(20)) { self.drain() }
     }
 
     /// The fast path for a single call: writes the whole queue at once if it is small and no write is pending.
