@@ -26,7 +26,7 @@ extension LinkDriver {
             return loop.makeFailedFuture(DialRefusal(loss: .unreachable("it is cut off")))
         }
         let remote = RemoteEnd(isDialed: true, node: node, address: address.description, dialed: address)
-        return ClientBootstrap(group: settings.eventLoops)
+        return ClientBootstrap(group: lane == .bulk ? settings.bulkLoops : settings.eventLoops)
             .resolver(DialResolver(address, settings.names, on: loop))
             .connectTimeout(.init(settings.limits.handshakeTime))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)

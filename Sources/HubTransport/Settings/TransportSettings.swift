@@ -28,6 +28,12 @@ package struct TransportSettings: Sendable {
     package var eventLoops: any EventLoopGroup =
         System.coreCount <= 4 ? MultiThreadedEventLoopGroup.singleton.next() : MultiThreadedEventLoopGroup.singleton
 
+    /// Where bulk connections are dialed: not on a single loop that serves all calls, if there is another.
+    var bulkLoops: any EventLoopGroup {
+        guard eventLoops is any EventLoop else { return eventLoops }
+        return MultiThreadedEventLoopGroup.singleton.makeIterator().first { $0 !== eventLoops } ?? eventLoops
+    }
+
     package init(identity: NodeIdentity, listen: ListenAddress?) {
         self.identity = identity
         self.listen = listen
