@@ -33,4 +33,19 @@ struct Phub: AsyncParsableCommand {
                 subcommands: [StateCommand.self, BackupCommand.self, RestoreCommand.self, SetAsideCommand.self]),
             CommandGroup(name: "Try and test", subcommands: [DemoCommand.self, DevCommand.self]),
         ])
+
+    /// Like the usual `main`, but a command with `--json` prints its error as the API does.
+    static func main() async {
+        do {
+            var command = try await asyncParseAsRoot()
+            if var command = command as? any AsyncParsableCommand { try await command.run() } else { try command.run() }
+        } catch {
+            let code = exitCode(for: error)
+            guard CommandLine.arguments.prefix(while: { $0 != "--" }).contains("--json"), !code.isSuccess,
+                !(error is ExitCode)
+            else { exit(withError: error) }
+            Screen.print(json(of: error))
+            exit(withError: code)
+        }
+    }
 }

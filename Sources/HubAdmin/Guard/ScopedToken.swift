@@ -34,7 +34,7 @@ package struct ScopedToken: Sendable {
         let text = try AdminToken.secret(in: path)
         let file: File
         do {
-            file = try AdminRequest.decode(File.self, from: Data(text.utf8))
+            file = try File.decode(Data(text.utf8))
         } catch {
             throw Self.fault("\(path): \(AdminFault(error).message)")
         }

@@ -34,7 +34,7 @@ struct NamedCall: Sendable {
             $0.count > 1 && $0.hasPrefix("\"") && $0.hasSuffix("\"") ? String($0.dropFirst().dropLast()) : $0
         }
         data = try await request.data()
-        body = try AdminRequest.decode(Body.self, from: data)
+        body = try Body.decode(data)
     }
 
     /// Makes the call.

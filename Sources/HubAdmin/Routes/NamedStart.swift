@@ -44,7 +44,7 @@ struct NamedStart: Sendable {
 
     init(_ data: Data, on node: Node) throws {
         (self.data, self.node, isInCall) = (data, node, false)
-        body = try AdminRequest.decode(Body.self, from: data)
+        body = try Body.decode(data)
     }
 
     /// - Parameter data: the body of a call, whose depth has been checked.
@@ -52,7 +52,7 @@ struct NamedStart: Sendable {
         (self.data, self.node, isInCall) = (data, node, true)
         let keys = try JSONDecoder.admin.decode(Call<[String: JSONValue]>.self, from: data).start.keys
         if let stranger = keys.filter({ !OnDemand.keys.contains($0) }).min() {
-            throw AdminFault.bad("unknown key \"start.\(stranger.prefix(64))\"; \(AdminRequest.known(OnDemand.keys))")
+            throw AdminFault.bad("unknown key \"start.\(stranger.prefix(64))\"; \(validKeys(OnDemand.keys))")
         }
         let start = try JSONDecoder.admin.decode(Call<OnDemand>.self, from: data).start
         body = Body(id: id.rawValue, kind: start.kind, metadata: start.metadata, tags: start.tags)
@@ -97,7 +97,7 @@ struct NamedStart: Sendable {
         else { return }
         // Skip null values: re-encoding omits their keys.
         guard let stranger = given.filter({ $0.value != .null && known[$0.key] == nil }).keys.min() else { return }
-        let names = AdminRequest.known(known.keys.sorted())
+        let names = validKeys(known.keys.sorted())
         throw AdminFault.arguments("unknown argument \"\(stranger.prefix(64))\" for kind \(kind); \(names)")
     }
 

@@ -38,7 +38,7 @@ struct TopCommand: AsyncParsableCommand {
                 try await look(&screen)
             } catch let fault as AdminTarget.Fault where !Task.isCancelled {
                 // The node may have stopped during a deploy; the next refresh picks another.
-                if admin.json { Screen.print(Phub.json(of: fault)) } else { screen.refresh([fault.description]) }
+                if admin.json { Screen.print(Self.json(of: fault)) } else { screen.refresh([fault.description]) }
             }
         }
     }

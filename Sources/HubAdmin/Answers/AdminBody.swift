@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+
+/// A request body with a fixed set of allowed keys.
+protocol AdminBody: Decodable, Sendable {
+    static var keys: [String] { get }
+}
+
+extension AdminBody {
+    /// Decodes JSON, and rejects unknown keys.
+    static func decode(_ data: Data) throws -> Self {
+        guard depth(of: data) <= AdminLimits.bodyDepth else {
+            throw AdminFault.bad("the JSON is nested deeper than \(AdminLimits.bodyDepth)")
+        }
+        let decoder = JSONDecoder.admin
+        let names = try decoder.decode(KeyNames.self, from: data).names
+        if let stranger = names.filter({ !keys.contains($0) }).min() {
+            throw AdminFault.bad("unknown key \"\(stranger.prefix(64))\"; \(validKeys(keys))")
+        }
+        return try decoder.decode(Self.self, from: data)
+    }
+
+    private static func depth(of json: Data) -> Int {
+        var (depth, deepest, isInText, isEscaped) = (0, 0, false, false)
+        for byte in json {
+            switch Unicode.Scalar(byte) {
+            case _ where isEscaped: isEscaped = false
+            case "\\": isEscaped = true
+            case "\"": isInText.toggle()
+            case _ where isInText: break
+            case "[", "{": depth += 1
+            case "]", "}": depth -= 1
+            default: break
+            }
+            deepest = max(deepest, depth)
+        }
+        return deepest
+    }
+}
+
+/// Lists the valid names for an error message.
+func validKeys(_ names: [String]) -> String {
+    names.isEmpty ? "no keys are accepted" : "valid keys: \(names.map { "\"\($0)\"" }.joined(separator: ", "))"
+}
+
+/// An empty request body.
+struct NoBody: AdminBody {
+    static let keys: [String] = []
+}
+
+/// The keys of a JSON object.
+private struct KeyNames: Decodable {
+    let names: [String]
+
+    init(from decoder: any Decoder) throws {
+        names = try decoder.container(keyedBy: AnyKey.self).allKeys.map(\.stringValue)
+    }
+}
+
+/// Any key of a JSON object.
+struct AnyKey: CodingKey {
+    let stringValue: String
+    var intValue: Int? { nil }
+
+    init(stringValue: String) { self.stringValue = stringValue }
+    init?(intValue: Int) { nil }
+}
