@@ -140,9 +140,11 @@ final class InstanceInfo: Sendable {
 
     /// Marks the instance as running, so that a stop request ends it.
     ///
-    /// - Returns: whether the initializer already requested a stop.
+    /// - Returns: whether the initializer has requested a stop, and no send postpones it.
     func begin(_ instance: Instance) -> Bool {
-        state.withLock { state in
+        let isPostponed = isStopAsked && record?.postponesFirstStop(of: instance) == true
+        return state.withLock { state in
+            if isPostponed { state.stage = .running(instance) }
             if case .made = state.stage { state.stage = .running(instance) }
             if case .asked = state.stage { return true }
             return false

@@ -143,6 +143,13 @@ extension ProcessRecord {
         return true
     }
 
+    /// The same for a stop that the initializer has asked for. ``open(_:)`` then keeps calls out.
+    func postponesFirstStop(of instance: Instance) -> Bool {
+        guard instance.info.facts.role == .active, !instance.isEnding else { return false }
+        begin(instance, isFirst: false)
+        return state.withLock { $0.agenda.postponesStop() }
+    }
+
     /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
     func end(_ instance: Instance, isStopped: Bool, goesOn: Bool) {
         if instance.isHidden.load(ordering: .relaxed) || instance.info.facts.role == .passive { return }

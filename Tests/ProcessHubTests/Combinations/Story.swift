@@ -7,6 +7,7 @@ import Testing
 /// as the guides say: see `Story+Checking.swift`.
 final class Story {
     static let patience = Duration.seconds(20)
+    static let lastSends = 20
 
     /// What the story expects of a child that is started.
     struct Expected {
@@ -141,6 +142,7 @@ final class Story {
     private func leave() async throws {
         try await prepare()
         await lose(ids.filter { allowedNodes(of: $0) == ["b"] })
+        try await sendAndStop(on: "b")
         try await nodes.leave("b")
         for id in ids where expected[id]?.pin == "b" { expected[id]?.pin = nil }
     }
@@ -173,6 +175,18 @@ final class Story {
             let active = settings.isActiveActive ? instances(of: one.child) : 1
             try demand(one.hosts.count == active, "the start of \(one.child) names \(one.hosts)")
         }
+    }
+
+    /// A process on the node stops itself while it has sends to one on another node.
+    private func sendAndStop(on node: NodeName) async throws {
+        guard settings.records == .keysAndTimers, settings.kind != .plain, isCopied, !settings.isActiveActive,
+            let sender = try ids.first(where: { try host(of: $0) == node && allowedNodes(of: $0).count > 1 }),
+            let heir = try ids.first(where: { try host(of: $0) != node }), let number = Int(heir.rawValue.dropFirst())
+        else { return }
+        _ = await endCallers(of: [sender])
+        _ = try await settings.add(-number, to: sender, in: hub)
+        expected[sender] = nil
+        expected[heir]?.count += Self.lastSends
     }
 
     /// Notes what a move would leave of each state, and waits for the copies that are made at intervals.

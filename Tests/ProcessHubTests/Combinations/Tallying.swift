@@ -31,8 +31,13 @@ struct TallyState {
 extension Tallying {
     private var place: Watch.Place { Watch.Place(child: id.child, node: context.hub.node.name) }
 
+    /// A negative number asks it to send ``Story/lastSends`` ones to the process of that number, and to stop.
     func added(_ number: Int) async -> Tallied {
         await Task.yield()
+        if number < 0, let heir = try? context.hub.process(ChildID("p\(-number)"), as: Self.self) {
+            for _ in 0..<Story.lastSends { try? await send(to: heir) { try await $0.add(1) } }
+            context.stop()
+        }
         if number > 0, context.callID != nil {
             try? await schedule("\(tally.count)", after: .seconds(86_400)) { try await $0.add(0) }
         }

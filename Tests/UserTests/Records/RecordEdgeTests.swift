@@ -6,6 +6,22 @@ import ProcessHub
 import TestSupport
 import Testing
 
+/// Pays a purse and stops, all in its initializer.
+private distributed actor Donor: Replicated {
+    static var replication: CopyPace { .synchronous }
+    static var saving: CopyPace { .synchronous }
+
+    init(_ amounts: [Int], actorSystem: HubActorSystem) async throws {
+        self.actorSystem = actorSystem
+        let purse = try context.hub.process("two", as: Purse.self, orStart: .init())
+        for amount in amounts { try await send(to: purse) { try await $0.credit(amount) } }
+        context.stop()
+    }
+
+    func prepareHandoverState() -> Int { 0 }
+    func alterHandoverState(_ received: Int) {}
+}
+
 /// Publishes, and ends as soon as it is called. It saves at intervals.
 private distributed actor Mayfly: Publishing {
     typealias Event = Int
@@ -121,6 +137,20 @@ struct RecordEdgeTests {
             #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
             #expect(log.lines.count == 1)
             #expect(try await cluster.hub.start(Purse.self, id: "one").balance() == 100)
+        }
+    }
+
+    @Test("a stop in an initializer waits for its sends too", arguments: Keeping.allCases, [false, true])
+    func sendsOfInitializer(keeping: Keeping, crashes: Bool) async throws {
+        try await keeping.run([Purse.self, Donor.self]) { cluster in
+            try await cluster.hub.start(Donor.self, id: "one", [-1, 1, 2, 3])
+            try await cluster.settle()
+            if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
+            try await GuideCluster.until {
+                try await cluster.advance(by: .seconds(60))
+                return cluster.hub.lookup("one") == nil
+            }
+            #expect(try await cluster.hub.process("two", as: Purse.self).credits() == [1, 2, 3])
         }
     }
 
