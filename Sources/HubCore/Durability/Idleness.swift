@@ -4,6 +4,12 @@
 ///
 /// Calls record no time, so the last one is known only to within the interval between two looks.
 package struct Idleness: Hashable, Sendable {
+    package enum Finding: Sendable {
+        case awake, busy, sleeps
+        /// It is idle, and sleeps once its state is saved.
+        case unsaved
+    }
+
     private let idle: Duration
     /// The number of finished turns at the last look.
     private var turns: UInt64
@@ -16,14 +22,21 @@ package struct Idleness: Hashable, Sendable {
         self.idle = idle
         self.turns = turns
         since = now
+        // Instances that begin at about the same time are looked at together, so they also fall asleep in one batch.
+        let step = max(1, min(idle / 16, Limits.idleStep).wholeNanoseconds)
         next = now.advanced(by: idle / 4)
+        next.nanoseconds -= next.nanoseconds % step
     }
 
     /// - Parameter isSaved: whether its copies have every change. It cannot sleep before.
-    package mutating func maySleep(turns: UInt64, isBusy: Bool, isSaved: Bool, at now: Instant) -> Bool {
+    package mutating func look(turns: UInt64, isBusy: Bool, isSaved: @autoclosure () -> Bool, at now: Instant)
+        -> Finding
+    {
         if isBusy || turns != self.turns { (self.turns, since) = (turns, now) }
         next = min(since.advanced(by: idle), now.advanced(by: idle / 4))
-        if next <= now, isBusy || !isSaved { next = now.advanced(by: Limits.wakingPause) }
-        return next <= now
+        if next > now { return isBusy ? .busy : .awake }
+        if !isBusy, isSaved() { return .sleeps }
+        next = now.advanced(by: Limits.wakingPause)
+        return isBusy ? .busy : .unsaved
     }
 }

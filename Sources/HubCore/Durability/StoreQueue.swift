@@ -123,6 +123,15 @@ package struct StoreQueue: Sendable {
         return batch.compactMap { $0.ticket == .none ? nil : .storeAnswered($0.ticket, answer($0.key)) }
     }
 
+    /// How long a directory should let records gather before its next flush. A flush costs about the same for few as for
+    /// many, and the callers of a batch come back soon. A few callers are never delayed.
+    package func pause(after count: Int, writtenIn time: Duration) -> Duration? {
+        guard count >= Limits.gathering.records.lowerBound, waiting.count < Limits.gathering.records.upperBound else {
+            return nil
+        }
+        return min(time * 2, Limits.gathering.time)
+    }
+
     /// The store has failed. The records behind the batch are not stored either.
     ///
     /// - Returns: the answers, and the time until the next attempt. That stays well below a call's deadline, because

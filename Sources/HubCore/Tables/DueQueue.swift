@@ -49,10 +49,9 @@ package struct DueQueue<Element: Hashable & Sendable>: Hashable, Sendable {
     private mutating func sink() {
         var place = 0
         while true {
-            var least = place
-            for child in [2 * place + 1, 2 * place + 2]
-            where child < entries.count && entries[child].isBefore(entries[least]) { least = child }
-            if least == place { return }
+            var least = 2 * place + 1
+            if least + 1 < entries.count, entries[least + 1].isBefore(entries[least]) { least += 1 }
+            guard least < entries.count, entries[least].isBefore(entries[place]) else { return }
             entries.swapAt(place, least)
             place = least
         }

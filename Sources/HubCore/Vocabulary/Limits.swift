@@ -237,8 +237,14 @@ package enum Limits {
     package static let sleepKept: Duration = .seconds(60)
     /// How long new wakes wait for those under way, so that they share their messages and reads.
     package static let wakeRound: Duration = .milliseconds(3)
+    /// Idle instances are looked at in groups that are at most this far apart.
+    package static let idleStep: Duration = .milliseconds(250)
     /// The retry delay after an on-demand child failed to wake.
     package static let wakingPause: Duration = .seconds(1)
+    /// How many questions about its store a hub answers at once.
+    package static let storeInquiries = 32
+    /// After a batch of at least so many records, a directory waits at most this long, unless the most are queued.
+    package static let gathering = (records: 4..<32, time: Duration.microseconds(750))
     /// Records per store write, and their approximate total size.
     package static let storeBatch = 1_000
     package static let storeBatchBytes = 4 * 1_024 * 1_024

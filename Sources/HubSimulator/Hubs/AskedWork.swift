@@ -27,6 +27,8 @@ struct AskedWork {
     var runNumbers: [MemberRun] = []
     /// The started children that may stop themselves.
     var isFleeting: Set<ChildID> = []
+    /// The number that the `WakeMachine` has for this start.
+    var wake: UInt64?
 
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
@@ -201,6 +203,9 @@ extension HostedHub {
             work.answered += 1
             work.hasFailed = work.hasFailed || answer.outcome.isFailure
             if answer.outcome != .failed(.leaving), answer.outcome != .failed(.overloaded) { work.isRefused = false }
+            if let wake = work.wake {
+                wakeInbox.append(.started(wake, answer.child, answer.outcome.isFailure ? "not started" : nil))
+            }
             checkRead(answer, work)
             checkUnread(answer, work)
             world.desiredEntries.answered(answer, work, self, registries)

@@ -39,6 +39,7 @@ extension HostedHub {
             guard case .desired(let kind, _, _, _)? = hub.rows[child] else { return nil }
             return ListedChild(kind: kind, route: hub.routes[child]?.route)
         }
+        wakes = WakeMachine { hub.rows[$0] != nil }
         if world.plan.conditions.hubs.hasRecords, world.plan.conditions.hubs.idle != nil {
             later(.readsIndex, after: 0)
         }
@@ -54,17 +55,27 @@ extension HostedHub {
 
     /// - Returns: whether there was anything to do.
     func driveDurability() -> Bool {
-        if durabilityInbox.isEmpty, let due = durability?.nextTick, due <= now { tell(.timePassed) }
-        guard !durabilityInbox.isEmpty else { return false }
-        let events = durabilityInbox
-        durabilityInbox = []
-        for event in events {
+        var (events, hasTicked) = ([DurabilityEvent](), false)
+        swap(&events, &durabilityInbox)
+        Batch.run(events) { slice in
             var effects: [DurabilityEffect] = []
-            world.note(event, self)
-            durability?.handle(world.meddler?.change(event) ?? event, at: now, into: &effects)
-            for effect in effects { perform(effect) }
+            slice.forEach { event, _ in handle(event, into: &effects) }
+            return effects
+        } perform: {
+            $0.forEach(perform)
+        } passTime: {
+            guard let due = durability?.nextTick, due <= now else { return }
+            var effects: [DurabilityEffect] = []
+            handle(.timePassed, into: &effects)
+            effects.forEach(perform)
+            hasTicked = true
         }
-        return true
+        return hasTicked || !events.isEmpty
+    }
+
+    private func handle(_ event: DurabilityEvent, into effects: inout [DurabilityEffect]) {
+        world.note(event, self)
+        durability?.handle(world.meddler?.change(event) ?? event, at: now, into: &effects)
     }
 
     private func perform(_ effect: DurabilityEffect) {
@@ -283,41 +294,5 @@ extension HostedHub {
         let isStopped = instance.end?.cause == .stopped
         for held in flow.answers { release(held.ticket, of: number, isStopped ? nil : .ended) }
         tell(.ended(number, isStopped ? .stopped : .other))
-    }
-}
-
-// MARK: - Sleeping
-
-extension HostedHub {
-    func idles(_ number: UInt64) {
-        guard let instance = instances[number], open[instance.id.child] == number,
-            var idleness = instance.flow?.idleness
-        else { return }
-        let isSaved = durability?.isSaved(number, changed: instance.flow?.changed ?? 0) ?? true
-        let isBusy =
-            instance.gate.runningCount > 0 || instance.record?.writer.agenda.maySleep(isStored: true, at: wall) == false
-        guard !idleness.maySleep(turns: instance.gate.version, isBusy: isBusy, isSaved: isSaved, at: now) else {
-            instances[number]?.sleeps = true
-            world.desiredEntries.slept(instance.id.child, on: self)
-            return begin(ending: number, .normal)
-        }
-        instances[number]?.flow?.idleness = idleness
-        errands.add(.idles(number), at: idleness.next.nanoseconds)
-    }
-
-    /// Wakes a child if it is asleep.
-    func lookUp(_ child: ChildID) {
-        guard rows[child] == nil, !isLeaving, machine.isReunited(at: now), waking.insert(child).inserted else { return }
-        ask(.lookup(child)) { .lookupAsked($0, child) }
-    }
-
-    func lookedUp(_ child: ChildID, _ recovery: Recovery) {
-        waking.remove(child)
-        guard case .found(let copy) = recovery, !isLeaving else { return }
-        var options = StartOptions(deadline: .nanoseconds(HubConditions.longestDeadline), existing: .keep)
-        options.sleepers[child] = copy?.epoch
-        var origin = Child(id: child, kind: Behaviour.ok.kind)
-        origin.idle = world.plan.conditions.hubs.idle
-        start([copy?.child ?? origin], options)
     }
 }

@@ -209,6 +209,7 @@ extension HostedHub {
         guard case .found(let newest) = recovery, rows[hint.child] == nil else { return }
         if WakeHint.isOutdated(stored, by: newest, at: wall) { return remove(hint, stored.version) }
         world.marks.reach(.record(.wokenByTimer))
-        lookedUp(hint.child, recovery)
+        guard let newest, let child = newest.child else { return }
+        wake([child], WakeMachine<String>.options(sleepers: [child.id: newest.epoch]), as: nil)
     }
 }

@@ -24,8 +24,6 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var smallerView: (count: Int, until: Time) = (.max, 0)
 
     @exclusivity(unchecked) var inbox: [HubEvent] = []
-    /// A reusable buffer.
-    @exclusivity(unchecked) private var taken: [HubEvent] = []
     @exclusivity(unchecked) var effects: [HubEffect] = []
     /// When the driver resumes work on its inbox.
     @exclusivity(unchecked) var resumeAt: Instant?
@@ -71,7 +69,9 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var durability: DurabilityMachine?
     @exclusivity(unchecked) var durabilityInbox: [DurabilityEvent] = []
     @exclusivity(unchecked) var questions: [Ticket: DurabilityQuestion] = [:]
-    /// The children that are being looked for in the stores.
+    @exclusivity(unchecked) var wakes: WakeMachine<String>?
+    @exclusivity(unchecked) var wakeInbox: [WakeMachine<String>.Event] = []
+    /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]
@@ -122,16 +122,18 @@ final class HostedHub: MachineHolder {
     /// The next tick in nanoseconds of the node's clock, or `.max` for none. A plain integer, because it is read
     /// several times per event.
     var nextTick: Int64 {
-        if !inbox.isEmpty, resumeAt == nil { return .min }
-        if !durabilityInbox.isEmpty, resumeAt == nil { return .min }
+        if hasEvents, resumeAt == nil { return .min }
         var next = resumeAt?.nanoseconds ?? .max
         if let tick = durability?.nextTick { next = min(next, tick.nanoseconds) }
+        if let tick = wakes?.nextTick { next = min(next, tick.nanoseconds) }
         if let tick = machineTick { next = min(next, max(tick.nanoseconds, tickNotBefore.nanoseconds)) }
         if let time = errands.nextTime { next = min(next, time) }
         if let due = nextRequest { next = min(next, due.nanoseconds) }
         if let due = nextCalls { next = min(next, due.nanoseconds) }
         return next
     }
+
+    private var hasEvents: Bool { !(inbox.isEmpty && durabilityInbox.isEmpty && wakeInbox.isEmpty) }
 
     func post(_ event: HubEvent) { inbox.append(event) }
 
@@ -146,7 +148,7 @@ extension HostedHub {
     /// Runs due errands, then the inbox in whole batches, then timers.
     func drive(at now: Instant) {
         self.now = now
-        let isPushed = resumeAt == nil && !(inbox.isEmpty && durabilityInbox.isEmpty)
+        let isPushed = resumeAt == nil && hasEvents
         resumeAt = nil
         while let time = errands.nextTime, time <= now.nanoseconds, let next = errands.popFirst() {
             happen(next.element)
@@ -155,34 +157,27 @@ extension HostedHub {
         if let due = nextCalls, due.nanoseconds <= now.nanoseconds { makeCalls() }
         for _ in 0..<Limits.driverBatches {
             if looksAtTimersFirst { tick() }
-            let count = handleInbox()
-            let hasTicked = tick()
-            if !driveDurability(), count == 0, !hasTicked { break }
+            if [driveHub(), driveDurability(), driveWakes()] == [false, false, false] { break }
         }
-        if !inbox.isEmpty || !durabilityInbox.isEmpty { resumeAt = now.advanced(by: .microseconds(2)) }
+        if hasEvents { resumeAt = now.advanced(by: .microseconds(2)) }
         load.checkSpin(self, isPushed: isPushed)
     }
 
-    /// Handles what is in the inbox, a slice at a time, so that no effect waits for more than a slice.
-    private func handleInbox() -> Int {
-        if inbox.isEmpty { return 0 }
-        var events = taken
-        taken = []
+    /// - Returns: whether there was anything to do.
+    private func driveHub() -> Bool {
+        var (events, hasTicked) = ([HubEvent](), false)
         swap(&events, &inbox)
-        let count = events.count
-        var (inSlice, left) = (0, count)
-        events.takeAll { event in
-            (inSlice, left) = (inSlice + 1, left - 1)
-            machine.expect(more: left > 0 && inSlice < Limits.driverEvents)
-            handle(event)
-            if inSlice == Limits.driverEvents {
-                performEffects()
-                inSlice = 0
+        Batch.run(events) { slice in
+            slice.forEach { event, more in
+                machine.expect(more: more)
+                handle(event)
             }
+        } perform: {
+            performEffects()
+        } passTime: {
+            hasTicked = tick()
         }
-        if inSlice > 0 { performEffects() }
-        taken = events
-        return count
+        return hasTicked || !events.isEmpty
     }
 
     @discardableResult

@@ -183,14 +183,17 @@ extension World {
         wake(node, at: max(due + hesitation(of: node), node.busyUntil))
     }
 
-    /// Whole inbox, then the effects in the order they were produced.
+    /// Runs batches until the inbox is empty. Time passes afterwards, because the links have timers too.
     private func handleInbox(of node: SimulatedNode, at instant: Instant) {
         while !node.inbox.isEmpty, node.isRunning {
             var events: [NodeEvent] = []
             swap(&events, &node.inbox)
-            events.takeAll { handle($0, by: node, at: instant) }
-            performEffects(of: node, at: instant)
-            if node.inbox.isEmpty { swap(&events, &node.inbox) }
+            Batch.run(events) { slice in
+                slice.forEach { event, _ in handle(event, by: node, at: instant) }
+            } perform: {
+                performEffects(of: node, at: instant)
+            } passTime: {
+            }
         }
     }
 

@@ -83,6 +83,9 @@ public final class DirectoryStore: HubStore {
     /// The thread that writes. A task that runs on it must not block it.
     package var writingExecutor: any TaskExecutor { worker.writer }
 
+    /// Lets the writing thread rest, so that more records share its next flush.
+    package func pauseWriting(until end: ContinuousClock.Instant) async { await worker.writer.pause(until: end) }
+
     /// Gives back the space that was reserved for further writes.
     package func trim() async { await worker.trim() }
 }

@@ -38,6 +38,17 @@ final class FileThreads: TaskExecutor {
         add { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
     }
 
+    /// Blocks a thread, which costs fewer wake-ups than a task's sleep.
+    func pause(until end: ContinuousClock.Instant) async {
+        await withCheckedContinuation { answer in
+            add {
+                let seconds = (end - .now) / .seconds(1)
+                if seconds > 0 { Thread.sleep(forTimeInterval: seconds) }
+                answer.resume()
+            }
+        }
+    }
+
     /// Ends the threads after all queued jobs have run.
     func end() {
         queue.withLock { $0.hasEnded = true }

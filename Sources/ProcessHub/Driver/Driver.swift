@@ -11,7 +11,7 @@ internal import Synchronization
 /// that serves no connections, so no poster is held for long. That loop finishes the work, which keeps the machine's
 /// memory in one core's cache.
 ///
-/// Nothing is handled before ``start(with:)``. A tick is delivered after all queued events. If the timer fires late
+/// Nothing is handled before ``start(with:)``. ``Batch`` has the order of events, effects and ticks. If a timer is late
 /// (the OS process was suspended or the system slept), every event loop first reads its pending input, so that unread
 /// messages are not mistaken for a silent peer.
 final class Driver<M: Machine>: Sendable {
@@ -196,8 +196,7 @@ extension Driver {
         defer { arm(due) }
         for _ in 0..<batches {
             guard let work = take() else { return }
-            handle(work.events)
-            handle(work.tick)
+            Batch.run(work.events, handle: handle, perform: perform) { handle(work.tick) }
             // Not later: once the inbox is idle, another thread may hold the machine for a whole batch.
             due = core.withLock { $0.machine.nextTick }
         }
@@ -220,21 +219,14 @@ extension Driver {
         }
     }
 
-    /// Handles events, a slice at a time, so that no effect waits for more than a slice.
-    private func handle(_ events: [M.Event]) {
-        var rest = events[...]
-        while !rest.isEmpty {
-            let slice = rest.prefix(Limits.driverEvents)
-            rest = rest.dropFirst(Limits.driverEvents)
-            let now = time.now()
-            let effects = core.withLock { core in
-                for place in slice.indices {
-                    core.machine.expect(more: place + 1 < slice.endIndex)
-                    core.machine.handle(slice[place], at: now, into: &core.effects)
-                }
-                return core.effects.taken()
+    private func handle(_ slice: Batch<M.Event>.Slice) -> [M.Effect] {
+        let now = time.now()
+        return core.withLock { core in
+            slice.forEach { event, more in
+                core.machine.expect(more: more)
+                core.machine.handle(event, at: now, into: &core.effects)
             }
-            perform(effects)
+            return core.effects.taken()
         }
     }
 

@@ -17,7 +17,7 @@ extension HubStorage {
     }
 
     /// - Parameter known: a state that its mark covers may lack its pieces.
-    /// - Returns: also why some states cannot be read: only a later release can, or their journals are damaged. Starting
+    /// - Returns: also why some states cannot be read: only a later release can, or they are damaged. Starting
     ///   without such a state would overwrite it.
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
         states: [ChildID: FoundCopy], faults: [ChildID: String]
@@ -37,7 +37,7 @@ extension HubStorage {
 
     /// The states without their pieces.
     ///
-    /// - Returns: also the records that cannot be decoded, of which `faults` has those of a later release.
+    /// - Returns: also the records that cannot be decoded, and in `faults` why.
     func heads(of children: [ChildID]) async throws -> (
         heads: [ChildID: StoredHead], faults: [ChildID: String], undecodable: [StoredState]
     ) {
@@ -57,6 +57,7 @@ extension HubStorage {
                 (heads[child], faults[child]) = (nil, error.description)
             }
             if heads[child] == nil, !record.value.isEmpty {
+                faults[child] = faults[child] ?? "\(child): its stored state is damaged"
                 undecodable.append(StoredState(undecodable: child, version: record.version))
             }
         }
@@ -125,11 +126,21 @@ extension HubStorage {
 
     /// The next page of all states, each of them whole.
     ///
-    /// - Parameter withUnreadable: whether a state that cannot be read is returned as its record is, instead of failing
-    ///   the page. Such a record must not be copied to another store.
+    /// - Parameter withUnreadable: whether a state that cannot be read is returned as its record is. Such a record must
+    ///   not be copied to another store. Otherwise a damaged journal is left out, because no store has a use for it.
     func states(after last: ChildID?, withUnreadable: Bool = false) async throws -> [StoredState] {
+        var last = last
+        while case let page = try await records(after: last), !page.isEmpty {
+            let states = try await wholeStates(in: page, withUnreadable: withUnreadable)
+            if !states.isEmpty { return states }
+            last = page.last?.key.child
+        }
+        return []
+    }
+
+    private func wholeStates(in page: [StoredRecord], withUnreadable: Bool) async throws -> [StoredState] {
         var (states, bytes) = ([StoredState](), 0)
-        for record in try await records(after: last) where bytes < Limits.storeBatchBytes {
+        for record in page where bytes < Limits.storeBatchBytes {
             let child = record.key.child
             guard StoredForm.mayHavePieces(record.value),
                 let head = withUnreadable ? try? head(in: record) : try head(in: record), !head.runs.isEmpty
@@ -138,8 +149,7 @@ extension HubStorage {
                 continue
             }
             guard let copy = try await whole(head, of: child) else {
-                guard withUnreadable else { throw Fault(description: "\(child): its stored journal is damaged") }
-                states.append(StoredState(record))
+                if withUnreadable { states.append(StoredState(record)) }
                 continue
             }
             let value = copy.isErased ? [] : try StoredForm.bytes(of: copy, at: Clock.wallMilliseconds())

@@ -7,14 +7,6 @@ internal import Synchronization
 ///
 /// In a test cluster it sets no timers: the cluster calls ``lookAtAll()`` whenever it has moved its clock.
 final class IdleWatch: Sendable {
-    private enum Finding {
-        case slept
-        /// It is idle, and sleeps once its state is saved.
-        case unsaved(next: Instant)
-        case busy(next: Instant)
-        case awake(next: Instant)
-    }
-
     private let driver: Driver<DurabilityMachine>
     private let instances: Instances
     private let hasStore: Bool
@@ -50,9 +42,9 @@ final class IdleWatch: Sendable {
         var (earliest, isAnyIdle) = (nil as Instant?, false)
         for flow in watched.withLock({ $0.filter { !$0.value.instance.isEnding }.keys.sorted() }) {
             switch look(at: flow) {
-            case .slept?, .unsaved?: isAnyIdle = true
-            case .awake(let next)?: Instant.lower(&earliest, to: next)
-            case .busy?, nil: break
+            case (.sleeps, _)?, (.unsaved, _)?: isAnyIdle = true
+            case (.awake, let next)?: Instant.lower(&earliest, to: next)
+            case (.busy, _)?, nil: break
             }
         }
         return (earliest.map { HubClock.Instant(since1970: .nanoseconds($0.nanoseconds)) }, isAnyIdle)
@@ -63,29 +55,19 @@ final class IdleWatch: Sendable {
     }
 
     private func isDue(_ flow: FlowID) {
-        switch look(at: flow) {
-        case .unsaved(let next)?, .busy(let next)?, .awake(let next)?: look(at: flow, on: next)
-        case .slept?, nil: break
-        }
+        if let (finding, next) = look(at: flow), finding != .sleeps { look(at: flow, on: next) }
     }
 
-    private func look(at flow: FlowID) -> Finding? {
+    private func look(at flow: FlowID) -> (Idleness.Finding, next: Instant)? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
         let (turns, isInTurn) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
         let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
         let maySleep = instance.info.record?.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
-        let isBusy = isInTurn || maySleep == false
         let changed = instance.copies?.changed ?? 0
-        let isSaved = driver.look { $0.isSaved(flow, changed: changed) }
-        let now = now
-        if idleness.maySleep(turns: turns, isBusy: isBusy, isSaved: isSaved, at: now) {
-            instances.sleep(instance)
-            return .slept
-        }
-        watched.withLock { $0[flow]?.idleness = idleness }
-        let next = idleness.next
-        if isBusy { return .busy(next: next) }
-        let lacksOnlySave = !isSaved && idleness.maySleep(turns: turns, isBusy: false, isSaved: true, at: now)
-        return lacksOnlySave ? .unsaved(next: next) : .awake(next: next)
+        let finding = idleness.look(
+            turns: turns, isBusy: isInTurn || maySleep == false,
+            isSaved: driver.look { $0.isSaved(flow, changed: changed) }, at: now)
+        if finding == .sleeps { instances.sleep(instance) } else { watched.withLock { $0[flow]?.idleness = idleness } }
+        return (finding, idleness.next)
     }
 }

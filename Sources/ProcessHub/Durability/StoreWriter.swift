@@ -24,6 +24,8 @@ final class StoreWriter: Sendable {
         var pause: Latch?
         /// Opened when all records are written.
         var ends: [Latch] = []
+        /// Counts the attempts that have ended. Either the store's answer or the timeout ends one.
+        var attempt: UInt64 = 0
     }
 
     private let store: any HubStore
@@ -112,36 +114,69 @@ final class StoreWriter: Sendable {
 
     // MARK: - Batches
 
+    /// One batch's time with the store. It begins before the task runs, because a directory's thread may be stuck.
+    private struct Attempt {
+        let number: UInt64
+        let timer: TimerID
+    }
+
     /// - Parameter fault: why the batch under way has failed.
     private func begin(patience: Duration, after fault: String? = nil) {
         let task = TurnHandle()
-        // On a directory's own thread, a batch costs no hop to that thread and back. After a fault it may be stuck.
-        let executor = fault == nil ? (store as? DirectoryStore)?.writingExecutor : nil
         // The task ends when the queue is empty, or another takes over from it.
+        guard let fault else {
+            let first = attempt(within: patience, in: task)
+            // On a directory's own thread, a batch costs no hop to that thread and back.
+            let executor = (store as? DirectoryStore)?.writingExecutor
+            return task.runs(
+                Task.detached(executorPreference: executor) { await self.work(first, patience: patience, in: task) })
+        }
         task.runs(
-            Task.detached(executorPreference: executor) {
-                if let fault { await self.failed(fault) }
-                await self.work(patience: patience, in: task)
+            Task.detached {
+                await self.failed(fault)
+                await self.work(self.attempt(within: patience, in: task), patience: patience, in: task)
             })
     }
 
-    private func work(patience: Duration, in task: TurnHandle) async {
-        var time = patience
-        while let batch = state.withLock({ $0.plan.take(at: wall()) })?.map(record) {
-            let isDecided = Promise<Void>()
-            let timer = deadlines.add(
-                .action { [time] in
-                    guard isDecided.fulfill(()) else { return }
-                    // The versions make it harmless if the write is applied late.
-                    task.cancel()
-                    self.begin(patience: time * 2, after: "no answer in \(time)")
-                }, at: Clock.elapsed().advanced(by: time))
-            let result: Result<Set<StoredRecord.Key>, any Error>
-            do { result = .success(batch.isEmpty ? [] : try await store.write(batch)) } catch {
-                result = .failure(error)
-            }
-            guard isDecided.fulfill(()) else { return }
-            deadlines.cancel(timer)
+    private func attempt(within time: Duration, in task: TurnHandle) -> Attempt {
+        let number = state.withLock { $0.attempt }
+        let timer = deadlines.add(
+            .action {
+                guard self.state.withLock({ Self.end(attempt: number, &$0) }) else { return }
+                // The versions make it harmless if the write is applied late.
+                task.cancel()
+                self.begin(patience: time * 2, after: "no answer in \(time)")
+            }, at: Clock.elapsed().advanced(by: time))
+        return Attempt(number: number, timer: timer)
+    }
+
+    /// - Returns: `false` if it has ended already.
+    private static func end(attempt: UInt64, _ state: inout State) -> Bool {
+        guard state.attempt == attempt else { return false }
+        state.attempt += 1
+        return true
+    }
+
+    /// - Returns: `nil` if the queue is empty, or another task has taken over.
+    private func take(in attempt: Attempt) -> [StoredRecord]? {
+        let (batch, ends) = state.withLock { state -> ([StoreWrite]?, [Latch]) in
+            guard state.attempt == attempt.number else { return (nil, []) }
+            if let batch = state.plan.take(at: wall()) { return (batch, []) }
+            defer { (state.attempt, state.ends) = (state.attempt + 1, []) }
+            return (nil, state.ends)
+        }
+        if batch == nil { deadlines.cancel(attempt.timer) }
+        for end in ends { end.open() }
+        return batch?.map(record)
+    }
+
+    private func work(_ first: Attempt, patience: Duration, in task: TurnHandle) async {
+        var (attempt, time) = (first, patience)
+        while let batch = take(in: attempt) {
+            let (began, result) = (ContinuousClock.now, await write(batch))
+            guard state.withLock({ Self.end(attempt: attempt.number, &$0) }) else { return }
+            deadlines.cancel(attempt.timer)
+            let end = ContinuousClock.now
             switch result {
             case .success(let refused):
                 written(batch, refused: refused)
@@ -150,13 +185,16 @@ final class StoreWriter: Sendable {
             case .failure(let error): await failed("\(error)".capped(bytes: Limits.shownBytes))
             }
             show()
+            attempt = self.attempt(within: time, in: task)
+            guard let directory = store as? DirectoryStore,
+                let pause = state.withLock({ $0.queue.pause(after: batch.count, writtenIn: end - began) })
+            else { continue }
+            await directory.pauseWriting(until: end + pause)
         }
-        let ends = state.withLock { state -> [Latch] in
-            guard !state.queue.isWriting else { return [] }  // Another task has taken over.
-            defer { state.ends = [] }
-            return state.ends
-        }
-        for end in ends { end.open() }
+    }
+
+    private func write(_ batch: [StoredRecord]) async -> Result<Set<StoredRecord.Key>, any Error> {
+        do { return .success(batch.isEmpty ? [] : try await store.write(batch)) } catch { return .failure(error) }
     }
 
     /// The error for the first of these children whose record is oversized.

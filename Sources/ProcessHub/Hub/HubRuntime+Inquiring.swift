@@ -26,8 +26,14 @@ extension HubRuntime {
     private func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {
         if node == calls.name { return try await answer(question) }
         let bytes = try question.bytes()
-        let answer = await inquiries.ask(node) { handler.sender.send(.store(.inquiry(request: $0, bytes)), to: node) }
-        guard let answer else { throw HubError(.notStored, "node \(node) did not answer", outcome: .unknown) }
+        // A member that is asked too much at once drops the question.
+        let reply = await inquiries.ask(node, within: Limits.storeAnswer, attempts: 2) { number in
+            handler.sender.send(.store(.inquiry(request: number, bytes)), to: node)
+            return true
+        }
+        guard let answer = reply.flatMap(StoreInquiry.init) else {
+            throw HubError(.notStored, "node \(node) did not answer", outcome: .unknown)
+        }
         if answer.topic == .answer { return answer.states }
         let why = String(decoding: answer.states.first?.value ?? [], as: UTF8.self)
         throw HubError(.notStored, "node \(node): \(why)", outcome: .unknown)
@@ -36,7 +42,7 @@ extension HubRuntime {
     func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
         if StoreInquiry.isAnswer(bytes) { return inquiries.heard(bytes, to: number, from: peer) }
         // Decoding states is too much work for an event loop.
-        inquiries.answer { [self] in
+        inquiries.answer(atMost: Limits.storeInquiries) { [self] in
             var reply = StoreInquiry(failure: "its release does not know the request")
             do {
                 if let inquiry = StoreInquiry(bytes) { reply = StoreInquiry(.answer, try await answer(inquiry)) }

@@ -5,26 +5,36 @@ internal import Synchronization
 
 // On-demand starts, for children that are asleep in a store or are called through an `orStart` reference.
 
-/// The on-demand starts of a hub. Those that are due at the same time share their lookup and their operation.
-struct Wakes {
-    enum Progress {
-        /// The child's specification is being looked up, or it is being started. `origin` is the caller's.
-        case isUnderWay(origin: Child?, endSpan: (@Sendable (HubError?) -> Void)?)
-        /// The start failed; the error is `nil` if the child is unknown. The failure is cached briefly, but a caller
-        /// with an origin may retry an attempt that had none.
-        case failed(HubError?, hadOrigin: Bool)
+/// Runs a hub's ``WakeMachine``, and performs its effects. It decides nothing.
+final class Wakes: Sendable {
+    private struct State {
+        weak var hub: HubRuntime?
+        var spans: [ChildID: @Sendable (HubError?) -> Void] = [:]
     }
 
-    var all: [ChildID: Progress] = [:]
-    var unlooked: [ChildID] = []
-    var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
-    var hasTask = false
+    private final class Shared: Sendable {
+        let state = Mutex(State())
+    }
 
-    /// - Returns: `nil` if there is nothing to do, which ends the task.
-    mutating func takeRound() -> (unlooked: [ChildID], unstarted: [(child: Child, sleptUnder: Epoch?)])? {
-        hasTask = !(unlooked.isEmpty && unstarted.isEmpty)
-        defer { (unlooked, unstarted) = ([], []) }
-        return hasTask ? (unlooked, unstarted) : nil
+    private let shared = Shared()
+    fileprivate let driver: Driver<WakeMachine<HubError>>
+
+    init(of hub: HubID, _ calls: CallDriver) {
+        let machine = WakeMachine<HubError> { [table = calls.table] in table[ProcessID(hub: hub, child: $0)] != nil }
+        driver = Driver(machine) { [shared] effect in shared.state.withLock { $0.hub }?.perform(effect) }
+    }
+
+    func start(for hub: HubRuntime) {
+        shared.state.withLock { $0.hub = hub }
+        driver.start()
+    }
+
+    fileprivate func beginSpan(of child: ChildID, _ spans: HubSpans) {
+        shared.state.withLock { if $0.spans[child] == nil { $0.spans[child] = spans.beginWake(of: child) } }
+    }
+
+    fileprivate func endSpan(of child: ChildID, _ fault: HubError?) {
+        shared.state.withLock { $0.spans.removeValue(forKey: child) }?(fault)
     }
 }
 
@@ -32,137 +42,70 @@ extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
     func wakeIfPossible(_ process: ProcessID) -> WakeProgress {
-        if isDeclaring(process.child) { return .underWay }
-        let origin = process.origin
+        let (child, origin) = (process.child, process.origin)
+        if isDeclaring(child) { return .underWay }
         guard origin != nil || storage != nil, !isOver else { return .unknown }
-        return changeWakes { wakes in
-            switch wakes.all[process.child] {
-            case .isUnderWay: break
-            case .failed(let fault, let hadOrigin) where hadOrigin || origin == nil:
-                return fault.map(WakeProgress.failed) ?? .unknown
-            case .failed, nil:
-                wakes.all[process.child] = .isUnderWay(
-                    origin: origin, endSpan: handler.spans?.beginWake(of: process.child))
-                wakes.unlooked.append(process.child)
+        switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil) }) {
+        case .unknown?: return .unknown
+        case .fault(let fault)?: return .failed(fault)
+        case nil: break
+        }
+        if let spans = handler.spans { wakes.beginSpan(of: child, spans) }
+        // Not at once, because the caller may hold the lock of a call.
+        wakes.driver.postSoon(.called(child, origin: origin))
+        return .underWay
+    }
+
+    fileprivate func perform(_ effect: WakeMachine<HubError>.Effect) {
+        switch effect {
+        case .lookUp(let children) where awaitsReunion:
+            // The task ends when the members are back, or the hub has ended.
+            Task.detached {
+                await self.untilReunited()
+                self.lookUpToWake(children)
             }
-            return .underWay
+        case .lookUp(let children): lookUpToWake(children)
+        case .start(let number, let children, let options): wake(children, options, as: number)
+        case .ended(let child, let fault):
+            wakes.endSpan(of: child, fault)
+            calls.changed(ProcessID(hub: id, child: child))
         }
     }
 
-    /// The work goes on in a task, because the caller may hold the lock of a call.
-    private func changeWakes<Value: Sendable>(_ change: (inout Wakes) -> Value) -> Value {
-        let (value, needsTask) = waking.withLock { wakes in
-            let value = change(&wakes)
-            let needsTask = !wakes.hasTask && !(wakes.unlooked.isEmpty && wakes.unstarted.isEmpty)
-            if needsTask { wakes.hasTask = true }
-            return (value, needsTask)
-        }
-        // The task ends with the first round that has nothing to do.
-        if needsTask { Task.detached { await self.wakeMore() } }
-        return value
-    }
-
-    /// Works in rounds. Each looks up the children that were called during the last, and starts those that it found.
-    private func wakeMore() async {
-        await untilReunited()
-        while let (unlooked, unstarted) = waking.withLock({ $0.takeRound() }) {
-            var unknown: [ChildID] = []
-            for child in unlooked { if isKnown(child) { woke(child) } else { unknown.append(child) } }
-            let round = Round(unknown.count + unstarted.count)
-            lookUp(unknown) {
-                self.lookedUp($0, $1)
-                round.finishOne()
+    private func lookUpToWake(_ children: [ChildID]) {
+        lookUp(children) { [driver = wakes.driver] child, result in
+            switch result {
+            case .success(let sleeper): driver.postSoon(.lookedUp(child, sleeper?.copy))
+            case .failure(let fault): driver.postSoon(.lookupFailed(child, fault))
             }
-            if !unstarted.isEmpty { wake(unstarted, in: round) }
-            let end = Clock.elapsed().advanced(by: Limits.wakeRound)
-            let timer = calls.deadlines.add(.action { round.isOver.fulfill(()) }, at: end)
-            await round.isOver.value()
-            calls.deadlines.cancel(timer)
         }
-    }
-
-    private final class Round: Sendable {
-        let isOver = Promise<Void>()
-        private let left: Atomic<Int>
-
-        init(_ count: Int) {
-            left = Atomic(count)
-            if count == 0 { isOver.fulfill(()) }
-        }
-
-        func finishOne() { if left.subtract(1, ordering: .relaxed).newValue == 0 { isOver.fulfill(()) } }
-    }
-
-    private func lookedUp(_ child: ChildID, _ result: Result<SleepingChild?, HubError>) {
-        let sleeper: SleepingChild?
-        do { sleeper = try result.get() } catch { return notWoken(child, error) }
-        if sleeper == nil, isKnown(child) { return woke(child) }
-        let isFound = changeWakes { wakes in
-            // The stored specification takes precedence over the caller's.
-            guard case .isUnderWay(let origin, _)? = wakes.all[child], let found = sleeper?.child ?? origin else {
-                return false
-            }
-            wakes.unstarted.append((found, sleeper?.epoch))
-            return true
-        }
-        if !isFound { notWoken(child, nil) }
     }
 
     /// Each child's callers go on as soon as it is decided, however long the others take.
-    private func wake(_ children: [(child: Child, sleptUnder: Epoch?)], in round: Round) {
-        let undecided = Undecided(children.map(\.child.id))
-        let decide: @Sendable (ChildID, HubError?) -> Void = { child, fault in
-            guard undecided.children.withLock({ $0.remove(child) }) != nil else { return }
+    private func wake(_ children: [Child], _ options: StartOptions, as number: UInt64) {
+        let report: @Sendable ([(ChildID, HubError?)]) -> Void = { [driver = wakes.driver] outcomes in
             // One that has stopped again already is started anew by the calls that still wait.
-            if let fault, fault.code != .unknownProcess { self.notWoken(child, fault) } else { self.woke(child) }
-            round.finishOne()
+            driver.post(contentsOf: outcomes.map { .started(number, $0, $1?.code == .unknownProcess ? nil : $1) })
         }
-        let record = OperationRecord(children.map(\.child.id)) { answers in
-            for answer in answers {
-                decide(answer.child, OperationOutcome.One.done(answer.outcome).error(of: answer.child))
-            }
+        let record = OperationRecord(children.map(\.id)) { answers in
+            report(answers.map { ($0.child, OperationOutcome.One.done($0.outcome).error(of: $0.child)) })
         }
-        let operation = start(children, as: record)
+        let operation = start(children, options, as: record)
         // The task ends when the starts succeed, fail or time out.
         Task.detached {
             do throws(HubError) {
-                for (child, one) in try await operation.outcome().children { decide(child, one.error(of: child)) }
+                report(try await operation.outcome().children.map { ($0, $1.error(of: $0)) })
             } catch {
-                for child in record.children { decide(child, error) }
+                report(record.children.map { ($0, error) })
             }
         }
     }
 
-    private final class Undecided: Sendable {
-        let children: Mutex<Set<ChildID>>
-        init(_ children: [ChildID]) { self.children = Mutex(Set(children)) }
-    }
-
-    private func start(_ children: [(child: Child, sleptUnder: Epoch?)], as record: OperationRecord) -> OperationRecord
-    {
-        // `.keep` lets concurrent callers on any node share one start.
-        var options = StartOptions(existing: .keep)
-        for (child, epoch) in children { options.sleepers[child.id] = epoch }
-        return start(children.map(\.child), options, as: record)
-    }
-
-    private func woke(_ child: ChildID) {
-        if case .isUnderWay(_, let endSpan)? = waking.withLock({ $0.all.removeValue(forKey: child) }) { endSpan?(nil) }
-        calls.changed(ProcessID(hub: id, child: child))
-    }
-
-    private func notWoken(_ child: ChildID, _ fault: HubError?) {
-        let endSpan = waking.withLock { wakes -> (@Sendable (HubError?) -> Void)? in
-            guard case .isUnderWay(let origin, let endSpan)? = wakes.all[child] else { return nil }
-            wakes.all[child] = .failed(fault, hadOrigin: origin != nil)
-            return endSpan
-        }
-        endSpan?(fault)
-        calls.changed(ProcessID(hub: id, child: child))
-        let forget: @Sendable () -> Void = { [weak self] in
-            self?.waking.withLock { if case .failed? = $0.all[child] { $0.all[child] = nil } }
-        }
-        _ = calls.deadlines.add(.action(forget), at: Clock.elapsed().advanced(by: Limits.wakingPause))
+    private func start(_ sleepers: [SleepingChild]) -> OperationRecord {
+        let epochs = Dictionary(sleepers.map { ($0.child.id, $0.epoch) }) { first, _ in first }
+        return start(
+            sleepers.map(\.child), WakeMachine<HubError>.options(sleepers: epochs),
+            as: OperationRecord(sleepers.map(\.child.id)))
     }
 }
 
@@ -176,7 +119,7 @@ extension HubRuntime {
     func wake(_ child: ChildID) async throws(HubError) -> Bool {
         guard !isKnown(child), let sleeper = try await sleeping(child) else { return false }
         do throws(HubError) {
-            try await start([(sleeper.child, sleeper.epoch)], as: OperationRecord([child])).outcome().check()
+            try await start([sleeper]).outcome().check()
             return true
         } catch {
             if error.code == .unknownProcess { return false }  // It was stopped meanwhile.
@@ -187,7 +130,7 @@ extension HubRuntime {
     /// Starts sleeping children, and waits a while for them to run.
     func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
         if sleepers.isEmpty { return }
-        let record = start(sleepers.map { ($0.child, $0.epoch) }, as: OperationRecord(sleepers.map(\.child.id)))
+        let record = start(sleepers)
         _ = await calls.deadlines.within(time) { _ = try await record.outcome() }
     }
 
@@ -238,12 +181,13 @@ extension HubRuntime {
         return try await promise.value().get()
     }
 
-    /// Waits for previous members. A start without the one that has the state would fork from it.
-    ///
+    /// Whether previous members are awaited. A start without the one that has the state would fork from it.
+    private var awaitsReunion: Bool { storage?.isShared == false && !isReunited && !isOver }
+
     /// - Returns: `false` if the task was cancelled.
     @discardableResult
     private func untilReunited() async -> Bool {
-        while storage?.isShared == false, !isReunited, !isOver {
+        while awaitsReunion {
             guard (try? await Task.sleep(for: Limits.storeRetry)) != nil else { return false }
         }
         return true

@@ -47,9 +47,8 @@ final class HubRuntime: NodeComponent {
     /// Whether replicas may be active too, so that lookups must list them.
     let mayHaveSeveralActive: Bool
     let state = Mutex(State())
-    let inquiries = StoreInquiries()
-    /// Children that are being started on demand.
-    let waking = Mutex(Wakes())
+    let inquiries = Questions<[UInt8]>()
+    let wakes: Wakes
 
     var calls: CallDriver { instances.calls }
 
@@ -103,6 +102,7 @@ final class HubRuntime: NodeComponent {
         self.distribution = distribution
         recall = handler.storage.map { StoreRecall($0, for: handler.durability, calls.deadlines, logger) }
         isHashed = configuration.distribution is RendezvousHashing
+        wakes = Wakes(of: id, calls)
         declared = configuration.children
         declaring = Mutex(Set(settings.declared))
         mayHaveSeveralActive =
@@ -116,6 +116,7 @@ final class HubRuntime: NodeComponent {
 
     private func bindParts() {
         let handler = handler
+        wakes.start(for: self)
         handler.bind { [driver] event in
             switch event {
             // Many processes wake and sleep at once, and each reports that from a task of its own.

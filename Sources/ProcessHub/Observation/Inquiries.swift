@@ -34,16 +34,9 @@ final class Inquiries: Sendable {
         case refusal
     }
 
-    fileprivate struct State {
-        var last: UInt64 = 0
-        /// Bounded by the requests that the HTTP API admits.
-        var open: [UInt64: (peer: NodeName, promise: Promise<(Sort, [UInt8])?>)] = [:]
-        /// The members that missed their last question, and are not worth waiting for.
-        var silent: Set<NodeName> = []
-        var answering = 0
-    }
-
-    fileprivate let state = Mutex(State())
+    fileprivate let questions = Questions<(Sort, [UInt8])>()
+    /// The members that missed their last question, and are not worth waiting for.
+    fileprivate let silent = Mutex<Set<NodeName>>([])
 }
 
 // MARK: - Asking
@@ -54,7 +47,7 @@ extension Node {
     /// Asks all members at once, this node among them. Those that do not answer in time are left out.
     func gather<Answer: Decodable & Sendable>(_ inquiry: Inquiry) async -> [NodeName: Answer] {
         let names = Set(members.map(\.name)).union([name])
-        inquiries.state.withLock { $0.silent.formIntersection(names) }
+        inquiries.silent.withLock { $0.formIntersection(names) }
         return await withTaskGroup(of: (NodeName, Answer?).self) { group in
             for member in names { group.addTask { (member, try? await self.ask(member, inquiry)) } }
             var answers: [NodeName: Answer] = [:]
@@ -81,26 +74,18 @@ extension Node {
     private func exchange(
         _ inquiry: Inquiry, with member: NodeName, _ time: Duration?
     ) async throws(HubError) -> [UInt8] {
-        let promise = Promise<(Inquiries.Sort, [UInt8])?>()
-        let (number, isSilent) = inquiries.state.withLock { state in
-            state.last += 1
-            state.open[state.last] = (member, promise)
-            return (state.last, state.silent.contains(member))
+        let isSilent = inquiries.silent.withLock { $0.contains(member) }
+        let patience = time ?? (isSilent ? ObservationLimits.shortPatience : ObservationLimits.patience)
+        var isSent = false
+        let reply = await inquiries.questions.ask(member, within: patience) { number in
+            isSent = (try? codec.encode(inquiry)).map { send(.question, number, $0, to: member) } ?? false
+            return isSent
         }
-        defer { inquiries.state.withLock { $0.open[number] = nil } }
-        guard let bytes = try? codec.encode(inquiry), send(.question, number, bytes, to: member) else {
+        guard isSent else {
             throw HubError(.connectionLost, "\(name) has no connection to \(member)", outcome: .notExecuted)
         }
-        let patience = time ?? (isSilent ? ObservationLimits.shortPatience : ObservationLimits.patience)
-        let timer = calls.deadlines.add(.action { promise.fulfill(nil) }, at: Clock.elapsed().advanced(by: patience))
-        defer { calls.deadlines.cancel(timer) }
-        let reply = await withTaskCancellationHandler {
-            await promise.value()
-        } onCancel: {
-            promise.fulfill(nil)
-        }
         guard let (sort, value) = reply else {
-            if !Task.isCancelled { inquiries.state.withLock { _ = $0.silent.insert(member) } }
+            if !Task.isCancelled { inquiries.silent.withLock { _ = $0.insert(member) } }
             let why = "\(member) does not answer: it is stalled, or runs a release that must be asked itself"
             throw HubError(.deadlineExceeded, why, outcome: .unknown)
         }
@@ -132,26 +117,16 @@ extension Node {
         let number = try reader.varint()
         let value = Array(reader.rest())
         if sort == .question { return asked(value, number, by: peer) }
-        let open = inquiries.state.withLock { state in
-            state.silent.remove(peer)
-            return state.open[number]
-        }
-        if let open, open.peer == peer { open.promise.fulfill((sort, value)) }
+        inquiries.silent.withLock { _ = $0.remove(peer) }
+        inquiries.questions.heard((sort, value), to: number, from: peer)
     }
 
     private func asked(_ question: [UInt8], _ number: UInt64, by peer: NodeName) {
         let reply: @Sendable (Inquiries.Sort, [UInt8]) -> Void = { sort, value in
             if number > 0 { _ = self.send(sort, number, value, to: peer) }
         }
-        let hasRoom = inquiries.state.withLock { state in
-            guard state.answering < ObservationLimits.openInquiries else { return false }
-            state.answering += 1
-            return true
-        }
-        guard hasRoom else { return reply(.refusal, Array("it is asked too much at once".utf8)) }
-        // The task ends with the answer; only a drain waits, and it has a deadline.
-        Task.detached {
-            defer { self.inquiries.state.withLock { $0.answering -= 1 } }
+        // Only a drain waits, and it has a deadline.
+        let hasRoom = inquiries.questions.answer(atMost: ObservationLimits.openInquiries) {
             guard let inquiry = try? self.codec.decode(Inquiry.self, from: question) else {
                 return reply(.refusal, Array("its release does not know the request".utf8))
             }
@@ -161,6 +136,7 @@ extension Node {
                 reply(.refusal, Array(error.message.utf8))
             }
         }
+        if !hasRoom { reply(.refusal, Array("it is asked too much at once".utf8)) }
     }
 }
 

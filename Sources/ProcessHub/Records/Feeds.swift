@@ -55,8 +55,8 @@ extension Records {
             {
                 return (feed, number)
             }
-            state.lastRequest += 1
-            let feed = FeedDriver(state.lastRequest, of: child)
+            state.lastFeed += 1
+            let feed = FeedDriver(state.lastFeed, of: child)
             (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
             return feed.state.withLock { state in
                 state.feed = Feed(id: feed.id, source)

@@ -27,25 +27,13 @@ extension Records {
                 self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
             }
         case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
-        case .journal(let request, _), .pending(let request, _):
-            state.withLock { $0.questions.removeValue(forKey: request) }?.fulfill(message)
+        case .journal(let request, _), .pending(let request, _): questions.heard(message, to: request, from: peer)
         }
     }
 
     /// - Returns: `nil` if no answer came in time.
     func ask(_ node: NodeName, within time: Duration, _ question: (UInt64) -> RecordMessage) async -> RecordMessage? {
-        let answer = Promise<RecordMessage?>()
-        let request = state.withLock { state in
-            state.lastRequest += 1
-            state.questions[state.lastRequest] = answer
-            return state.lastRequest
-        }
-        let timer = calls.deadlines.add(.action { answer.fulfill(nil) }, at: Clock.elapsed().advanced(by: time))
-        defer {
-            calls.deadlines.cancel(timer)
-            state.withLock { $0.questions[request] = nil }
-        }
-        return send(question(request), to: node) == .queued ? await answer.value() : nil
+        await questions.ask(node, within: time) { send(question($0), to: node) == .queued }
     }
 
     private func instance(of child: ChildID) -> Instance? { calls.table.instance(ProcessID(hub: hub, child: child)) }

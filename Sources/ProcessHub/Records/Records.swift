@@ -26,8 +26,7 @@ final class Records: Sendable {
         var stopped: [ChildID: ProcessRecord] = [:]
         /// The records of ended instances whose sends go on.
         var orphans: [ObjectIdentifier: ProcessRecord] = [:]
-        var questions: [UInt64: Promise<RecordMessage?>] = [:]
-        var lastRequest = UInt64.random(in: 0..<1 << 40)
+        var lastFeed = UInt64.random(in: 0..<1 << 40)
         var feeds = Feeds()
         var isOver = false
     }
@@ -36,6 +35,7 @@ final class Records: Sendable {
     let instances: Instances
     let alarms: Alarms
     let state = Mutex(State())
+    let questions = Questions<RecordMessage>()
     private let hooks: HookDispatcher
     private let logger: Logger
     private let faults = LogRate()
@@ -84,7 +84,7 @@ final class Records: Sendable {
             defer { state = State(isOver: true) }
             return state
         }
-        for question in last.questions.values { question.fulfill(nil) }
+        questions.giveUp()
         for feed in last.feeds.all.values { feed.abandon() }
     }
 }

@@ -25,6 +25,16 @@ struct StoreQueueTests {
         #expect(queue.take() == nil && !queue.isWriting)
     }
 
+    @Test("records gather only after a batch of several, briefly, and not while many wait")
+    func gathering() {
+        var queue = StoreQueue()
+        #expect(queue.pause(after: 1, writtenIn: .microseconds(100)) == nil)
+        #expect(queue.pause(after: 10, writtenIn: .microseconds(100)) == .microseconds(200))
+        #expect(queue.pause(after: 10, writtenIn: .seconds(1)) == Limits.gathering.time)
+        for number in 0..<100 { _ = queue.add(write(ChildID("\(number)"), 1)) }
+        #expect(queue.pause(after: 10, writtenIn: .microseconds(100)) == nil)
+    }
+
     @Test("a failure is told to all that wait, and the same batch is written again")
     func failure() {
         var queue = StoreQueue()

@@ -238,7 +238,9 @@ extension RestoreTests {
         try await withSleepers(on: disks) { cluster in
             let (hub, complete) = (cluster.hub, FileManager.default.contents(atPath: file))
             for disk in disks { try disk.damage(damage, "j", of: hub.id) }
-            await #expect(throws: HubError.self) { try await self.words("j", in: hub) }
+            let refusal = await #expect(throws: HubError.self) { try await self.words("j", in: hub) }
+            #expect(refusal?.code == .notStored)
+            await #expect(throws: HubError.self) { try await self.inbox("j", in: hub) }
             #expect(try await hub.stored().map(\.id) == (damage == .journal ? ["a", "j", "z"] : ["a", "z"]))
             let error = await #expect(throws: IncompleteBackup.self) { try await hub.backup(to: self.file) }
             #expect(error?.unreadable.map(\.child) == ["j"] && error?.path == file + ".incomplete")
@@ -253,6 +255,17 @@ extension RestoreTests {
             for disk in disks { try disk.damage(damage, "j", of: hub.id) }
             try await hub.stop("j")
             #expect(try await hub.backup(to: file) == 2)
+        }
+    }
+
+    @Test("a drain hands over the states that follow a damaged one", arguments: [Damage.journal, .record])
+    func drain(damage: Damage) async throws {
+        let disks = [Disk(isShared: false), Disk(isShared: false)]
+        try await withSleepers(on: disks) { cluster in
+            try disks[0].damage(damage, "j", of: cluster.hub.id)
+            _ = try await cluster.hub(on: "a").node.drain()
+            try await cluster.leave("a")
+            for id in ["a", "j", "z"] as [ChildID] { #expect(try await words(id, in: cluster.hub(on: "b")) == ["own"]) }
         }
     }
 
@@ -285,7 +298,7 @@ extension RestoreTests {
         try await withTestCluster(nodes: 2, store: .perNode, configure: Self.kinds) { cluster in
             let (hub, isOver) = (try cluster.hub(on: "a"), Latch())
             defer { isOver.open() }
-            for _ in 0..<100 { hub.runtime.inquiries.answer { _ = await isOver.waitUnlessCancelled() } }
+            for _ in 0..<100 { hub.runtime.inquiries.answer(atMost: 100) { _ = await isOver.waitUnlessCancelled() } }
             #expect(try await hub.stored().isEmpty)
         }
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import Foundation
 import HubCore
 import HubStores
 import Synchronization
@@ -219,6 +220,28 @@ struct StoreFaultTests {
                 try await hubs[1 - host].stop("m")
                 #expect(memory.read([.init(hub: "h", part: .state, child: "m")]).first?.value.isEmpty == true)
             }
+        }
+    }
+
+    @Test("a write times out while another hub's write keeps the directory's thread")
+    func stuckThread() async throws {
+        let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let (store, node, disk) = (DirectoryStore(folder), testNode("a"), DispatchSemaphore(value: 0))
+        let writer = StoreWriter(store, of: "h", node.calls, quietLogger(), patience: .milliseconds(50))
+        try await running(node) {
+            let (isStuck, fault) = (Latch(), Promise<String?>())
+            let hang: @Sendable () -> Void = {
+                isStuck.open()
+                disk.wait()
+            }
+            Task.detached(executorPreference: store.writingExecutor) { hang() }
+            await isStuck.wait()
+            writer.write(StoreWrite(.state("c"), version: [1], value: [7]))
+            writer.afterWrites { fault.fulfill($0) }
+            #expect(await fault.value()?.hasPrefix("no answer") == true)
+            disk.signal()
+            try await eventually { try await store.read([.init(hub: "h", part: .state, child: "c")]).count == 1 }
         }
     }
 

@@ -1,0 +1,154 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Starts the children that calls find no process for: those that sleep in a store, and those that a caller says how to
+/// start.
+///
+/// It works in rounds, so that wakes share their messages and reads. Each round looks up the children that were called
+/// during the last, and starts those that the last has found. A slow child delays the next round only briefly.
+package struct WakeMachine<Fault: Sendable>: Machine {
+    package enum Event: Sendable {
+        /// - Parameter origin: how to start the child if it is not asleep.
+        case called(ChildID, origin: Child?)
+        /// The copy is `nil` if the stores have none.
+        case lookedUp(ChildID, FoundCopy?)
+        case lookupFailed(ChildID, Fault)
+        /// The start of this number is decided for the child. It may be reported more than once.
+        case started(UInt64, ChildID, Fault?)
+        case timePassed
+    }
+
+    package enum Effect: Sendable {
+        case lookUp([ChildID])
+        case start(UInt64, [Child], StartOptions)
+        /// The child's calls may look for it again. Follows every `called`.
+        case ended(ChildID, Fault?)
+    }
+
+    /// Why a child's last wake did not start it.
+    package enum Failure: Sendable {
+        /// It is not asleep, and the caller did not say how to start it.
+        case unknown
+        case fault(Fault)
+    }
+
+    private enum Wake: Sendable {
+        /// → starting, failed, or gone
+        case lookingUp(origin: Child?)
+        /// The number is 0 until a round begins. → failed, or gone
+        case starting(UInt64, hadOrigin: Bool)
+        /// → lookingUp, or gone
+        case failed(Failure, hadOrigin: Bool, until: Instant)
+    }
+
+    /// Reads the table that the hub's machine publishes.
+    private let isListed: @Sendable (ChildID) -> Bool
+    private var wakes: [ChildID: Wake] = [:]
+    private var unlooked: [ChildID] = []
+    private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
+    /// The children that the current round waits for, and until when.
+    private var round: (number: UInt64, left: Set<ChildID>, end: Instant) = (0, [], .zero)
+    private var failures = DueQueue<ChildID>()
+    private var expectsMore = false
+
+    package init(isListed: @escaping @Sendable (ChildID) -> Bool) { self.isListed = isListed }
+
+    package static var timePassed: Event { .timePassed }
+
+    package var nextTick: Instant? {
+        var next = failures.next
+        if hasWork { Instant.lower(&next, to: round.end) }
+        return next
+    }
+
+    private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty) }
+
+    /// A failure stands for a while, but a caller with an origin may follow an attempt that had none.
+    package func failure(of child: ChildID, hasOrigin: Bool) -> Failure? {
+        guard case .failed(let failure, let hadOrigin, _)? = wakes[child], hadOrigin || !hasOrigin else { return nil }
+        return failure
+    }
+
+    /// The options for starting children that slept under these epochs.
+    package static func options(sleepers: [ChildID: Epoch]) -> StartOptions {
+        // Concurrent callers on any node share one start.
+        var options = StartOptions(existing: .keep)
+        options.sleepers = sleepers
+        return options
+    }
+
+    package mutating func expect(more: Bool) { expectsMore = more }
+
+    package mutating func handle(_ event: Event, at now: Instant, into effects: inout [Effect]) {
+        switch event {
+        case .called(let child, let origin): called(child, origin, &effects)
+        case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
+        case .lookupFailed(let child, let fault):
+            if case .lookingUp? = wakes[child] { end(child, .fault(fault), at: now, &effects) }
+        case .started(let number, let child, let fault):
+            if case .starting(number, _)? = wakes[child] { end(child, fault.map(Failure.fault), at: now, &effects) }
+        case .timePassed:
+            while let child = failures.popDue(at: now) {
+                if case .failed(_, _, let until)? = wakes[child], until <= now { wakes[child] = nil }
+            }
+        }
+        if hasWork, !expectsMore, round.left.isEmpty || round.end <= now { beginRound(at: now, &effects) }
+    }
+
+    private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [Effect]) {
+        switch wakes[child] {
+        case .lookingUp, .starting: break
+        case .failed where failure(of: child, hasOrigin: origin != nil) != nil: effects.append(.ended(child, nil))
+        case .failed, nil:
+            wakes[child] = .lookingUp(origin: origin)
+            unlooked.append(child)
+        }
+    }
+
+    private mutating func lookedUp(_ child: ChildID, _ copy: FoundCopy?, at now: Instant, _ effects: inout [Effect]) {
+        guard case .lookingUp(let origin)? = wakes[child] else { return }
+        if copy?.child == nil, isListed(child) { return end(child, nil, at: now, &effects) }
+        // The stored specification takes precedence over the caller's.
+        guard let found = copy?.child ?? origin else { return end(child, .unknown, at: now, &effects) }
+        wakes[child] = .starting(0, hadOrigin: origin != nil)
+        unstarted.append((found, copy?.child == nil ? nil : copy?.epoch))
+        round.left.remove(child)
+    }
+
+    private mutating func beginRound(at now: Instant, _ effects: inout [Effect]) {
+        let (called, found, number) = (unlooked, unstarted, round.number + 1)
+        (unlooked, unstarted) = ([], [])
+        round = (number, Set(called + found.map(\.child.id)), now.advanced(by: Limits.wakeRound))
+        var (unlisted, sleepers) = ([ChildID](), [ChildID: Epoch]())
+        for child in called {
+            if isListed(child) { end(child, nil, at: now, &effects) } else { unlisted.append(child) }
+        }
+        for (child, epoch) in found {
+            if case .starting(_, let hadOrigin)? = wakes[child.id] {
+                wakes[child.id] = .starting(number, hadOrigin: hadOrigin)
+            }
+            sleepers[child.id] = epoch
+        }
+        if !unlisted.isEmpty { effects.append(.lookUp(unlisted)) }
+        if !found.isEmpty { effects.append(.start(number, found.map(\.child), Self.options(sleepers: sleepers))) }
+    }
+
+    private mutating func end(_ child: ChildID, _ failure: Failure?, at now: Instant, _ effects: inout [Effect]) {
+        round.left.remove(child)
+        let hadOrigin =
+            switch wakes.removeValue(forKey: child) {
+            case .lookingUp(let origin): origin != nil
+            case .starting(_, let hadOrigin): hadOrigin
+            case .failed, nil: false
+            }
+        if let failure {
+            let until = now.advanced(by: Limits.wakingPause)
+            wakes[child] = .failed(failure, hadOrigin: hadOrigin, until: until)
+            failures.add(child, at: until)
+        }
+        if case .fault(let fault)? = failure {
+            effects.append(.ended(child, fault))
+        } else {
+            effects.append(.ended(child, nil))
+        }
+    }
+}

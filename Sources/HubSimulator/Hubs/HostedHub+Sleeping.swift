@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Puts simulated instances to sleep, and runs the hub's `WakeMachine`.
+
+extension HostedHub {
+    func idles(_ number: UInt64) {
+        guard let instance = instances[number], open[instance.id.child] == number,
+            var idleness = instance.flow?.idleness
+        else { return }
+        let isSaved = durability?.isSaved(number, changed: instance.flow?.changed ?? 0) ?? true
+        let isBusy =
+            instance.gate.runningCount > 0 || instance.record?.writer.agenda.maySleep(isStored: true, at: wall) == false
+        guard idleness.look(turns: instance.gate.version, isBusy: isBusy, isSaved: isSaved, at: now) != .sleeps else {
+            instances[number]?.sleeps = true
+            world.desiredEntries.slept(instance.id.child, on: self)
+            return begin(ending: number, .normal)
+        }
+        instances[number]?.flow?.idleness = idleness
+        errands.add(.idles(number), at: idleness.next.nanoseconds)
+    }
+
+    /// Wakes a child if it is asleep, and starts it otherwise.
+    func lookUp(_ child: ChildID) {
+        guard wakes != nil, rows[child] == nil, !isLeaving, machine.isReunited(at: now) else { return }
+        var origin = Child(id: child, kind: Behaviour.ok.kind)
+        origin.idle = world.plan.conditions.hubs.idle
+        wakeInbox.append(.called(child, origin: origin))
+    }
+
+    func lookedUp(_ child: ChildID, _ recovery: Recovery) {
+        guard case .found(let copy) = recovery else { return wakeInbox.append(.lookupFailed(child, "unreachable")) }
+        wakeInbox.append(.lookedUp(child, copy))
+    }
+
+    /// - Returns: whether there was anything to do.
+    func driveWakes() -> Bool {
+        var (events, hasTicked) = ([WakeMachine<String>.Event](), false)
+        swap(&events, &wakeInbox)
+        Batch.run(events) { slice in
+            var effects: [WakeMachine<String>.Effect] = []
+            slice.forEach { event, more in
+                wakes?.expect(more: more)
+                wakes?.handle(event, at: now, into: &effects)
+            }
+            return effects
+        } perform: {
+            $0.forEach(perform)
+        } passTime: {
+            guard let due = wakes?.nextTick, due <= now else { return }
+            var effects: [WakeMachine<String>.Effect] = []
+            wakes?.handle(.timePassed, at: now, into: &effects)
+            effects.forEach(perform)
+            hasTicked = true
+        }
+        return hasTicked || !events.isEmpty
+    }
+
+    private func perform(_ effect: WakeMachine<String>.Effect) {
+        switch effect {
+        case .lookUp(let children): for child in children { ask(.lookup(child)) { .lookupAsked($0, child) } }
+        case .start(let number, let children, let options): wake(children, options, as: number)
+        case .ended: break
+        }
+    }
+
+    /// - Parameter number: the machine's; `nil` if it has not asked.
+    func wake(_ children: [Child], _ options: StartOptions, as number: UInt64?) {
+        if isLeaving { return }
+        var options = options
+        options.deadline = .nanoseconds(HubConditions.longestDeadline)
+        start(children, options)
+        operations[lastOperation]?.wake = number
+    }
+}

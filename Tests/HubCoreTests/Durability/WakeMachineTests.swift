@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import HubCore
+
+@Suite("The wake machine")
+struct WakeMachineTests {
+    private struct Waking {
+        var machine = WakeMachine<String> { $0 == "running" }
+        var now = Instant.zero
+
+        /// Handles the events as one batch, and describes the effects.
+        mutating func handle(_ events: WakeMachine<String>.Event...) -> [String] {
+            var effects: [WakeMachine<String>.Effect] = []
+            for (place, event) in events.enumerated() {
+                machine.expect(more: place + 1 < events.count)
+                machine.handle(event, at: now, into: &effects)
+            }
+            return effects.map {
+                switch $0 {
+                case .lookUp(let children): "look up \(children.map(\.rawValue).joined(separator: " "))"
+                case .start(let number, let children, let options):
+                    "start \(number): \(children.map(\.kind.rawValue).joined(separator: " ")), "
+                        + "\(options.sleepers.count) asleep"
+                case .ended(let child, let fault): "\(child): \(fault ?? "ended")"
+                }
+            }
+        }
+
+        mutating func tick() throws -> [String] {
+            now = try #require(machine.nextTick)
+            return handle(.timePassed)
+        }
+    }
+
+    private func origin(_ id: ChildID) -> Child { Child(id: id, kind: "new") }
+
+    private func sleeper(_ id: ChildID) -> FoundCopy {
+        let state = HandedState(bytes: [1], gate: GateCopy(epoch: .none, version: 1, since: .none))
+        return FoundCopy(state: state, number: 1, child: Child(id: id, kind: "stored"))
+    }
+
+    @Test("calls share a round, and a stored specification takes precedence over the caller's")
+    func rounds() {
+        var waking = Waking()
+        let first = waking.handle(
+            .called("a", origin: origin("a")), .called("b", origin: origin("b")), .called("a", origin: nil),
+            .called("running", origin: nil))
+        #expect(first == ["running: ended", "look up a b"])
+        #expect(waking.handle(.called("c", origin: nil), .lookedUp("a", sleeper("a"))) == [])
+        #expect(waking.handle(.lookedUp("b", nil)) == ["look up c", "start 2: stored new, 1 asleep"])
+        #expect(waking.handle(.started(2, "a", nil), .started(2, "a", nil)) == ["a: ended"])
+    }
+
+    @Test("a slow child delays the others for one round at most")
+    func slowChild() throws {
+        var waking = Waking()
+        #expect(waking.handle(.called("slow", origin: nil)) == ["look up slow"])
+        #expect(waking.machine.nextTick == nil)
+        #expect(waking.handle(.called("next", origin: nil)) == [])
+        #expect(try waking.tick() == ["look up next"])
+        #expect(Instant.zero.duration(to: waking.now) == Limits.wakeRound)
+    }
+
+    @Test("a failure stands for a while, with its cause")
+    func failure() throws {
+        var waking = Waking()
+        _ = waking.handle(.called("a", origin: origin("a")))
+        #expect(waking.handle(.lookupFailed("a", "no store")) == ["a: no store"])
+        guard case .fault("no store")? = waking.machine.failure(of: "a", hasOrigin: true) else {
+            Issue.record("the cause is gone")
+            return
+        }
+        #expect(waking.handle(.called("a", origin: origin("a"))) == ["a: ended"])
+        #expect(try waking.tick() == [])
+        #expect(waking.handle(.called("a", origin: nil)) == ["look up a"])
+    }
+
+    @Test("a caller with an origin follows an attempt that found nothing without one")
+    func laterOrigin() {
+        var waking = Waking()
+        _ = waking.handle(.called("a", origin: nil))
+        #expect(waking.handle(.lookedUp("a", nil)) == ["a: ended"])
+        #expect(waking.machine.failure(of: "a", hasOrigin: false) != nil)
+        #expect(waking.machine.failure(of: "a", hasOrigin: true) == nil)
+        #expect(waking.handle(.called("a", origin: origin("a"))) == ["look up a"])
+    }
+
+    @Test("the outcome of an earlier start does not end a later wake")
+    func lateOutcome() {
+        var waking = Waking()
+        for _ in 0..<2 {
+            _ = waking.handle(.started(2, "a", nil), .called("a", origin: nil))
+            _ = waking.handle(.lookedUp("a", sleeper("a")))
+        }
+        #expect(waking.handle(.started(2, "a", "late")) == [])
+        #expect(waking.handle(.started(4, "a", nil)) == ["a: ended"])
+    }
+
+    @Test("instances that begin at about the same time fall asleep together, and never early")
+    func idleness() {
+        let ends = (0..<100).map { (place: Int) -> Instant in
+            let began = Instant.zero.advanced(by: .milliseconds(place))
+            var idleness = Idleness(.seconds(60), turns: 0, at: began)
+            var now = idleness.next
+            while idleness.look(turns: 1, isBusy: false, isSaved: true, at: now) != .sleeps { now = idleness.next }
+            #expect((.seconds(60) ... .seconds(75)).contains(began.duration(to: now)))
+            return now
+        }
+        #expect(Set(ends).count == 1)
+    }
+}
