@@ -114,7 +114,7 @@ extension HubRuntime {
             guard case .success(let epochs)? = stored else { throw error }
             return epochs
         }
-        // A lookup skips a damaged record, as a wake does.
+        // With directories, a lookup goes on without one unreadable copy.
         guard let storage, storage.hasSleepers else { return epochs }
         for state in (try? await storage.heads(of: ids.filter { epochs[$0] == nil }))?.undecodable ?? [] {
             epochs[state.child] = StoredCopies([state]).epoch
