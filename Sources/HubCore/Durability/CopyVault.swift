@@ -103,6 +103,8 @@ package struct CopyVault: Sendable {
         all.values.contains { $0.host == host && $0.since <= instant && $0.copy.hasState }
     }
 
+    var childrenWithStates: [ChildID] { all.compactMap { $0.value.copy.hasState ? $0.key : nil }.sorted() }
+
     package mutating func drop(_ child: ChildID) { all[child] = nil }
 
     mutating func dropAll(of child: ChildID, coveredBy copy: FoundCopy) {

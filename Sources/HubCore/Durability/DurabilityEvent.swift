@@ -71,7 +71,7 @@ package enum DurabilityEvent: Sendable {
 
     /// Is the child asleep? Answered by ``DurabilityEffect/recovered(_:_:)``.
     case lookupAsked(Ticket, ChildID)
-    /// Copy this node's stored states to the members that stay.
+    /// Get this node's states to the members that stay. `needsPeers` is `false` if the node leaves.
     case evacuationAsked(Ticket, by: Instant, needsPeers: Bool)
     /// Answered once earlier events have reached the store's queue, and with `awaitsEnded` the last states too.
     case flushAsked(Ticket, awaitsEnded: Bool)

@@ -75,6 +75,7 @@ extension DurabilityMachine {
     mutating func dismiss(_ child: ChildID, by peer: NodeName) {
         guard vault.dismiss(child, by: peer, route: listing(child)?.route, at: now) else { return }
         endStandby(of: child, isStopped: false)
+        dismissed(child)
     }
 
     // MARK: The registry

@@ -8,6 +8,8 @@ struct Members: Hashable, Sendable {
     var names: [NodeName] = []
     var arrived: [NodeName: UInt64] = [:]
     var changedAt = Instant(nanoseconds: .min)
+    /// When a member last went without leaving.
+    var lostAt: Instant?
     /// The last roster that a member asked with although it is not this node's, and when it was told so.
     var corrected: [NodeName: Correction] = [:]
     /// When members of a release without fences were lost with their directories. They are on no roster.
@@ -40,6 +42,7 @@ extension DurabilityMachine {
         let (arrivals, changes) = placement.see(new, at: now)
         for member in old?.members ?? [] where !new.contains(member.name) {
             let isLost = new.departure(of: member.name, member.incarnation) != .left && member.traits.weight > 0
+            if isLost { members.lostAt = now }
             if isLost, settings.store == .local, roster.isEarlierRelease(member.name) {
                 members.lostEarlier[member.name] = now
             }

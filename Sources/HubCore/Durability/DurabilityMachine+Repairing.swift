@@ -81,6 +81,7 @@ extension DurabilityMachine {
     }
 
     mutating func evacuate(_ ticket: Ticket, by end: Instant, needsPeers: Bool) {
+        if settings.store == .none, !needsPeers { return leave(ticket, by: end) }
         guard settings.store == .local else { return effects.append(.finished(ticket, nil)) }
         if repair.pass?.ticket != nil { endPass(because: "another drain began") }
         begin(Repair.Pass(ticket: ticket, end: end, needsPeers: needsPeers))

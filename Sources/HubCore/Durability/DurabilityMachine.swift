@@ -52,6 +52,7 @@ package struct DurabilityMachine: Machine {
     var isVaultWatched = false
     var hasSleepers = false
     var repair = Repair()
+    var leaving: Leaving?
     var asides = Asides()
     var standbys = Standbys()
 
@@ -68,6 +69,7 @@ package struct DurabilityMachine: Machine {
         case restore(UInt64)
         case chosen(ChildID)
         case repair
+        case leaving
         case standby(ChildID)
         case promotion(InstanceID)
     }
@@ -216,6 +218,7 @@ package struct DurabilityMachine: Machine {
             case .chosen(let child):
                 if asides.chosen[child].map({ $0.until <= now }) ?? false { asides.chosen[child] = nil }
             case .repair: repairIsDue()
+            case .leaving: leavingIsDue()
             case .standby(let child): standbyIsDue(child)
             case .promotion(let instance): promotionIsLate(instance)
             }

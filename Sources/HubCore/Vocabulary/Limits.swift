@@ -288,6 +288,9 @@ package enum Limits {
     package static let copySearchOfStrangers: Duration = .seconds(1)
     /// How long a new member is assumed to keep copies until it confirms that.
     package static let copyStranger: Duration = .seconds(2)
+    /// How often a leaving node asks whether its copies are still needed, and how long it waits for the next dismissal.
+    package static let leavingPause: ClosedRange<Duration> = .milliseconds(10) ... .milliseconds(250)
+    package static let leavingPatience: Duration = .seconds(10)
     /// How long a copy goes without updates before its node asks whether it is still needed.
     package static let copiesUnheard: Duration = .seconds(60)
     /// Children per copy message.

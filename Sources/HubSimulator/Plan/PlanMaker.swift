@@ -299,6 +299,12 @@ extension PlanMaker {
         case .leave:
             if chance.below(5) == 0, plan.profile?.keepsState != true { return leaveTogether(from: time) }
             add(time, .leave(node, backAfter: anySpan(upTo: 12)))
+            // A node that leaves does not count as lost, so another may be. Five keep their majority.
+            if plan.profile?.keepsState == true, plan.conditions.hubs.store == .none, plan.nodes >= 5,
+                case let other = someNode, other != node
+            {
+                add(time, .vanish(other, backAfter: within(10...12)))
+            }
         case .twin: add(time, .twin(of: node))
         case .find:
             // Discovery looks again and again, and finds others.

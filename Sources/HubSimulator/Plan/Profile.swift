@@ -20,8 +20,8 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// Nodes join, leave and drain, with occasional crashes and cuts. Children are never stopped, and move while they
     /// are called.
     case moves
-    /// Synchronous replicas with a majority quorum. One node at a time crashes, pauses, leaves or is cut off. No
-    /// answered call may be lost.
+    /// Synchronous replicas with a majority quorum. One node at a time crashes, pauses, leaves or is cut off, and
+    /// one may crash while another leaves. No answered call may be lost.
     case copies
     /// As `copies`, with directories or a shared store that are slow or fail, sleeping children, restarts of all
     /// nodes, and a second fault just after the first has ended.

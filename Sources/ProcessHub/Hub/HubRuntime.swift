@@ -366,8 +366,11 @@ extension HubRuntime {
         do throws(Unfinished) {
             if hasBegun { try await durability.request { .evacuationAsked($0, by: endOfMoves, needsPeers: false) } }
         } catch {
-            logger.warning(
-                "some stored states may be on this node only: keep its store", metadata: ["why": "\(error.why)"])
+            let text: Logger.Message =
+                storage == nil
+                ? "this node leaves with replicas that no other has replaced"
+                : "some stored states may be on this node only: keep its store"
+            logger.warning(text, metadata: ["why": "\(error.why)"])
         }
         await hooks.settled(atMost: min(Limits.hookTime, Clock.elapsed().duration(to: end)))
     }

@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Synchronization
+import Testing
+
+@testable import HubCore
+
+@Suite("A node that leaves with replicas")
+struct LeavingTests {
+    /// The node `holder`, which has the copy of a child that runs on `a`.
+    private final class Holder {
+        private final class Listing: Sendable {
+            let route = Mutex<Route?>(nil)
+        }
+
+        private var machine: DurabilityMachine
+        private let listing = Listing()
+        private var now = Instant.zero
+        private var version: UInt64 = 0
+        /// The hosts that were told of the copy.
+        private(set) var asked: [NodeName] = []
+        private(set) var outcome: Unfinished??
+
+        init() {
+            var (settings, policy) = (DurabilitySettings(), CopyPolicy())
+            (policy.hasState, policy.isSynchronous) = (true, true)
+            (settings.kinds, settings.redundancy) = (["k": policy], .replicated(2))
+            machine = DurabilityMachine(node: "holder", seed: 1, settings: settings) { [listing] _ in
+                ListedChild(kind: "k", route: listing.route.withLock(\.self))
+            }
+            see(["a", "b"])
+            let epoch = host(on: "a", at: 1)
+            let state = HandedState(bytes: [1], gate: GateCopy(epoch: epoch, version: 1, since: epoch))
+            tell(.received(.state("c", FoundCopy(state: state, number: 1)), from: "a"))
+        }
+
+        @discardableResult
+        func host(on node: NodeName?, at time: UInt64) -> Epoch {
+            let epoch = Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1)))
+            listing.route.withLock { $0 = node.map { Route(node: $0, epoch: epoch) } }
+            return epoch
+        }
+
+        func see(_ others: [NodeName]) {
+            version += 1
+            let members = (others + ["holder"]).map {
+                Member(name: $0, incarnation: Incarnation(rawValue: UInt64($0.rawValue.utf8.first ?? 0)))
+            }
+            tell(.viewChanged(MemberView(version: version, node: "holder", standing: .serving, members: members)))
+        }
+
+        func leave() { tell(.evacuationAsked(1, by: now.advanced(by: .seconds(60)), needsPeers: false)) }
+
+        func wait(_ time: Duration) {
+            let end = now.advanced(by: time)
+            while let next = machine.nextTick, next <= end {
+                now = max(now, next)
+                tell(.timePassed)
+            }
+            now = end
+        }
+
+        func tell(_ event: DurabilityEvent) {
+            var effects: [DurabilityEffect] = []
+            machine.handle(event, at: now, into: &effects)
+            for effect in effects {
+                if case .send(.holds(["c"]), let peer) = effect, asked.last != peer { asked.append(peer) }
+                if case .finished(1, let fault) = effect { outcome = fault }
+            }
+        }
+
+        var hasLeft: Bool { if case .some(nil) = outcome { true } else { false } }
+    }
+
+    @Test("it stays until the host has dismissed its copy")
+    func dismissal() {
+        let holder = Holder()
+        holder.leave()
+        #expect(holder.asked == ["a"] && holder.outcome == nil)
+        holder.tell(.received(.dropped(["c"]), from: "a"))
+        #expect(holder.hasLeft)
+    }
+
+    @Test("it stays through the failover of a host that crashes while it leaves")
+    func failover() {
+        let holder = Holder()
+        holder.leave()
+        holder.wait(.seconds(3))
+        holder.see(["b"])
+        holder.host(on: nil, at: 2)
+        holder.wait(.seconds(1))
+        holder.host(on: "b", at: 2)
+        holder.wait(.seconds(1))
+        #expect(holder.asked == ["a", "b"] && holder.outcome == nil)
+        holder.tell(.received(.dropped(["c"]), from: "b"))
+        #expect(holder.hasLeft)
+    }
+
+    @Test("it does not wait for a child that no member runs, nor as the last member", arguments: [true, false])
+    func nobody(isLast: Bool) {
+        let holder = Holder()
+        if isLast { holder.see([]) } else { holder.host(on: nil, at: 2) }
+        holder.leave()
+        #expect(holder.hasLeft)
+    }
+
+    @Test("it gives up on a host that never dismisses it, and names the child")
+    func patience() {
+        let holder = Holder()
+        holder.leave()
+        holder.wait(Limits.leavingPatience)
+        #expect(holder.outcome??.child == "c")
+    }
+}
