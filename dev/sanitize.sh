@@ -16,7 +16,7 @@ thread | address)
 esac
 
 export SWIFT_BACKTRACE=enable=no
-export TSAN_OPTIONS="halt_on_error=0 exitcode=66 ${TSAN_OPTIONS:-}"
+export TSAN_OPTIONS="halt_on_error=0 exitcode=66 suppressions='$PWD/dev/tsan-suppressions.txt' ${TSAN_OPTIONS:-}"
 export ASAN_OPTIONS="detect_leaks=0 ${ASAN_OPTIONS:-}"
 for sanitizer in "${sanitizers[@]}"; do
     echo "== $sanitizer sanitizer"
