@@ -43,12 +43,14 @@ struct OnceBook {
     }
 
     /// At rest, a call was executed if and only if the history that made it has survived.
-    func check(_ states: [ChildID: CallBook.State], on hub: HostedHub) {
+    ///
+    /// - Parameter late: timers and sends that are still in their records, and are judged later.
+    func check(_ states: [ChildID: CallBook.State], late: Set<Int>, on hub: HostedHub) {
         let (calls, now) = (hub.world.calls, hub.world.now)
         for (call, debt) in debts.sorted(by: { $0.key < $1.key }) where debt.hub == hub.id && !debt.isGivenUp {
             guard let maker = states[debt.maker], let receiver = states[debt.receiver] else { continue }
             let (isOwed, isDone) = (calls.contains(maker, debt.increment), calls.has(receiver, executed: call))
-            if isOwed != isDone, isDone || debt.madeAt + Self.patience <= now {
+            if isOwed != isDone, isDone || (debt.madeAt + Self.patience <= now && !late.contains(call)) {
                 let words = isOwed ? "is owed and was never executed" : "was executed, and its cause is undone"
                 return hub.complain(.lost, "call \(call) from \(debt.maker) to \(debt.receiver) \(words)")
             }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 /// Checks one hub's instances and registries after a period without faults.
 struct HubInspection {
@@ -77,16 +78,21 @@ struct HubInspection {
     /// Timers and sends have taken effect once, and readers have every event.
     private func checkRecords() {
         guard let first = serving.first else { return }
-        var states: [ChildID: CallBook.State] = [:]
+        var (states, late) = ([ChildID: CallBook.State](), Set<Int>())
         for child in hubs.calls.answering(in: id) {
             if let instance = all.compactMap({ hub in hub.open[child].flatMap { hub.instances[$0] } }).first {
                 if instance.record != nil { states[child] = instance.state }
+                // While callers go on, a process may be too busy for them, or their receiver may have just begun.
+                if !hubs.isClosing, let record = instance.record?.writer.agenda.state {
+                    let calls = record.allTimers.map(\.call) + record.allSends.map(\.call)
+                    late.formUnion(calls.map { CallBook.state(in: $0.arguments) })
+                }
             } else if all.allSatisfy({ $0.rows[child] == nil }) {
                 let choice = StateChoice(among: hubs.stores.all(of: id).compactMap { $0.state(of: child, at: 0) })
                 if choice.losers.isEmpty { states[child] = choice.winner.map { CallBook.state(of: $0.state) } }
             }
         }
-        hubs.once.check(states, on: first)
+        hubs.once.check(states, late: late, on: first)
         // While callers go on, an event may be on its way.
         if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }
     }
