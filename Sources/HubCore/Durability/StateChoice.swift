@@ -18,6 +18,9 @@ extension StateLine {
         let known = earlier.first { $0.line == mark.line && $0.covers(mark) }
         earlier.removeAll { $0.line == mark.line }
         earlier.insert(known ?? mark, at: 0)
+        // An instance whose holders keep failing begins many lines. They must not displace those of earlier instances.
+        let own = earlier.indices.filter { earlier[$0].line.stamp == mark.line.stamp }
+        if own.count > Limits.earlierLinesOfInstance, let oldest = own.last { earlier.remove(at: oldest) }
         if earlier.count > Limits.earlierLines { earlier.removeLast() }
     }
 }

@@ -296,7 +296,8 @@ package enum Limits {
     /// Children per copy message.
     package static let copiesPerMessage = 512
     /// The lines that a state remembers having taken over from. A copy from an older one looks like a fork.
-    package static let earlierLines = 8
+    package static let earlierLines = 12
+    package static let earlierLinesOfInstance = 8
     /// How far beyond a promise a directory's floor is saved, in the ticks of a stamp: one second.
     package static let floorAhead: UInt64 = 1_000 << 16
     /// How long the promise for a child that is not listed is kept before it is rounded up into the floor.

@@ -126,4 +126,16 @@ struct StateChoiceTests {
         #expect(promises.promise(Self.epoch(4), of: "b", isRepeated: false) == .refused(Self.epoch(5)))
         #expect(promises.promise(Self.epoch(6), of: "b", isRepeated: false) == .promised)
     }
+
+    @Test("an instance that begins many lines still covers the lines of earlier instances")
+    func manyLines() {
+        func mark(_ time: UInt64, _ number: UInt32) -> StateLine.Mark {
+            let stamp = Stamp(time: time, incarnation: Incarnation(rawValue: 1))
+            return StateLine.Mark(StateLine.ID(stamp, number: number, copies: 2), Epoch(stamp), turns: .max)
+        }
+        var line = StateLine(mark(2, 100).line, era: .zero)
+        line.name(mark(1, 0))
+        for number in 0..<100 as Range<UInt32> { line.name(mark(2, number)) }
+        #expect(line.earlier == (92..<100).reversed().map { mark(2, $0) } + [mark(1, 0)])
+    }
 }
