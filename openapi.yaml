@@ -628,7 +628,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                after: {type: [string, "null"]}
+                after: {anyOf: [{$ref: "#/components/schemas/ID"}, {type: "null"}]}
       responses:
         "200":
           description: A page, which may be empty before the last
@@ -692,7 +692,7 @@ paths:
               required: [step, batch, existing]
               properties:
                 step: {enum: [check, stop, save, record, start, release]}
-                batch: {type: string, contentEncoding: base64}
+                batch: {type: string, contentEncoding: base64, pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$'}
                 existing: {enum: [refuse, keep, overwrite]}
       responses:
         "200":
@@ -823,8 +823,8 @@ components:
             type: {type: string, description: "With the code `thrown`: the type of the method's error"}
             value: {description: "That error, if its kind has registered its type"}
     Mismatch:
-      description: Codes for a kind, method or node that the cluster does not have, and for arguments of another type
-      enum: [unknownKind, unknownMethod, unknownNode, undecodableArguments]
+      description: Codes for a kind, method, node or store that the cluster does not have, and for arguments of another type
+      enum: [unknownKind, unknownMethod, unknownNode, invalidConfiguration, undecodableArguments]
     MetadataValue:
       description: Any JSON without null
       anyOf:

@@ -40,6 +40,8 @@ END
 printf '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n' > schemathesis.toml
 export SCHEMATHESIS_HOOKS=hooks PYTHONPATH=$work
 
-# The streams of events never end: the integration tests read them.
-schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all --exclude-path-regex '/events$' \
+# The streams of events never end: the integration tests read them. The second node stays in service, because a start
+# waits for its deadline while no node takes processes.
+schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all \
+    --exclude-path-regex '/events$|^/v1/nodes/.*/(drain|cordon)$' \
     --exclude-checks positive_data_acceptance --header "Authorization: Bearer $(< token)" --rate-limit 200/s "${@:2}"
