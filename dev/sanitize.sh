@@ -17,7 +17,7 @@ esac
 
 export SWIFT_BACKTRACE=enable=no
 export TSAN_OPTIONS="halt_on_error=0 exitcode=66 suppressions='$PWD/dev/tsan-suppressions.txt' ${TSAN_OPTIONS:-}"
-export ASAN_OPTIONS="detect_leaks=0 ${ASAN_OPTIONS:-}"
+export ASAN_OPTIONS="detect_leaks=0 suppressions='$PWD/dev/asan-suppressions.txt' ${ASAN_OPTIONS:-}"
 for sanitizer in "${sanitizers[@]}"; do
     echo "== $sanitizer sanitizer"
     options=(--sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel)
