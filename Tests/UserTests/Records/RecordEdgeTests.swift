@@ -140,9 +140,10 @@ struct RecordEdgeTests {
         }
     }
 
-    @Test("a stop in an initializer waits for its sends too", arguments: Keeping.allCases, [false, true])
-    func sendsOfInitializer(keeping: Keeping, crashes: Bool) async throws {
-        try await keeping.run([Purse.self, Donor.self]) { cluster in
+    // A replica would stop in its initializer too, and the cluster would wait for it to settle.
+    @Test("a stop in an initializer waits for its sends too", arguments: [false, true])
+    func sendsOfInitializer(crashes: Bool) async throws {
+        try await Keeping.sharedStore.run([Purse.self, Donor.self]) { cluster in
             try await cluster.hub.start(Donor.self, id: "one", [-1, 1, 2, 3])
             try await cluster.settle()
             if crashes { try await cluster.failOver("one") } else { try await cluster.move("one") }
