@@ -33,7 +33,7 @@ public struct ProcessContext: Sendable {
     public var tags: Set<String> { info.facts.tags }
 
     /// Asks the hub to stop this process, like ``Hub/stop(_:options:)->()``. Regardless of its restart policy, it stays
-    /// stopped until it is started explicitly.
+    /// stopped until it is started explicitly, or a member that declares it starts.
     ///
     /// Returns immediately, and no new call starts. ``HubProcess/run()`` is cancelled at once. Running turns, including
     /// the caller's, are cancelled only after the child's `shutdown` time. During a move or node shutdown, a turn can

@@ -179,8 +179,10 @@ final class Story {
 
     /// A process on the node stops itself while it has sends to one on another node.
     private func sendAndStop(on node: NodeName) async throws {
+        // A declared one would run again when the node returns.
+        let senders = ids.filter { settings.origin != .declared || Self.early[$0] == nil }
         guard settings.records == .keysAndTimers, settings.kind != .plain, isCopied, !settings.isActiveActive,
-            let sender = try ids.first(where: { try host(of: $0) == node && allowedNodes(of: $0).count > 1 }),
+            let sender = try senders.first(where: { try host(of: $0) == node && allowedNodes(of: $0).count > 1 }),
             let heir = try ids.first(where: { try host(of: $0) != node }), let number = Int(heir.rawValue.dropFirst())
         else { return }
         _ = await endCallers(of: [sender])
