@@ -1,29 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 
+package enum WakeEvent<Fault: Sendable>: Sendable {
+    /// - Parameter origin: how to start the child if it is not asleep.
+    case called(ChildID, origin: Child?)
+    /// The copy is `nil` if the stores have none.
+    case lookedUp(ChildID, FoundCopy?)
+    case lookupFailed(ChildID, Fault)
+    /// The start of this number is decided for the child. It may be reported more than once.
+    case started(UInt64, ChildID, Fault?)
+    case timePassed
+}
+
+package enum WakeEffect<Fault: Sendable>: Sendable {
+    case lookUp([ChildID])
+    case start(UInt64, [Child], StartOptions)
+    /// The child's calls may look for it again. Follows every `called`.
+    case ended(ChildID, Fault?)
+}
+
 /// Starts the children that calls find no process for: those that sleep in a store, and those that a caller says how to
 /// start.
 ///
 /// It works in rounds, so that wakes share their messages and reads. Each round looks up the children that were called
 /// during the last, and starts those that the last has found. A slow child delays the next round only briefly.
 package struct WakeMachine<Fault: Sendable>: Machine {
-    package enum Event: Sendable {
-        /// - Parameter origin: how to start the child if it is not asleep.
-        case called(ChildID, origin: Child?)
-        /// The copy is `nil` if the stores have none.
-        case lookedUp(ChildID, FoundCopy?)
-        case lookupFailed(ChildID, Fault)
-        /// The start of this number is decided for the child. It may be reported more than once.
-        case started(UInt64, ChildID, Fault?)
-        case timePassed
-    }
-
-    package enum Effect: Sendable {
-        case lookUp([ChildID])
-        case start(UInt64, [Child], StartOptions)
-        /// The child's calls may look for it again. Follows every `called`.
-        case ended(ChildID, Fault?)
-    }
-
     /// Why a child's last wake did not start it.
     package enum Failure: Sendable {
         /// It is not asleep, and the caller did not say how to start it.
@@ -52,7 +52,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     package init(isListed: @escaping @Sendable (ChildID) -> Bool) { self.isListed = isListed }
 
-    package static var timePassed: Event { .timePassed }
+    package static var timePassed: WakeEvent<Fault> { .timePassed }
 
     package var nextTick: Instant? {
         var next = failures.next
@@ -78,7 +78,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     package mutating func expect(more: Bool) { expectsMore = more }
 
-    package mutating func handle(_ event: Event, at now: Instant, into effects: inout [Effect]) {
+    package mutating func handle(_ event: WakeEvent<Fault>, at now: Instant, into effects: inout [WakeEffect<Fault>]) {
         switch event {
         case .called(let child, let origin): called(child, origin, &effects)
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
@@ -94,7 +94,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         if hasWork, !expectsMore, round.left.isEmpty || round.end <= now { beginRound(at: now, &effects) }
     }
 
-    private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [Effect]) {
+    private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
         switch wakes[child] {
         case .lookingUp, .starting: break
         case .failed where failure(of: child, hasOrigin: origin != nil) != nil: effects.append(.ended(child, nil))
@@ -104,7 +104,9 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         }
     }
 
-    private mutating func lookedUp(_ child: ChildID, _ copy: FoundCopy?, at now: Instant, _ effects: inout [Effect]) {
+    private mutating func lookedUp(
+        _ child: ChildID, _ copy: FoundCopy?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+    ) {
         guard case .lookingUp(let origin)? = wakes[child] else { return }
         if copy?.child == nil, isListed(child) { return end(child, nil, at: now, &effects) }
         // The stored specification takes precedence over the caller's.
@@ -114,7 +116,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         round.left.remove(child)
     }
 
-    private mutating func beginRound(at now: Instant, _ effects: inout [Effect]) {
+    private mutating func beginRound(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
         let (called, found, number) = (unlooked, unstarted, round.number + 1)
         (unlooked, unstarted) = ([], [])
         round = (number, Set(called + found.map(\.child.id)), now.advanced(by: Limits.wakeRound))
@@ -132,7 +134,9 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         if !found.isEmpty { effects.append(.start(number, found.map(\.child), Self.options(sleepers: sleepers))) }
     }
 
-    private mutating func end(_ child: ChildID, _ failure: Failure?, at now: Instant, _ effects: inout [Effect]) {
+    private mutating func end(
+        _ child: ChildID, _ failure: Failure?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+    ) {
         round.left.remove(child)
         let hadOrigin =
             switch wakes.removeValue(forKey: child) {

@@ -37,10 +37,10 @@ extension HostedHub {
 
     /// - Returns: whether there was anything to do.
     func driveWakes() -> Bool {
-        var (events, hasTicked) = ([WakeMachine<String>.Event](), false)
+        var (events, hasTicked) = ([WakeEvent<String>](), false)
         swap(&events, &wakeInbox)
         Batch.run(events) { slice in
-            var effects: [WakeMachine<String>.Effect] = []
+            var effects: [WakeEffect<String>] = []
             slice.forEach { event, more in
                 wakes?.expect(more: more)
                 wakes?.handle(event, at: now, into: &effects)
@@ -50,7 +50,7 @@ extension HostedHub {
             $0.forEach(perform)
         } passTime: {
             guard let due = wakes?.nextTick, due <= now else { return }
-            var effects: [WakeMachine<String>.Effect] = []
+            var effects: [WakeEffect<String>] = []
             wakes?.handle(.timePassed, at: now, into: &effects)
             effects.forEach(perform)
             hasTicked = true
@@ -58,7 +58,7 @@ extension HostedHub {
         return hasTicked || !events.isEmpty
     }
 
-    private func perform(_ effect: WakeMachine<String>.Effect) {
+    private func perform(_ effect: WakeEffect<String>) {
         switch effect {
         case .lookUp(let children): for child in children { ask(.lookup(child)) { .lookupAsked($0, child) } }
         case .start(let number, let children, let options): wake(children, options, as: number)

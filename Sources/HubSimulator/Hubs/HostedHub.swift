@@ -70,7 +70,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var durabilityInbox: [DurabilityEvent] = []
     @exclusivity(unchecked) var questions: [Ticket: DurabilityQuestion] = [:]
     @exclusivity(unchecked) var wakes: WakeMachine<String>?
-    @exclusivity(unchecked) var wakeInbox: [WakeMachine<String>.Event] = []
+    @exclusivity(unchecked) var wakeInbox: [WakeEvent<String>] = []
     /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]

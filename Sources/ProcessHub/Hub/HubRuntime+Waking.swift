@@ -56,7 +56,7 @@ extension HubRuntime {
         return .underWay
     }
 
-    fileprivate func perform(_ effect: WakeMachine<HubError>.Effect) {
+    fileprivate func perform(_ effect: WakeEffect<HubError>) {
         switch effect {
         case .lookUp(let children) where awaitsReunion:
             // The task ends when the members are back, or the hub has ended.

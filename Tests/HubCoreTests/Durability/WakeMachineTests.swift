@@ -11,8 +11,8 @@ struct WakeMachineTests {
         var now = Instant.zero
 
         /// Handles the events as one batch, and describes the effects.
-        mutating func handle(_ events: WakeMachine<String>.Event...) -> [String] {
-            var effects: [WakeMachine<String>.Effect] = []
+        mutating func handle(_ events: WakeEvent<String>...) -> [String] {
+            var effects: [WakeEffect<String>] = []
             for (place, event) in events.enumerated() {
                 machine.expect(more: place + 1 < events.count)
                 machine.handle(event, at: now, into: &effects)
