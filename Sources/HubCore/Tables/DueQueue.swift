@@ -2,7 +2,7 @@
 
 /// A binary heap of elements ordered by due time. Entries cannot be cancelled, so the caller must check whether a due
 /// element is still relevant.
-package struct DueQueue<Element: Hashable & Sendable>: Hashable, Sendable {
+package struct DueQueue<Element: Equatable & Sendable>: Hashable, Sendable {
     private var entries: [Entry] = []
     private var added: UInt64 = 0
 

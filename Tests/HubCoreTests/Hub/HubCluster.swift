@@ -70,7 +70,7 @@ final class HubCluster {
         var running: [ChildID] { instances.filter { $0.value == .running }.keys.map(\.child).sorted() }
     }
 
-    enum Item: Hashable, Sendable {
+    enum Item: Equatable, Sendable {
         case event(NodeName, runNumber: Int, HubEvent)
         case tick(NodeName, runNumber: Int)
     }
