@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// What the driver of a call does next.
-package enum CallAction: Hashable, Sendable {
+package enum CallAction: Equatable, Sendable {
     case none
     /// Send the call to this node. Call `notSent` if the connection is missing or full.
     case send(to: NodeName, mode: CallMode, sending: UInt32)
@@ -41,7 +41,7 @@ extension Routing {
 }
 
 /// Why an attempt was never written to a connection.
-package enum NotSent: Hashable, Sendable {
+package enum NotSent: Equatable, Sendable {
     case noLink
     /// Too many bytes are queued for the peer.
     case overloaded

@@ -45,7 +45,7 @@ package struct Copy: Hashable, Sendable {
 }
 
 /// A copy and the node that holds it.
-package struct KnownCopy: Hashable, Sendable {
+package struct KnownCopy: Equatable, Sendable {
     package var node: NodeName
     package var incarnation: Incarnation
     package var copy: Copy

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The desired state of one child, replicated to every node. The higher ``version`` wins.
-package struct DesiredChild: Hashable, Sendable {
+package struct DesiredChild: Equatable, Sendable {
     package var id: ChildID
     package var stamp: Stamp
     /// The primary sort key. For a change it is the stamp of the original start, so a later stop wins even if it was
@@ -23,7 +23,7 @@ package struct DesiredChild: Hashable, Sendable {
         self.content = content
     }
 
-    package enum Content: Hashable, Sendable {
+    package enum Content: Equatable, Sendable {
         /// The child should run. `placedOn` is the recorded placement if the strategy decides on a single node, and
         /// empty otherwise. → running (changed), stopped
         case running(Child, placedOn: [NodeName])
@@ -59,7 +59,7 @@ package struct DesiredChild: Hashable, Sendable {
 }
 
 /// Whether a child should run.
-package enum Desired: UInt8, Hashable, Sendable, CaseIterable {
+package enum Desired: UInt8, Equatable, Sendable, CaseIterable {
     case stopped = 0
     case running = 1
 }

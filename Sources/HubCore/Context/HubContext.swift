@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The state shared by the parts of a hub's machine: cluster state, pending work and the current step.
-struct HubContext: Hashable, Sendable {
+struct HubContext: Equatable, Sendable {
     let node: NodeName
     let settings: HubSettings
     var incarnation: Incarnation
@@ -59,7 +59,7 @@ struct HubContext: Hashable, Sendable {
 }
 
 /// A queued incoming message.
-struct Intake: Hashable, Sendable {
+struct Intake: Equatable, Sendable {
     var message: HubMessage
     var node: NodeName
     /// `nil` for a message of this node to itself.
@@ -79,7 +79,7 @@ struct Intake: Hashable, Sendable {
 }
 
 /// A scheduled task.
-enum Due: Hashable, Sendable {
+enum Due: Equatable, Sendable {
     case child(SlotReference)
     case operation(UInt64)
     case arrivals
@@ -96,7 +96,7 @@ enum Due: Hashable, Sendable {
 }
 
 /// The progress of moving all children off this node.
-struct Drain: Hashable, Sendable {
+struct Drain: Equatable, Sendable {
     var deadline: Instant
     var moved = 0
     var failed: [ChildID] = []
@@ -116,7 +116,7 @@ struct Drain: Hashable, Sendable {
 }
 
 /// Members that an earlier incarnation of this node knew. They may hold newer state for its children.
-struct FormerMembers: Hashable, Sendable {
+struct FormerMembers: Equatable, Sendable {
     var missing: Set<NodeName> = []
     /// When to stop waiting for them.
     var until = Instant.distantFuture

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A node's progress in handling a member's join or leave.
-package enum MemberMoment: Hashable, Sendable {
+package enum MemberMoment: Equatable, Sendable {
     case noticed
     /// Redistribution has started.
     case acting
@@ -10,7 +10,7 @@ package enum MemberMoment: Hashable, Sendable {
 }
 
 /// An event for operators, hooks and metrics, delivered in order.
-package enum HubNote: Hashable, Sendable {
+package enum HubNote: Equatable, Sendable {
     /// Whether readers see the members' children. Turns `false` if members joined and none has reported yet.
     case informed(Bool)
     case activated(InstanceID, Activation, ActivationCause)

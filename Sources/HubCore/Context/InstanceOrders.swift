@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// An order to start an instance on this node.
-package struct StartOrder: Hashable, Sendable {
+package struct StartOrder: Equatable, Sendable {
     package var child: Child
     package var epoch: Epoch
     package var activation: Activation
@@ -37,7 +37,7 @@ package struct StartOrder: Hashable, Sendable {
 }
 
 /// An order to continue an instance under a new epoch, after a conflict or after its node was declared dead.
-package struct RenewOrder: Hashable, Sendable {
+package struct RenewOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var epoch: Epoch
 
@@ -48,7 +48,7 @@ package struct RenewOrder: Hashable, Sendable {
 }
 
 /// An order to put a hidden instance into service.
-package struct OpenOrder: Hashable, Sendable {
+package struct OpenOrder: Equatable, Sendable {
     package var instance: InstanceID
     /// The epoch to serve under, usually the one that the instance was created with.
     package var epoch: Epoch
@@ -66,7 +66,7 @@ package struct OpenOrder: Hashable, Sendable {
 }
 
 /// An order to give an instance the state of another.
-package struct HandoverOrder: Hashable, Sendable {
+package struct HandoverOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var state: HandedState
 
@@ -77,7 +77,7 @@ package struct HandoverOrder: Hashable, Sendable {
 }
 
 /// An order to seal an instance and capture its state.
-package struct SealOrder: Hashable, Sendable {
+package struct SealOrder: Equatable, Sendable {
     package var instance: InstanceID
     /// How long running turns may take to finish.
     package var retention: Duration
@@ -89,7 +89,7 @@ package struct SealOrder: Hashable, Sendable {
 }
 
 /// Why an instance could not be sealed for a move.
-package enum SealFault: Error, Hashable, Sendable {
+package enum SealFault: Error, Equatable, Sendable {
     /// A turn ran for longer than the retention.
     case busy
     /// The body did not end in time after it was cancelled.
@@ -103,7 +103,7 @@ package enum SealFault: Error, Hashable, Sendable {
 }
 
 /// An order to stop an instance on this node.
-package struct StopOrder: Hashable, Sendable {
+package struct StopOrder: Equatable, Sendable {
     package var instance: InstanceID
     package var shutdown: Duration
     package var cause: Cause
@@ -120,7 +120,7 @@ package struct StopOrder: Hashable, Sendable {
         self.cause = cause
     }
 
-    package enum Cause: Hashable, Sendable {
+    package enum Cause: Equatable, Sendable {
         /// A stop was requested.
         case stopped
         /// The node or its hub is shutting down.

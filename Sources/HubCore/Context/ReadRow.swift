@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// What readers of this node know about a child.
-package struct ReadRow: Hashable, Sendable {
+package struct ReadRow: Equatable, Sendable {
     package var child: ChildID
     package var content: Content
     /// The number of consecutive failures, while the child is not running.
@@ -24,14 +24,14 @@ package struct ReadRow: Hashable, Sendable {
         return hosts.first
     }
 
-    package enum End: Hashable, Sendable {
+    package enum End: Equatable, Sendable {
         /// Stopped at this stamp. Anything started later is a new child with the same id.
         case stopped(Stamp)
         /// The child was idle. The next call wakes it.
         case sleeps
     }
 
-    package enum Content: Hashable, Sendable {
+    package enum Content: Equatable, Sendable {
         /// The child is desired. `hosts` are its activations; calls go to the first.
         case desired(ProcessKind, metadata: [String: MetadataValue], tags: Set<String>, hosts: [Route])
         /// No longer desired: calls fail at once.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A message about states between members of a hub.
-package enum CopyMessage: Hashable, Sendable {
+package enum CopyMessage: Equatable, Sendable {
     /// The sender keeps copies of these kinds. If `asks`, the receiver replies with its own. A release without fences
     /// sends no roster.
     indirect case keeps([ProcessKind], asks: Bool, roster: RosterNews? = nil)
@@ -53,7 +53,7 @@ package enum CopyMessage: Hashable, Sendable {
 }
 
 /// A snapshot of a child's state.
-package struct FoundCopy: Hashable, Sendable {
+package struct FoundCopy: Equatable, Sendable {
     package var state: HandedState
     /// The snapshot's sequence number within its activation.
     package var number: UInt64

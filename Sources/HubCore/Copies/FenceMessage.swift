@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Asks a member for its states of a child, and for its promise to refuse those of lower epochs.
-package struct FenceQuestion: Hashable, Sendable {
+package struct FenceQuestion: Equatable, Sendable {
     /// Chosen by the asking node, and repeated in the answer.
     package var number: UInt64
     package var child: ChildID
@@ -21,7 +21,7 @@ package struct FenceQuestion: Hashable, Sendable {
     }
 }
 
-package struct FenceAnswer: Hashable, Sendable {
+package struct FenceAnswer: Equatable, Sendable {
     package var number: UInt64
     package var verdict: Verdict
     /// How many ``FenceCandidate`` messages belong to the answer. They may arrive before or after it.
@@ -33,7 +33,7 @@ package struct FenceAnswer: Hashable, Sendable {
         self.states = states
     }
 
-    package enum Verdict: Hashable, Sendable {
+    package enum Verdict: Equatable, Sendable {
         case promised
         /// The member promises from now on, but may have forgotten a higher promise.
         case unsure
@@ -45,7 +45,7 @@ package struct FenceAnswer: Hashable, Sendable {
 }
 
 /// One of the states in a member's answer.
-package struct FenceCandidate: Hashable, Sendable {
+package struct FenceCandidate: Equatable, Sendable {
     package var number: UInt64
     /// Tells apart the answers to a question that was sent twice.
     package var serial: UInt64
@@ -72,7 +72,7 @@ package struct Keeper: Hashable, Comparable, Sendable {
 }
 
 /// A node's roster, as it tells it to members and saves it in its directory.
-package struct RosterNews: Hashable, Sendable {
+package struct RosterNews: Equatable, Sendable {
     package var own: Keeper
     package var era: Stamp
     package var keepers: [Keeper]

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A message between the stores of two members.
-package enum StoreMessage: Hashable, Sendable {
+package enum StoreMessage: Equatable, Sendable {
     /// Some child of this hub has had an idle time, so an unknown id may be asleep in a store.
     case hasSleepers
     /// Asks which of these states the receiver's store lacks. Their values are left out.
@@ -15,7 +15,7 @@ package enum StoreMessage: Hashable, Sendable {
 }
 
 /// The record of a child's state, as it goes from one store to another.
-package struct StoredState: Hashable, Sendable {
+package struct StoredState: Equatable, Sendable {
     package let child: ChildID
     package let version: [UInt8]
     package let value: [UInt8]

@@ -15,7 +15,7 @@ public struct UndeclaredChildren: Hashable, Sendable {
 }
 
 /// Tracks which members declare which children. A child becomes undeclared when the last of them leaves.
-package struct Declarations: Hashable, Sendable {
+package struct Declarations: Equatable, Sendable {
     private var declared: [Incarnation: Set<ChildID>] = [:]
     /// The undeclared children, and when each became so.
     private var left: [ChildID: Instant] = [:]

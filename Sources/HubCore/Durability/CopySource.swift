@@ -4,7 +4,7 @@
 /// sent because all replicas have acknowledged it.
 ///
 /// Each node has one snapshot in flight at a time. A slow node skips to the newest.
-package struct CopySource: Hashable, Sendable {
+package struct CopySource: Equatable, Sendable {
     /// The actions to perform now.
     package struct Step: Hashable, Sendable {
         /// Take the state; ``CopySource/took(_:at:)`` or ``CopySource/notTaken(at:)`` answers.
@@ -28,7 +28,7 @@ package struct CopySource: Hashable, Sendable {
         var at: Instant
     }
 
-    private struct Holder: Hashable, Sendable {
+    private struct Holder: Equatable, Sendable {
         let node: NodeName
         /// An unwanted holder is kept until all wanted holders have a copy.
         var isWanted = true

@@ -2,7 +2,7 @@
 
 /// The states that a node keeps in memory of children that do not run on it.
 package struct CopyVault: Sendable {
-    package struct Kept: Hashable, Sendable {
+    package struct Kept: Equatable, Sendable {
         package var copy: FoundCopy
         package var host: NodeName
         /// When the copy arrived.

@@ -46,14 +46,14 @@ package enum DurabilityEffect: Sendable {
 }
 
 /// Why a call that was executed is not acknowledged.
-package enum CopyLoss: Hashable, Sendable {
+package enum CopyLoss: Equatable, Sendable {
     case ended
     case partitioned
     case notStored(String)
 }
 
 /// Where and why a request stopped.
-package struct Unfinished: Error, Hashable, Sendable {
+package struct Unfinished: Error, Equatable, Sendable {
     package let child: ChildID
     package let why: String
 
@@ -78,7 +78,7 @@ package enum Recovery: Sendable {
 }
 
 /// What a fence leaves for the instance that it was made for.
-package struct Fenced: Hashable, Sendable {
+package struct Fenced: Equatable, Sendable {
     var origin: FoundCopy?
     var line: StateLine
     var reach: Reach
@@ -86,13 +86,13 @@ package struct Fenced: Hashable, Sendable {
 }
 
 /// A member's request to restore a state that was set aside.
-struct Restoring: Hashable, Sendable {
+struct Restoring: Equatable, Sendable {
     let peer: NodeName
     let number: UInt64
 }
 
 /// The members that have answered the fences of an epoch. Only they are sent its states.
-struct Reach: Hashable, Sendable {
+struct Reach: Equatable, Sendable {
     /// Members that arrived up to this count of arrivals were asked.
     var arrivals: UInt64 = 0
     /// Those of them that have not answered. This node's name stands for its store.
@@ -100,7 +100,7 @@ struct Reach: Hashable, Sendable {
 }
 
 /// Something that operators should know.
-package enum DurabilityNote: Hashable, Sendable {
+package enum DurabilityNote: Equatable, Sendable {
     /// The child goes on although these members may have a newer state.
     case guessed(ChildID, without: [NodeName])
     /// The members of an earlier run that have not returned yet.
@@ -160,7 +160,7 @@ package enum StoreAnswer: Sendable {
 }
 
 /// Why the store was asked. It comes back with the answer, so the machine keeps nothing for a request.
-package enum StoreTicket: Hashable, Sendable {
+package enum StoreTicket: Equatable, Sendable {
     /// No answer is needed.
     case none
     case ownState(FlowID, Epoch, number: UInt64)

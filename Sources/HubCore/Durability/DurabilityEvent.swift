@@ -83,7 +83,7 @@ package enum DurabilityEvent: Sendable {
     /// Restart the child of a state that was set aside from that state.
     indirect case restoreAsked(Ticket, FoundCopy, by: Instant)
 
-    package enum Ending: Hashable, Sendable {
+    package enum Ending: Equatable, Sendable {
         /// The state is discarded.
         case stopped
         /// The process may go on, here or elsewhere.
@@ -105,7 +105,7 @@ package struct ChildDescription: Sendable {
     }
 }
 
-package enum StandbyReport: Hashable, Sendable {
+package enum StandbyReport: Equatable, Sendable {
     case made
     /// It has applied a state, or failed to.
     case took
@@ -113,7 +113,7 @@ package enum StandbyReport: Hashable, Sendable {
     case ended
 }
 
-package struct StoppedChild: Hashable, Sendable {
+package struct StoppedChild: Equatable, Sendable {
     package var child: ChildID
     package var stamp: Stamp
     /// `nil` if readers do not list the child, as when it is asleep.
@@ -127,7 +127,7 @@ package struct StoppedChild: Hashable, Sendable {
 }
 
 /// An instance that is about to take calls.
-package struct Activating: Hashable, Sendable {
+package struct Activating: Equatable, Sendable {
     package var child: Child
     package var epoch: Epoch
     /// When the child was started.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A state that lost a fork and was not merged.
-package struct AsideEntry: Hashable, Sendable {
+package struct AsideEntry: Equatable, Sendable {
     package let child: ChildID
     package let kind: ProcessKind
     package let epoch: Epoch

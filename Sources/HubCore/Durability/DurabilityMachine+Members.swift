@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// When each member appeared, and what else the machine remembers of them beside the roster.
-struct Members: Hashable, Sendable {
+struct Members: Equatable, Sendable {
     /// Counts the appearances of members, each of which must be fenced anew.
     var arrivals: UInt64 = 0
     /// This node, and then the others.
@@ -17,7 +17,7 @@ struct Members: Hashable, Sendable {
     var areGapsWatched = false
     var isGivingUp = false
 
-    struct Correction: Hashable, Sendable {
+    struct Correction: Equatable, Sendable {
         var digests: UInt64
         var at: Instant
     }

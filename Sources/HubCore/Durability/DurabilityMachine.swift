@@ -56,7 +56,7 @@ package struct DurabilityMachine: Machine {
     var asides = Asides()
     var standbys = Standbys()
 
-    enum Timer: Hashable, Sendable {
+    enum Timer: Equatable, Sendable {
         case flow(FlowID)
         case sealing(FlowID, Ticket)
         case fence(UInt64)

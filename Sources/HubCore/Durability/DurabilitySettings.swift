@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// How the instances of a kind are copied.
-package struct CopyPolicy: Hashable, Sendable {
+package struct CopyPolicy: Equatable, Sendable {
     /// The time between snapshots.
     package var interval = Duration.zero
     /// Whether each reply waits for the copies.
@@ -20,7 +20,7 @@ package struct CopyPolicy: Hashable, Sendable {
 
 /// What a hub's configuration says about replicas and stores.
 package struct DurabilitySettings: Sendable {
-    package enum Store: Hashable, Sendable {
+    package enum Store: Equatable, Sendable {
         case none
         /// Each node has its own, such as a directory.
         case local
@@ -56,7 +56,7 @@ package struct DurabilitySettings: Sendable {
 }
 
 /// What this node's readers know of a desired child.
-package struct ListedChild: Hashable, Sendable {
+package struct ListedChild: Equatable, Sendable {
     package var kind: ProcessKind
     package var route: Route?
 

@@ -14,7 +14,7 @@ struct Fence: Sendable {
     }
 
     /// An answer that has not arrived whole.
-    struct Partial: Hashable, Sendable {
+    struct Partial: Equatable, Sendable {
         let node: NodeName
         let serial: UInt64
         var answer: FenceAnswer?

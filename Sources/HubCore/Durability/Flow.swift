@@ -2,7 +2,7 @@
 
 /// The states of one local instance on their way to replicas and the store, and the replies that wait for them.
 struct Flow: Sendable {
-    enum Standing: Hashable, Sendable {
+    enum Standing: Equatable, Sendable {
         /// The first fence of its epoch is open. Nothing is saved or acknowledged. → serving, outranked, outdated
         case fencing
         /// → fencing (renewed), confirming, outranked, outdated

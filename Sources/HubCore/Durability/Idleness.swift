@@ -3,7 +3,7 @@
 /// Decides when an instance has been idle long enough to sleep.
 ///
 /// Calls record no time, so the last one is known only to within the interval between two looks.
-package struct Idleness: Hashable, Sendable {
+package struct Idleness: Equatable, Sendable {
     package enum Finding: Sendable {
         case awake, busy, sleeps
         /// It is idle, and sleeps once its state is saved.

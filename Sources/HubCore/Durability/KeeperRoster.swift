@@ -3,9 +3,9 @@
 /// Every keeper that may hold states, whether it can be reached or not.
 ///
 /// Rosters merge by union. A keeper leaves only by being retired, once its copies have been replaced.
-struct KeeperRoster: Hashable, Sendable {
+struct KeeperRoster: Equatable, Sendable {
     /// A keeper that is missing or leaving.
-    struct Gap: Hashable, Sendable {
+    struct Gap: Equatable, Sendable {
         var since: Instant
         /// `nil` while it is a member that drains.
         var way: Departure.Way?
@@ -18,7 +18,7 @@ struct KeeperRoster: Hashable, Sendable {
     }
 
     /// What a member has told of itself.
-    struct Report: Hashable, Sendable {
+    struct Report: Equatable, Sendable {
         /// `nil` for a release without fences.
         var id: UInt64?
         var replaced: [UInt64] = []

@@ -3,8 +3,8 @@
 /// For each child, the epoch below which this node refuses states.
 ///
 /// A promise may be rounded up but is never forgotten: one floor stands for all children that have no entry.
-struct Promises: Hashable, Sendable {
-    private struct Promise: Hashable, Sendable {
+struct Promises: Equatable, Sendable {
+    private struct Promise: Equatable, Sendable {
         var epoch: Epoch
         /// It was made to a repeated fence below the floor, so a higher promise may be hidden in the floor.
         var isUnsure = false

@@ -49,7 +49,7 @@ extension FoundCopy {
 }
 
 /// The state that goes on, and those that fork from it.
-package struct StateChoice: Hashable, Sendable {
+package struct StateChoice: Equatable, Sendable {
     /// `nil` if the process starts empty.
     package private(set) var winner: FoundCopy?
     /// States that the winner does not cover. They must be merged or set aside before anything replaces them.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Where a call comes from.
-package enum CallSource: Hashable, Sendable {
+package enum CallSource: Equatable, Sendable {
     /// A caller on this node. Its reply cannot be lost, so it needs no request id.
     case local(hint: Epoch)
     /// A connection, including a loopback to the caller's own node.
@@ -9,7 +9,7 @@ package enum CallSource: Hashable, Sendable {
 }
 
 /// The gate's decision on the fast path for local calls.
-package enum LocalAdmission: Hashable, Sendable {
+package enum LocalAdmission: Equatable, Sendable {
     /// The turn has started. The caller runs it and then calls `finish`.
     case run
     /// The call cannot run yet. Submit it with `arrive`.
@@ -19,7 +19,7 @@ package enum LocalAdmission: Hashable, Sendable {
 }
 
 /// The gate's decision about an arriving call.
-package enum Admission: Hashable, Sendable {
+package enum Admission: Equatable, Sendable {
     /// The turn has started. The driver runs it and then calls `finish`.
     case run
     /// The call is queued in the mailbox or parked.
@@ -35,7 +35,7 @@ package enum Admission: Hashable, Sendable {
 }
 
 /// The result of finishing a turn.
-package struct Ended: Hashable, Sendable {
+package struct Ended: Equatable, Sendable {
     /// Later attempts of the same request, which also get the reply.
     package var answered: [TurnID] = []
     /// The turns to start now.
@@ -47,7 +47,7 @@ package struct Ended: Hashable, Sendable {
 }
 
 /// What a probe for a deadlock finds at a call.
-package enum Probed: Hashable, Sendable {
+package enum Probed: Equatable, Sendable {
     /// The call ends only after these turns. The probe follows their calls.
     case waits(for: [TurnID])
     /// The call was part of a deadlock and has started. The driver runs it.
@@ -55,7 +55,7 @@ package enum Probed: Hashable, Sendable {
 }
 
 /// The result of withdrawing an attempt whose caller stopped waiting.
-package struct Withdrawn: Hashable, Sendable {
+package struct Withdrawn: Equatable, Sendable {
     /// The removed attempts. Refuse each with the reason for the withdrawal.
     package var refused: [TurnID] = []
     /// A running turn that has no caller left. Cancel its task.

@@ -4,9 +4,9 @@
 ///
 /// It decides whether a hello is *valid*; whether a valid one is *admitted* depends on the node's other connections and
 /// is decided by ``LinkMachine``.
-package struct Handshake: Hashable, Sendable {
+package struct Handshake: Equatable, Sendable {
     /// Which end of the connection this is.
-    package enum Side: Hashable, Sendable {
+    package enum Side: Equatable, Sendable {
         /// This end dialed. `expecting` is the name of the intended peer, if known.
         case dialer(LinkLane, expecting: NodeName?)
         case listener
@@ -32,7 +32,7 @@ package struct Handshake: Hashable, Sendable {
     }
 
     /// What to do about the peer's hello.
-    package enum Verdict: Hashable, Sendable {
+    package enum Verdict: Equatable, Sendable {
         /// The hello is valid. ``LinkMachine`` decides on admission.
         case offer(Greeting)
         /// Send the refusal, then close.

@@ -37,7 +37,7 @@ package struct Hello: Hashable, Sendable {
 }
 
 /// The identity that a node advertises on all its connections.
-package struct NodeIdentity: Hashable, Sendable {
+package struct NodeIdentity: Equatable, Sendable {
     package var lowestProtocol: UInt16 = 1
     package var highestProtocol: UInt16 = 1
     package var cluster: ClusterName

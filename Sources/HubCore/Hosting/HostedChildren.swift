@@ -3,7 +3,7 @@
 /// The records of the children that this node hosts.
 ///
 /// Records are mutated only through ``change(_:_:)``, which keeps the counters in sync.
-package struct HostedChildren: Hashable, Sendable {
+package struct HostedChildren: Equatable, Sendable {
     /// Maps a child's slot to the index of its record.
     private var places = Column<UInt32>()
     private var children = Pool<HostedChild?>(blank: nil)
@@ -13,7 +13,7 @@ package struct HostedChildren: Hashable, Sendable {
 
     package init() {}
 
-    fileprivate struct Counts: Hashable, Sendable {
+    fileprivate struct Counts: Equatable, Sendable {
         var starting = 0
         var waiting = 0
         var leaving = 0

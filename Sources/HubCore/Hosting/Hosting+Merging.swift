@@ -156,7 +156,7 @@ extension Hosting {
 }
 
 /// The state of an instance that lost a conflict.
-struct RivalState: Hashable, Sendable {
+struct RivalState: Equatable, Sendable {
     let child: ChildID
     /// The epoch of the losing instance.
     let epoch: Epoch

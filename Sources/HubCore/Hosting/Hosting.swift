@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The children of one hub that this node runs. The extensions cover their lifecycle: start, move, end and restart.
-struct Hosting: Hashable, Sendable {
+struct Hosting: Equatable, Sendable {
     var children = HostedChildren()
 
     /// Children held back by the limit on parallel starts.
@@ -37,14 +37,14 @@ struct Hosting: Hashable, Sendable {
 }
 
 /// A child whose desired record is replicated together with its first copy, or alone after a timeout.
-struct Withheld: Hashable, Sendable {
+struct Withheld: Equatable, Sendable {
     var slot: SlotReference
     var until: Instant
 }
 
 /// An incremental, circular scan of the hosted children. It retries failed initializers early after one of the same
 /// kind has succeeded.
-struct RetryScan: Hashable, Sendable {
+struct RetryScan: Equatable, Sendable {
     var kinds: Set<ProcessKind> = []
     var place: UInt32 = 0
     var left = 0
@@ -53,14 +53,14 @@ struct RetryScan: Hashable, Sendable {
 }
 
 /// A reservation for an incoming move.
-struct ExpectedChild: Hashable, Sendable {
+struct ExpectedChild: Equatable, Sendable {
     var child: ChildID
     var epoch: Epoch
     var until: Instant
 }
 
 /// A child that another node offers.
-struct WaitingOffer: Hashable, Sendable {
+struct WaitingOffer: Equatable, Sendable {
     var child: ChildID
     var epoch: Epoch
     var makesFirst: Bool

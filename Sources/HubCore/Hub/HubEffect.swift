@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The outputs of a hub's machine. Perform them in the order produced.
-package enum HubEffect: Hashable, Sendable {
+package enum HubEffect: Equatable, Sendable {
     // MARK: To other nodes
 
     /// Send the message ahead of calls. Without an open connection it is dropped, which is expected.

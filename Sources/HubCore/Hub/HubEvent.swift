@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The inputs of a hub's machine on one node. The outputs are in ``HubEffect``.
-package enum HubEvent: Hashable, Sendable {
+package enum HubEvent: Equatable, Sendable {
     // MARK: From the node
 
     /// The records and last members that an earlier incarnation of this node stored. Arrives before the first view,

@@ -54,7 +54,7 @@ extension HubMachine {
 }
 
 /// Joins and leaves whose redistribution is still in progress.
-struct MemberChanges: Hashable, Sendable {
+struct MemberChanges: Equatable, Sendable {
     var open: [NodesRedistribution] = []
     /// Whether all members had reported their copies at the last change. If not, settling waits for the confirmation
     /// timeout: a new member may have declined children that it will soon accept, and failover may be pending.

@@ -142,7 +142,7 @@ extension HubMachine {
 }
 
 /// An incremental, circular scan of all children after a view change. A new view does not reset its position.
-struct Sweep: Hashable, Sendable {
+struct Sweep: Equatable, Sendable {
     var index: UInt32 = 0
     var left = 0
     /// The number of slots when the sweep last advanced.

@@ -10,7 +10,7 @@
 ///
 /// No event does work in proportion to the number of children. Bulk work is queued, and at most ``Limits/batchWork``
 /// rows are processed between two ``HubEvent/workContinued`` events.
-package struct HubMachine: Machine, Hashable {
+package struct HubMachine: Machine, Equatable {
     package let id: HubID
     var hub: HubContext
 

@@ -4,8 +4,8 @@
 ///
 /// The dialer pings earlier than the listener, so only one end of an idle connection pings. This matters because pings
 /// are all the work of an idle node with many connections.
-package struct Heartbeat: Hashable, Sendable {
-    package enum Beat: Hashable, Sendable {
+package struct Heartbeat: Equatable, Sendable {
+    package enum Beat: Equatable, Sendable {
         case nothing
         case ping
         /// Nothing came for the whole silence limit.

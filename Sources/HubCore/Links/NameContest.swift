@@ -5,7 +5,7 @@
 /// A node cannot ask for the other's uptime. A refused node leaves if it is refused again after a delay. A refusing
 /// node leaves if the other is still there after a newcomer would have left. Two newcomers that dial each other know
 /// both incarnations, and the lower one waits as long as a refusing node.
-package struct NameContest: Hashable, Sendable {
+package struct NameContest: Equatable, Sendable {
     package enum Meeting: Hashable, Sendable {
         /// A peer reported that this node's name is taken.
         case refusedByPeer

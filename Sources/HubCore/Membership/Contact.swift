@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// How a connection ended, as evidence about the peer.
-package enum LinkEnd: UInt8, Hashable, Sendable, CaseIterable {
+package enum LinkEnd: UInt8, Equatable, Sendable, CaseIterable {
     /// The peer closed it without a goodbye, so its OS process probably exited.
     case closed = 0
     /// The peer said goodbye.
@@ -15,7 +15,7 @@ package enum LinkEnd: UInt8, Hashable, Sendable, CaseIterable {
 }
 
 /// Why a dial failed.
-package enum DialFault: Hashable, Sendable {
+package enum DialFault: Equatable, Sendable {
     /// Nothing listens there.
     case refused
     /// The dial timed out or found no route.

@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// Tombstones of ended incarnations, so that stale gossip cannot revive one (S15). The oldest are evicted first.
-struct EndedIncarnations: Hashable {
+struct EndedIncarnations: Equatable {
     private var epitaphs: [MemberID: MemberUpdate] = [:]
     private var order: Deque<MemberID> = []
     private let most: Int

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The member table's entry for one node name.
-struct MemberRecord: Hashable {
-    enum Stage: Hashable {
+struct MemberRecord: Equatable {
+    enum Stage: Equatable {
         /// Known, but without direct or indirect two-way contact yet. → alive, gone
         case candidate(Candidacy)
         /// → suspected, gone
@@ -81,7 +81,7 @@ struct MemberRecord: Hashable {
         isLinked && !isSuspected && (epitaph == .dead(memberID, .silence) || epitaph == .dead(memberID, .restarted))
     }
 
-    struct EndedLink: Hashable {
+    struct EndedLink: Equatable {
         var incarnation: Incarnation
         var end: LinkEnd
 
@@ -96,7 +96,7 @@ struct MemberRecord: Hashable {
 }
 
 /// The state of a node that must respond before it is admitted.
-struct Candidacy: Hashable {
+struct Candidacy: Equatable {
     var since: Instant
     /// Members that reported it alive and can relay probes to it.
     var tellers: [NodeName]
@@ -106,7 +106,7 @@ struct Candidacy: Hashable {
 }
 
 /// An incarnation that claims a member's name.
-struct Claim: Hashable {
+struct Claim: Equatable {
     var statement: Statement
     var teller: NodeName?
     var since: Instant
@@ -118,7 +118,7 @@ struct Claim: Hashable {
 }
 
 /// The state of a member that failed a probe.
-struct Suspicion: Hashable {
+struct Suspicion: Equatable {
     /// A higher refutation count clears the suspicion.
     var refutation: UInt64
     var since: Instant
@@ -129,7 +129,7 @@ struct Suspicion: Hashable {
 }
 
 /// A flapping member's exclusion from placement.
-struct Damping: Hashable {
+struct Damping: Equatable {
     var until: Instant
     var lasted: Duration
     var isOver = false

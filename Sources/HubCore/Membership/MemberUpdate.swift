@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A gossiped update about one node.
-package enum MemberUpdate: Hashable, Sendable {
+package enum MemberUpdate: Equatable, Sendable {
     /// The node is alive and made this statement.
     case alive(Statement)
     /// Direct and indirect probes from `by` failed. A higher refutation count overrides this.

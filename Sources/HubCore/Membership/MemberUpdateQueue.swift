@@ -3,8 +3,8 @@
 internal import DequeModule
 
 /// Updates awaiting retransmission: the newest first, then the least often sent.
-struct MemberUpdateQueue: Hashable {
-    private struct Item: Hashable {
+struct MemberUpdateQueue: Equatable {
+    private struct Item: Equatable {
         var update: MemberUpdate
         var sendCount: Int
     }

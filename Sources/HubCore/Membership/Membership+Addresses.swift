@@ -5,7 +5,7 @@
 // observed and gossips the best one known. A configured address overrides all observed ones.
 
 /// A peer's address as observed on its latest connection.
-struct Sight: Hashable {
+struct Sight: Equatable {
     var incarnation: Incarnation
     var address: PeerAddress
     /// Whether a refused dial to this address indicates an exit. True if a dial reached the node there, or if the node

@@ -6,7 +6,7 @@ internal import DequeModule
 // gossip has had time to spread, the receiver requests the differences. This repairs a lost update within seconds.
 
 /// The times of the last table comparison and the last table change.
-struct Comparing: Hashable {
+struct Comparing: Equatable {
     var last: Instant?
     var changedAt = Instant.zero
 

@@ -3,7 +3,7 @@
 // After a long pause, other nodes may have taken over this node's children. It serves nothing until a member confirms
 // that it is still in the view. If all remaining members were paused, they confirm each other.
 
-struct Doubt: Hashable {
+struct Doubt: Equatable {
     var nextAsk: Instant
     /// Members that were also paused and have this node in their view.
     var companions: [NodeName] = []

@@ -3,7 +3,7 @@
 // A node starts serving once it has a member's full table or concludes that it is alone.
 
 /// The state of a node that is not serving yet.
-struct Joining: Hashable {
+struct Joining: Equatable {
     let since: Instant
     /// Outstanding table requests.
     var pulls: [Pull] = []
@@ -13,7 +13,7 @@ struct Joining: Hashable {
 
     init(since: Instant) { self.since = since }
 
-    struct Pull: Hashable {
+    struct Pull: Equatable {
         var member: NodeName
         var number: UInt64
         /// The parts received.

@@ -3,7 +3,7 @@
 // Graceful leave. The node notifies every connected member and waits for acknowledgements. It also gives their gossip
 // time to reach the other members, which would take its exit for a crash.
 
-struct Leave: Hashable {
+struct Leave: Equatable {
     let number: UInt64
     let until: Instant
     /// When the members without a connection have heard of the leave from others.

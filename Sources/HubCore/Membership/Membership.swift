@@ -8,7 +8,7 @@ internal import DequeModule
 /// others, directly and then indirectly, and a suspect is declared dead unless it refutes in time. Unlike in SWIM, a
 /// ring fixes two of each node's probe targets, so detection time does not depend on cluster size. A node also probes a
 /// suspect itself before declaring it dead.
-package struct Membership: Hashable, Sendable {
+package struct Membership: Equatable, Sendable {
     let settings: MembershipSettings
     var generator: SeededGenerator
     var now = Instant.zero
@@ -91,17 +91,17 @@ package struct Membership: Hashable, Sendable {
     package var incarnation: Incarnation { own.memberID.incarnation }
 
     /// A scheduled disconnect from an ended incarnation, delayed so that the node can learn of its death.
-    struct Farewell: Hashable {
+    struct Farewell: Equatable {
         var due: Instant
         var memberID: MemberID
     }
 
-    struct Disowned: Hashable {
+    struct Disowned: Equatable {
         var since: Instant
         var last: Instant
     }
 
-    struct Settling: Hashable {
+    struct Settling: Equatable {
         var due: Instant
         var name: NodeName
     }
@@ -110,7 +110,7 @@ package struct Membership: Hashable, Sendable {
 // MARK: - Lifecycle
 
 extension Membership {
-    enum Phase: Hashable {
+    enum Phase: Equatable {
         /// Not started. → joining
         case idle
         /// → serving, leaving, left

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// An action for the driver to perform, in the order produced.
-package enum MembershipAction: Hashable, Sendable {
+package enum MembershipAction: Equatable, Sendable {
     case send(MembershipMessage, to: NodeName)
     case connect(NodeName, PeerAddress)
     case dialSeed(PeerAddress)

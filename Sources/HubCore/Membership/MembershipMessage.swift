@@ -2,7 +2,7 @@
 
 /// A message of the membership protocol, which follows SWIM (Das, Gupta and Motivala, 2002) and Lifeguard (Dadgar,
 /// Phillips and Currey, 2017).
-package struct MembershipMessage: Hashable, Sendable {
+package struct MembershipMessage: Equatable, Sendable {
     package var sender: Sender
     package var body: Body
     /// Piggybacked gossip, or the contents of a table.
@@ -15,7 +15,7 @@ package struct MembershipMessage: Hashable, Sendable {
     }
 
     /// The header of every message.
-    package struct Sender: Hashable, Sendable {
+    package struct Sender: Equatable, Sendable {
         package var refutation: UInt64
         package var standing: Standing
         /// A hash of the sender's member table.
@@ -31,7 +31,7 @@ package struct MembershipMessage: Hashable, Sendable {
     }
 
     /// A request carries a sequence number, which its reply echoes.
-    package enum Body: Hashable, Sendable {
+    package enum Body: Equatable, Sendable {
         /// A direct probe.
         case probe(number: UInt64)
         /// Acknowledges a probe.
@@ -64,7 +64,7 @@ package struct MembershipMessage: Hashable, Sendable {
     }
 
     /// An incarnation in the sender's table, and the version of its statement.
-    package struct Known: Hashable, Sendable {
+    package struct Known: Equatable, Sendable {
         package var memberID: MemberID
         package var version: UInt64
 
@@ -74,7 +74,7 @@ package struct MembershipMessage: Hashable, Sendable {
         }
     }
 
-    package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
+    package enum Verdict: UInt8, Equatable, Sendable, CaseIterable {
         /// The requester's incarnation is a member.
         case member = 0
         /// The requester is a member, but the responder also awaits confirmation.

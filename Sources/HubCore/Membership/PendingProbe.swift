@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A probe that awaits its reply.
-struct PendingProbe: Hashable {
+struct PendingProbe: Equatable {
     enum Purpose: Hashable {
         /// Checks a member.
         case health

@@ -2,8 +2,8 @@
 
 /// The other members, ordered by name hash. Each node probes its predecessors, so every member is probed by the same
 /// few nodes in every interval.
-struct Ring: Hashable {
-    private struct Place: Hashable, Comparable {
+struct Ring: Equatable {
+    private struct Place: Comparable {
         var hash: UInt64
         var name: NodeName
 

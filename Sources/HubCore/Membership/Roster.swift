@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A snapshot of all known nodes, including suspected and departed ones.
-package struct Roster: Hashable, Sendable {
+package struct Roster: Equatable, Sendable {
     package var node: NodeName
     package var incarnation: Incarnation
     package var standing: Standing
@@ -15,7 +15,7 @@ package struct Roster: Hashable, Sendable {
         self.entries = entries
     }
 
-    package struct Entry: Hashable, Sendable {
+    package struct Entry: Equatable, Sendable {
         package var member: Member
         package var state: State
 
@@ -34,7 +34,7 @@ package struct Roster: Hashable, Sendable {
 }
 
 /// A membership event for logs and metrics.
-package enum MembershipNote: Hashable, Sendable {
+package enum MembershipNote: Equatable, Sendable {
     case joined(NodeName, Incarnation)
     case suspected(NodeName, Incarnation)
     /// The node refuted a suspicion.
@@ -54,7 +54,7 @@ package enum MembershipNote: Hashable, Sendable {
     /// The peer's wall clock is ahead of this node's by this much, or behind if it is negative.
     case clockSkew(NodeName, Duration)
 
-    package enum DeathCause: UInt8, Hashable, Sendable, CaseIterable {
+    package enum DeathCause: UInt8, Equatable, Sendable, CaseIterable {
         case silence = 0
         /// Its connection closed and a redial was refused.
         case processEnded = 1

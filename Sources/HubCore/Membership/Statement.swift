@@ -18,7 +18,7 @@ package struct MemberID: Hashable, Comparable, Sendable {
 /// A node's description of itself. The node writes it, and other nodes replicate it.
 ///
 /// The incarnation identifies one membership of the node. The refutation count overrides suspicions within it.
-package struct Statement: Hashable, Sendable {
+package struct Statement: Equatable, Sendable {
     package var memberID: MemberID
     /// When the OS process started. In a name clash, the older node wins.
     package var born: Stamp

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A message between the state machines of one hub on two nodes.
-package enum HubMessage: Hashable, Sendable {
+package enum HubMessage: Equatable, Sendable {
     case registry(RegistryMessage)
     case operation(OperationMessage)
     case move(MoveMessage)

@@ -43,7 +43,7 @@ public struct MovingChild: Hashable, Sendable {
 
 /// Why a child belongs elsewhere. More reasons may come with later versions.
 public struct MoveCause: Hashable, Sendable {
-    private enum Wrapped: Hashable { case ownerChanged, asked, drain }
+    private enum Wrapped: Equatable { case ownerChanged, asked, drain }
     private let wrapped: Wrapped
 
     /// Members joined or left, or the distribution chose another owner.

@@ -39,7 +39,7 @@ package struct MoveSource: Hashable, Sendable {
         case arrived
     }
 
-    package enum Action: Hashable, Sendable {
+    package enum Action: Equatable, Sendable {
         case nothing
         /// Stop admitting turns, end the body and capture the state.
         case seal

@@ -32,7 +32,7 @@ package struct MoveTarget: Hashable, Sendable {
         case prepared
     }
 
-    package enum Action: Hashable, Sendable {
+    package enum Action: Equatable, Sendable {
         case nothing
         /// Tell the source that the instance is ready.
         case accept

@@ -4,8 +4,8 @@
 ///
 /// Pieces must arrive in order. Anything else aborts the transfer, and the process stays at its source. All transfers
 /// together hold at most ``Limits/arrivingStateBytes``; each reserves its full size with its first piece.
-package struct StateArrivals: Hashable, Sendable {
-    private struct Transfer: Hashable {
+package struct StateArrivals: Equatable, Sendable {
+    private struct Transfer: Equatable {
         let totalBytes: Int
         var parcel = StateParcel(message: [], state: [])
         var pieces: UInt64 = 0

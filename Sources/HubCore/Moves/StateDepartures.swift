@@ -4,8 +4,8 @@
 ///
 /// Only a few pieces are in flight at a time, which gives a slow peer backpressure. The transfer with the fewest bytes
 /// left goes first, so a small state does not wait for a large one.
-package struct StateDepartures: Hashable, Sendable {
-    private struct Transfer: Hashable {
+package struct StateDepartures: Equatable, Sendable {
+    private struct Transfer: Equatable {
         let number: UInt64
         let parcel: StateParcel
         /// Counts the state only, not the message.

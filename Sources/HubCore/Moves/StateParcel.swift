@@ -15,7 +15,7 @@ package struct StateParcel: Hashable, Sendable {
 }
 
 /// A part of a ``StateParcel``: the first holds the message, the others bytes of the state.
-package struct StatePiece: Hashable, Sendable {
+package struct StatePiece: Equatable, Sendable {
     package var transfer: UInt64
     /// Counts the pieces of a transfer from 0.
     package var index: UInt64

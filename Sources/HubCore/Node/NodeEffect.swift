@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The outputs of ``NodeMachine``, to be performed in order.
-package enum NodeEffect: Hashable, Sendable {
+package enum NodeEffect: Equatable, Sendable {
     // MARK: To other nodes
 
     /// Send the message ahead of calls. Without an open connection it is dropped, which is expected.

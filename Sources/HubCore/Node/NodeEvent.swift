@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The inputs of ``NodeMachine``. See ``NodeEffect`` for its outputs.
-package enum NodeEvent: Hashable, Sendable {
+package enum NodeEvent: Equatable, Sendable {
     // MARK: From its own process
 
     /// The node started. `address` is where it can be dialed, or `nil` if it does not listen. `seeds` are the

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Decides who is in the cluster, which connections are wanted and which hubs run where. One per node.
-package struct NodeMachine: Machine, Hashable {
+package struct NodeMachine: Machine, Equatable {
     package let name: NodeName
     var membership: Membership
 

@@ -39,7 +39,7 @@ package struct AskedOperation: Hashable, Sendable {
         case undo([Child], failed: [ChildOutcome?])
     }
 
-    package enum Phase: Hashable, Sendable {
+    package enum Phase: Equatable, Sendable {
         /// The children need placement by a strategy. → placing, givingUp
         case unplaced
         /// Waiting for the strategy. → asking, givingUp

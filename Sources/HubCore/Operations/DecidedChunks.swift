@@ -4,7 +4,7 @@ internal import DequeModule
 
 /// The chunks that this node decided as an owner, with each child's progress or answer. It deduplicates retries, so
 /// each chunk is decided once.
-package struct DecidedChunks: Hashable, Sendable {
+package struct DecidedChunks: Equatable, Sendable {
     private var numbers: [ChunkKey: UInt32] = [:]
     private var chunks = ChunkTable()
     private var lastNumber: UInt32 = 0
@@ -32,7 +32,7 @@ package struct ItemPlace: Hashable, Sendable {
     package var place: UInt8
 }
 
-package struct DecidedChunk: Hashable, Sendable {
+package struct DecidedChunk: Equatable, Sendable {
     fileprivate let number: UInt32
     package let key: ChunkKey
     package let asker: NodeName
@@ -42,7 +42,7 @@ package struct DecidedChunk: Hashable, Sendable {
     /// The number of unanswered items.
     fileprivate var open = 0
 
-    struct Item: Hashable, Sendable {
+    struct Item: Equatable, Sendable {
         var slot: Slot?
         var state: ItemState
 
@@ -62,7 +62,7 @@ package struct DecidedChunk: Hashable, Sendable {
 }
 
 /// Chunks indexed by the low bits of their numbers. Numbers are chosen so that they never collide.
-private struct ChunkTable: Hashable, Sendable {
+private struct ChunkTable: Equatable, Sendable {
     private var rows: [DecidedChunk?] = []
     private var count = 0
 
@@ -141,7 +141,7 @@ package struct Watchers: Hashable, Sendable, Sequence, IteratorProtocol {
 }
 
 /// What a decided child waits for.
-package enum ItemState: Hashable, Sendable {
+package enum ItemState: Equatable, Sendable {
     /// The record `stamp` is written; waiting for an instance. `isOurs`: this operation wrote the record, and a failure
     /// rolls it back. `isFirst`: the child was not desired before. → holding, answered, or forwarded
     case starting(stamp: Stamp, mark: UInt64, isOurs: Bool, isFirst: Bool = false)

@@ -5,7 +5,7 @@ internal import DequeModule
 /// A FIFO queue of completed items that wait until enough members hold their desired record.
 ///
 /// Each requesting node has its own queue, because it counts as a holder for its own requests.
-package struct HolderQueue: Hashable, Sendable {
+package struct HolderQueue: Equatable, Sendable {
     private var lines: [Line] = []
 
     private struct Line: Hashable, Sendable {

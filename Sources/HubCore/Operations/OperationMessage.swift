@@ -5,7 +5,7 @@
 /// An operation is identified by the requester's incarnation and a number. It is sent in chunks of at most
 /// ``Limits/operationChunk`` children. Retries are safe: owners cache their decisions, and each desired record names
 /// its operation, so a new owner also recognizes a retry.
-package enum OperationMessage: Hashable, Sendable {
+package enum OperationMessage: Equatable, Sendable {
     indirect case asked(OperationRequest)
     /// The results for some children of a chunk.
     case answered(RequestID, chunk: UInt32, [ItemAnswer])
@@ -14,7 +14,7 @@ package enum OperationMessage: Hashable, Sendable {
 }
 
 /// Some children of one chunk of an operation.
-package struct OperationRequest: Hashable, Sendable {
+package struct OperationRequest: Equatable, Sendable {
     package var operation: RequestID
     package var chunk: UInt32
     package var asker: NodeName
@@ -46,7 +46,7 @@ package struct OperationRequest: Hashable, Sendable {
         self.work = work
     }
 
-    package enum Work: Hashable, Sendable {
+    package enum Work: Equatable, Sendable {
         case start([StartItem], StartOptions.ExistingPolicy)
         case stop([StopItem])
         /// Stop only the children that this operation started.
@@ -63,7 +63,7 @@ package struct OperationRequest: Hashable, Sendable {
     }
 }
 
-package struct StartItem: Hashable, Sendable {
+package struct StartItem: Equatable, Sendable {
     /// The child's position in the chunk.
     package var place: UInt8
     package var child: Child
@@ -79,7 +79,7 @@ package struct StartItem: Hashable, Sendable {
     }
 }
 
-package struct StopItem: Hashable, Sendable {
+package struct StopItem: Equatable, Sendable {
     package var place: UInt8
     package var child: ChildID
     /// The stamp of the requester's newest record. An owner that is behind waits for that record.
@@ -119,7 +119,7 @@ package struct ChangeItem: Hashable, Sendable {
 }
 
 /// An owner's result for one child of a chunk.
-package struct ItemAnswer: Hashable, Sendable {
+package struct ItemAnswer: Equatable, Sendable {
     package var place: UInt8
     package var result: ItemResult
 
@@ -129,7 +129,7 @@ package struct ItemAnswer: Hashable, Sendable {
     }
 }
 
-package enum ItemResult: Hashable, Sendable {
+package enum ItemResult: Equatable, Sendable {
     /// `stamp` identifies the desired record. The requester answers its caller once its own registry has it.
     case decided(ChildOutcome, stamp: Stamp)
     /// The owner has a newer record with this stamp. A pending operation retries with a new stamp.

@@ -48,7 +48,7 @@ package enum ChildFault: Hashable, Sendable {
 }
 
 /// One child of an operation and its outcome.
-package struct ChildAnswer: Hashable, Sendable {
+package struct ChildAnswer: Equatable, Sendable {
     package var child: ChildID
     package var outcome: ChildOutcome
     /// The child's index in the operation, which saves a search when collecting answers.

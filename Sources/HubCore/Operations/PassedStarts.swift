@@ -6,12 +6,12 @@ internal import DequeModule
 ///
 /// Concurrent starts of one child may be placed on different members. Until the first start has been replicated, later
 /// ones are therefore forwarded to the same member.
-package struct PassedStarts: Hashable, Sendable {
+package struct PassedStarts: Equatable, Sendable {
     private var starts: [ChildID: Start] = [:]
     /// The oldest first.
     private var order: Deque<Start> = []
 
-    private struct Start: Hashable, Sendable {
+    private struct Start: Equatable, Sendable {
         var child: ChildID
         var operation: RequestID
         var host: NodeName

@@ -4,12 +4,12 @@ internal import DequeModule
 
 /// Starts that this node refused because no member can run their kind. If a member recorded such a start before it knew
 /// that it lacks the kind, this node rolls the record back when it arrives.
-package struct Refusals: Hashable, Sendable {
+package struct Refusals: Equatable, Sendable {
     private var operations: [ChildID: RequestID] = [:]
     /// The oldest first; some may have been refused again since.
     private var order: Deque<Refusal> = []
 
-    private struct Refusal: Hashable, Sendable {
+    private struct Refusal: Equatable, Sendable {
         var child: ChildID
         var operation: RequestID
         var until: Instant

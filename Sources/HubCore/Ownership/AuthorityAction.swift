@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Who grants the ownership of a hub's children.
-package enum AuthorityKind: UInt8, Hashable, Sendable, CaseIterable {
+package enum AuthorityKind: UInt8, Equatable, Sendable, CaseIterable {
     /// No authority: a node owns every child that it starts.
     case local = 0
     /// An ``Authority``. Requests are effects. Answers are events, which may be late, batched or refusals.
@@ -9,14 +9,14 @@ package enum AuthorityKind: UInt8, Hashable, Sendable, CaseIterable {
 }
 
 /// A request to an ``Authority``.
-package enum AuthorityAction: Hashable, Sendable {
+package enum AuthorityAction: Equatable, Sendable {
     /// Asks for permission to start these activations on this node.
     case claim([OwnershipClaim])
     /// These activations have ended or handed their children over.
     case release([OwnershipClaim])
 }
 
-package enum AuthorityAnswer: Hashable, Sendable {
+package enum AuthorityAnswer: Equatable, Sendable {
     case granted([InstanceID])
     /// Another node owns the children. Running instances must end; pending ones may retry after `wait`.
     case refused([InstanceID], wait: Duration)

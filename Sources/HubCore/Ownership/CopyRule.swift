@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The properties by which copies of a child's state are ranked.
-package struct RankedCopy: Hashable, Sendable {
+package struct RankedCopy: Equatable, Sendable {
     package var node: NodeName
     /// The epoch under which its state was taken.
     package var epoch: Epoch

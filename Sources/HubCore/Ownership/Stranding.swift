@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The nodes that cannot reach the authority. They repeat that, so a report that is not renewed expires.
-package struct Stranding: Hashable, Sendable {
+package struct Stranding: Equatable, Sendable {
     package var isOwn = false
     /// Whether the next repetition and expiry have a timer.
     package var isScheduled = false

@@ -3,13 +3,13 @@
 /// Follows the settled views of a node, and says whether its side of the cluster may run children.
 ///
 /// Only a lost member can cause a loss of quorum. Joins and graceful leaves cannot.
-package struct QuorumWatch: Hashable, Sendable {
-    private struct Present: Hashable {
+package struct QuorumWatch: Equatable, Sendable {
+    private struct Present: Equatable {
         var name: NodeName
         var incarnation: Incarnation
     }
 
-    private struct Missing: Hashable {
+    private struct Missing: Equatable {
         var name: NodeName
         var since: Instant
         /// Whether the member may still be running.
@@ -92,7 +92,7 @@ package struct QuorumWatch: Hashable, Sendable {
 // MARK: - Cluster news
 
 /// The quorum state that members share, because a joining node has no history of its own.
-package struct ClusterNews: Hashable, Sendable {
+package struct ClusterNews: Equatable, Sendable {
     /// The stamp of the last manual size reset.
     package var reset: Stamp
     package var size: Int

@@ -28,7 +28,7 @@ package struct Candidates: Sendable {
     private var plainKind: ProcessKind?
 
     /// How owners are determined.
-    private enum Manner: Hashable, Sendable {
+    private enum Manner: Equatable, Sendable {
         /// The child's hash determines its owner, unless the child was placed manually.
         case hashed
         /// Each child runs on the nodes that were named for it, and waits for them.
@@ -41,7 +41,7 @@ package struct Candidates: Sendable {
         }
     }
 
-    private struct Choice: Hashable, Sendable {
+    private struct Choice: Equatable, Sendable {
         var view: PlacementView
         var table: RendezvousTable
 

@@ -2,14 +2,14 @@
 
 /// Caches the result of a custom strategy's `owners` for each child. The strategy may be slow, so it is called in
 /// batches outside the state machine. A cached owner stays in use until a new result replaces it.
-package struct NamedOwners: Hashable, Sendable {
+package struct NamedOwners: Equatable, Sendable {
     private var rows = Column<Row>()
     /// Interned member names, in order of first use.
     private var names: [NodeName] = []
     /// Children queued for the strategy, each at most once.
     package private(set) var waiting = PiecedQueue<SlotReference>()
 
-    private struct Row: Hashable, Sendable {
+    private struct Row: Equatable, Sendable {
         var generation: UInt32 = 0
         var name = UInt32.none
         /// The view in which the owner was computed, or 0 if it must be checked again.

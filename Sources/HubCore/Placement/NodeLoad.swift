@@ -18,7 +18,7 @@ public struct LoadMeasurement: Hashable, Sendable {
 }
 
 /// One sample of a node's resource use.
-package struct NodeLoad: Hashable, Sendable {
+package struct NodeLoad: Equatable, Sendable {
     /// The used fraction of the available CPUs, 0 to 1.
     package var processors: Double
     /// The used fraction of the available memory, 0 to 1.
@@ -46,7 +46,7 @@ package struct NodeLoad: Hashable, Sendable {
 }
 
 /// A weighted moving average of a node's load, in which newer samples weigh more.
-package struct LoadHistory: Hashable, Sendable {
+package struct LoadHistory: Equatable, Sendable {
     private let measurement: LoadMeasurement
     /// Newest first.
     private var loads: [Double] = []

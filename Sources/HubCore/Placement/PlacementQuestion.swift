@@ -2,7 +2,7 @@
 
 /// A request to a strategy to place children. The strategy may be slow, so it runs outside the state machine, which
 /// receives the answer as an event.
-package struct PlacementQuestion: Hashable, Sendable {
+package struct PlacementQuestion: Equatable, Sendable {
     package var reason: Reason
     package var children: [Child]
     /// The start options, or `nil` if the question is not about a start.
@@ -34,7 +34,7 @@ package struct PlacedChild: Hashable, Sendable {
     package var stamp: Stamp
 }
 
-package enum PlacementAnswer: Hashable, Sendable {
+package enum PlacementAnswer: Equatable, Sendable {
     /// The nodes to record for each child. Empty if the strategy's `owners` decides.
     case nodes([[NodeName]])
     /// The result of `owners` for each child, recomputed whenever the members change.

@@ -45,13 +45,13 @@ extension DistributionStrategy where Self == RendezvousHashing {
 }
 
 /// The members of one view, with precomputed hash seeds for repeated lookups.
-package struct RendezvousTable: Hashable, Sendable {
+package struct RendezvousTable: Equatable, Sendable {
     /// The members with a positive weight, in view order.
     private var seats: [Seat] = []
     /// Whether all weigh the same: then the hash alone decides, and no logarithm is needed.
     private var isEven = true
 
-    private struct Seat: Hashable, Sendable {
+    private struct Seat: Equatable, Sendable {
         var index: Int
         var seed: UInt64
         var weight: Double

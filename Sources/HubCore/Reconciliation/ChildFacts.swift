@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The reconciler's input: what this node knows about one child.
-package struct ChildFacts: Hashable, Sendable {
+package struct ChildFacts: Equatable, Sendable {
     package var node: NodeName
     package var desiredEntry: DesiredFact
     /// The owner in the settled view; `nil` if no member accepts the child.
@@ -45,7 +45,7 @@ package struct ChildFacts: Hashable, Sendable {
     }
 }
 
-package enum DesiredFact: Hashable, Sendable {
+package enum DesiredFact: Equatable, Sendable {
     /// The child is unknown or stopped.
     case notRunning
     /// `isNew`: this node has just decided the start, so no other node can have started the child.
@@ -53,7 +53,7 @@ package enum DesiredFact: Hashable, Sendable {
 }
 
 /// The state of the child on this node.
-package enum OwnFact: Hashable, Sendable {
+package enum OwnFact: Equatable, Sendable {
     case nothing
     /// The instance ended, and the child is waiting to restart.
     case idle(Epoch)
@@ -86,7 +86,7 @@ package struct Rival: Hashable, Sendable {
 }
 
 /// What a node does about one child.
-package enum ReconcileOrder: Hashable, Sendable {
+package enum ReconcileOrder: Equatable, Sendable {
     case nothing
     /// Start an activation, under this epoch if the source of a move minted one.
     case begin(ActivationCause, epoch: Epoch?)
@@ -108,7 +108,7 @@ package enum ReconcileOrder: Hashable, Sendable {
     /// Stop a lost temporary child cluster-wide.
     case stopDesiring
 
-    package enum StopCause: Hashable, Sendable {
+    package enum StopCause: Equatable, Sendable {
         case stopped
         case superseded(Route)
     }

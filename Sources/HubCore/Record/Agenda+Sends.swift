@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// What became of one attempt of a send.
-package enum Delivery: Hashable, Sendable {
+package enum Delivery: Equatable, Sendable {
     /// The receiver has committed it.
     case committed
     /// The receiver's method threw.

@@ -35,7 +35,7 @@ public struct KeyRetention: Hashable, Sendable {
 }
 
 /// What a kind and its node say about a process's record.
-package struct AgendaSettings: Hashable, Sendable {
+package struct AgendaSettings: Equatable, Sendable {
     package var keys = KeyRetention()
     package var events = EventRetention()
     package var isConcurrent = false
@@ -57,7 +57,7 @@ package struct AgendaSettings: Hashable, Sendable {
 /// performs ``next(at:wall:isInTurn:)``.
 package struct Agenda: Sendable {
     /// What a snapshot that is taken from now on will include.
-    package struct Commit: Hashable, Sendable {
+    package struct Commit: Equatable, Sendable {
         let serial: UInt64
         let sends: UInt64
         let events: UInt64
@@ -86,7 +86,7 @@ package struct Agenda: Sendable {
         package init() {}
     }
 
-    package enum Verdict: Hashable, Sendable {
+    package enum Verdict: Equatable, Sendable {
         case run
         /// It was executed before.
         case answer(KeptReply)

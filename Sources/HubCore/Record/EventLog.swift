@@ -57,7 +57,7 @@ public struct EventRetention: Hashable, Sendable {
     }
 }
 
-package struct LoggedEvent: Hashable, Sendable {
+package struct LoggedEvent: Equatable, Sendable {
     package var history: UInt64
     /// Empty if the event could not be encoded, so that readers are told of it.
     package var bytes: [UInt8]
@@ -69,8 +69,8 @@ package struct LoggedEvent: Hashable, Sendable {
 }
 
 /// Consecutive events of a process.
-package struct EventLog: Hashable, Sendable {
-    package enum Place: Hashable, Sendable {
+package struct EventLog: Equatable, Sendable {
+    package enum Place: Equatable, Sendable {
         /// The events from this index on follow the cursor.
         case at(Int)
         case before

@@ -8,7 +8,7 @@ internal import DequeModule
 /// has lost events.
 package struct Feed: Sendable {
     /// Where the process is, as far as this node knows.
-    package enum Source: Hashable, Sendable {
+    package enum Source: Equatable, Sendable {
         /// This node is still synchronizing.
         case unknown
         case noHost
@@ -17,7 +17,7 @@ package struct Feed: Sendable {
         case store
     }
 
-    package enum Action: Hashable, Sendable {
+    package enum Action: Equatable, Sendable {
         case follow(Follow, on: NodeName)
         /// Ask every member, this node too, for the last events of the stopped process.
         case followEverywhere(Follow)
@@ -25,7 +25,7 @@ package struct Feed: Sendable {
         case lookUp(request: UInt64)
     }
 
-    package enum Read: Hashable, Sendable {
+    package enum Read: Equatable, Sendable {
         /// The reader's cursor is now at the end of these.
         case events(EventLog)
         /// Ask again after the feed's next event.

@@ -60,7 +60,7 @@ package struct KeptTimer: Hashable, Sendable {
 }
 
 /// The first answer to an idempotency key.
-package struct KeptAnswer: Hashable, Sendable {
+package struct KeptAnswer: Equatable, Sendable {
     /// A hash of the method and its arguments.
     package var fingerprint: UInt64
     package var expires: WallTime
@@ -163,7 +163,7 @@ package struct EndedSend: Hashable, Sendable {
 }
 
 /// One step from a process's record to the next. A record is the sum of its steps.
-package enum RecordChange: Hashable, Sendable {
+package enum RecordChange: Equatable, Sendable {
     /// The process's own state, which replaces the earlier one and its changes.
     case state(version: UInt64, [UInt8])
     /// A change that a journaled process applies to its own state.
@@ -190,7 +190,7 @@ package enum RecordChange: Hashable, Sendable {
 }
 
 /// The part of a process's record that the library owns. It is taken in the same snapshot as the process's own state.
-package struct LibraryState: Hashable, Sendable {
+package struct LibraryState: Equatable, Sendable {
     package private(set) var timers: [String: KeptTimer] = [:]
     /// The timers' names, the next one last.
     private(set) var timerOrder: [String] = []
@@ -212,7 +212,7 @@ package struct LibraryState: Hashable, Sendable {
     package private(set) var events = EventLog()
     package private(set) var isStopAsked = false
 
-    package struct Receipt: Hashable, Sendable {
+    package struct Receipt: Equatable, Sendable {
         package var number: UInt64
         var at: WallTime
     }

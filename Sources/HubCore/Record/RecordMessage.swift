@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A message about a process's record, between its host and another member.
-package enum RecordMessage: Hashable, Sendable {
+package enum RecordMessage: Equatable, Sendable {
     case follow(ChildID, Follow)
     /// The sender has no readers left for this feed.
     case unfollow(ChildID, feed: UInt64)
@@ -16,7 +16,7 @@ package enum RecordMessage: Hashable, Sendable {
 }
 
 /// Asks a host for a process's events, now and from now on.
-package struct Follow: Hashable, Sendable {
+package struct Follow: Equatable, Sendable {
     /// Chosen by the asking node, and repeated in every slice.
     package var feed: UInt64
     package var request: UInt64
@@ -35,7 +35,7 @@ package struct Follow: Hashable, Sendable {
     }
 }
 
-package struct EventSlice: Hashable, Sendable {
+package struct EventSlice: Equatable, Sendable {
     package var feed: UInt64
     package var log: EventLog
     package var retention: EventRetention
@@ -46,7 +46,7 @@ package struct EventSlice: Hashable, Sendable {
     /// The process was stopped, and no event follows.
     package var isLast = false
 
-    package struct Answer: Hashable, Sendable {
+    package struct Answer: Equatable, Sendable {
         package var request: UInt64
         /// The last event when the request arrived, and when the instance began.
         package var now: EventCursor
@@ -67,7 +67,7 @@ package struct EventSlice: Hashable, Sendable {
 }
 
 /// What operators see of a process's record.
-package struct PendingWork: Hashable, Sendable {
+package struct PendingWork: Equatable, Sendable {
     /// The first timers and sends.
     package var changes: [RecordChange] = []
     package var timers = 0

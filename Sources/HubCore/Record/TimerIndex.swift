@@ -3,7 +3,7 @@
 /// An entry of the index by which sleeping processes are woken: look at this child's state at this time.
 ///
 /// It is written before the state that needs it, and is only a hint. The state says whether anything is due.
-package struct WakeHint: Hashable, Sendable {
+package struct WakeHint: Equatable, Sendable {
     package var child: ChildID
     /// Milliseconds since 1970.
     package var time: UInt64
@@ -19,7 +19,7 @@ package struct WakeHint: Hashable, Sendable {
     /// The first millisecond that is not before `due`.
     package static func time(of due: WallTime) -> UInt64 { (UInt64(max(0, due)) + 999_999) / 1_000_000 }
 
-    package enum Verdict: Hashable, Sendable {
+    package enum Verdict: Equatable, Sendable {
         /// Its state has yet to be written.
         case keep
         /// With this version, so that a later state's hint for the same time stays.
@@ -59,7 +59,7 @@ package struct WakeHint: Hashable, Sendable {
 ///
 /// A *look* goes on where the last one ended, and visits each hint as it becomes due. A *sweep* visits the overdue ones:
 /// after a restart, those that were written late, and those that are left to clean up.
-package struct TimerIndex: Hashable, Sendable {
+package struct TimerIndex: Equatable, Sendable {
     private var looked: UInt64?
     /// The last sweep found no hint before this time.
     private var floor: UInt64 = 0

@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// One copy in a slice. Each row is linked into its slice's list, ordered by number, and into its child's chain.
-struct CopyRow: Hashable, Sendable {
+struct CopyRow: Equatable, Sendable {
     var number: UInt64 = 0
     var epoch = Stamp.zero
     var child = UInt32.none
@@ -18,7 +18,7 @@ struct CopyRow: Hashable, Sendable {
     var flags: UInt8 = 0
 
     /// The raw values are used on the wire.
-    enum Status: UInt8, Hashable, Sendable {
+    enum Status: UInt8, Equatable, Sendable {
         case active = 0
         case moving = 1
         case moved = 2
@@ -51,7 +51,7 @@ struct CopyRow: Hashable, Sendable {
 }
 
 /// Rarely used fields of a copy: the target node and epoch of a move, and the state version.
-struct CopyTarget: Hashable, Sendable {
+struct CopyTarget: Equatable, Sendable {
     var node: NodeName?
     var epoch = Epoch.none
     var version: UInt64 = 0

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One child in the registry's table: its desired entry and the head of its chain of copies.
-struct DesiredRow: Hashable, Sendable {
+struct DesiredRow: Equatable, Sendable {
     var stamp = Stamp.zero
     var origin = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
     var arguments = SmallBytes.none
@@ -34,7 +34,7 @@ struct DesiredRow: Hashable, Sendable {
 }
 
 /// Rarely used fields of a desired entry.
-struct DesiredExtra: Hashable, Sendable {
+struct DesiredExtra: Equatable, Sendable {
     /// The stamp of the original start for a change, or of the request for a late decision. Otherwise zero.
     var since = Stamp.zero
     var metadata: [String: MetadataValue] = [:]

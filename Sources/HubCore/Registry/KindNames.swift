@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Interns kind names, so that a row stores only a number.
-struct KindNames: Hashable, Sendable {
+struct KindNames: Equatable, Sendable {
     private var names: [ProcessKind] = []
     private var numbers: [ProcessKind: UInt16] = [:]
 

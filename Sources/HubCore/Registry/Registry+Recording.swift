@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A batch of desired entries in the form that the store persists.
-package struct DesiredRecords: Hashable, Sendable {
+package struct DesiredRecords: Equatable, Sendable {
     /// New and updated entries.
     package var desiredEntries: [DesiredChild] = []
     /// Entries that can be deleted, such as collected tombstones.

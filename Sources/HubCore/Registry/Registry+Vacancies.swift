@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// A child whose host is still a member but removed its copy, with no known successor.
-struct Vacancy: Hashable, Sendable {
+struct Vacancy: Equatable, Sendable {
     var child: SlotReference
     var host: Incarnation
     /// Only a locally started exchange with a higher number resolves the vacancy.

@@ -85,7 +85,7 @@ package struct Registry: Sendable {
 
     static var bucketBits: Int { 12 }
 
-    package struct Counts: Hashable, Sendable {
+    package struct Counts: Equatable, Sendable {
         package var running = 0
         package var stopped = 0
         /// Entries with a recorded placement.

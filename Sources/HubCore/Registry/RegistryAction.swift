@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A request or notification from the registry to its machine, to be handled in order.
-package enum RegistryAction: Hashable, Sendable {
+package enum RegistryAction: Equatable, Sendable {
     case send(RegistryMessage, to: NodeName)
     /// The member holds this node's writes up to this mark.
     case held(NodeName, upTo: DesiredMark)
@@ -18,14 +18,14 @@ package enum RegistryAction: Hashable, Sendable {
 }
 
 /// The position of an entry in the local log. A peer that acknowledged this position holds the entry.
-package struct DesiredMark: Hashable, Comparable, Sendable {
+package struct DesiredMark: Comparable, Sendable {
     package let number: UInt64
     package init(_ number: UInt64) { self.number = number }
     package static func < (left: Self, right: Self) -> Bool { left.number < right.number }
 }
 
 /// The result of a local write of a desired entry.
-package struct RecordedEntry: Hashable, Sendable {
+package struct RecordedEntry: Equatable, Sendable {
     package var slot: Slot
     package var stamp: Stamp
     package var mark: DesiredMark

@@ -2,7 +2,7 @@
 
 /// A message that synchronizes the registries of two nodes. All are idempotent, because they may be lost, duplicated,
 /// delayed or reordered.
-package struct RegistryMessage: Hashable, Sendable {
+package struct RegistryMessage: Equatable, Sendable {
     /// The birth of the sender's hub run. Messages to or from an earlier run are ignored.
     package var birth: Stamp
     package var body: Body
@@ -13,7 +13,7 @@ package struct RegistryMessage: Hashable, Sendable {
     }
 
     /// Large cases are `indirect`, because messages are copied often.
-    package enum Body: Hashable, Sendable {
+    package enum Body: Equatable, Sendable {
         /// Desired entries and copies that changed.
         indirect case delta(Delta)
         /// Acknowledges a delta.
@@ -62,7 +62,7 @@ extension RegistryMessage {
 ///
 /// Each entry comes with the sender's own copy of the child: in `slice`, or in `loose` if the range might leave a gap.
 /// So no peer sees an entry without the start that its owner ordered.
-package struct Delta: Hashable, Sendable {
+package struct Delta: Equatable, Sendable {
     /// The number that the receipt refers to.
     package var number: UInt64
     package var desiredEntries: [DesiredChild]
@@ -120,7 +120,7 @@ package struct SliceRow: Hashable, Sendable {
     }
 }
 
-package struct Receipt: Hashable, Sendable {
+package struct Receipt: Equatable, Sendable {
     /// The birth of the hub run that sent the delta.
     package var to: Stamp
     package var number: UInt64
@@ -137,7 +137,7 @@ package struct Receipt: Hashable, Sendable {
     }
 }
 
-package struct SlicePosition: Hashable, Sendable {
+package struct SlicePosition: Equatable, Sendable {
     package var hubRun: HubRun
     package var number: UInt64
     /// Whether the range left a gap, so that the sender must rewind to `number`.
@@ -156,7 +156,7 @@ package struct SlicePosition: Hashable, Sendable {
 // MARK: - Exchanges
 
 /// A summary of a node's registry.
-package struct Summary: Hashable, Sendable {
+package struct Summary: Equatable, Sendable {
     package var round: UInt64
     package var horizon: Stamp
     /// Whether the sender has had its own first exchange.
@@ -179,7 +179,7 @@ package struct Summary: Hashable, Sendable {
     }
 }
 
-package struct SliceSummary: Hashable, Sendable {
+package struct SliceSummary: Equatable, Sendable {
     package var hubRun: HubRun
     package var number: UInt64
     /// The slice's hash at `number`.
@@ -192,7 +192,7 @@ package struct SliceSummary: Hashable, Sendable {
     }
 }
 
-package struct BucketDigest: Hashable, Sendable {
+package struct BucketDigest: Equatable, Sendable {
     package var digest: UInt64
     package var count: UInt32
 
@@ -202,7 +202,7 @@ package struct BucketDigest: Hashable, Sendable {
     }
 }
 
-package struct DesiredKey: Hashable, Sendable {
+package struct DesiredKey: Equatable, Sendable {
     package var id: ChildID
     package var version: DesiredChild.Version
     package var desired: Desired
@@ -214,7 +214,7 @@ package struct DesiredKey: Hashable, Sendable {
     }
 }
 
-package struct BucketKeys: Hashable, Sendable {
+package struct BucketKeys: Equatable, Sendable {
     package var round: UInt64
     package var horizon: Stamp
     package var buckets: [Bucket]
@@ -225,7 +225,7 @@ package struct BucketKeys: Hashable, Sendable {
         self.buckets = buckets
     }
 
-    package struct Bucket: Hashable, Sendable {
+    package struct Bucket: Equatable, Sendable {
         package var index: UInt16
         package var keys: [DesiredKey]
 
@@ -236,7 +236,7 @@ package struct BucketKeys: Hashable, Sendable {
     }
 }
 
-package struct BucketDifferences: Hashable, Sendable {
+package struct BucketDifferences: Equatable, Sendable {
     package var round: UInt64
     /// Buckets in which nothing is left to be exchanged.
     package var equal: [UInt16]

@@ -3,7 +3,7 @@
 internal import DequeModule
 
 /// The replication state for one incarnation of another node.
-struct RegistryPeer: Hashable, Sendable {
+struct RegistryPeer: Equatable, Sendable {
     let name: NodeName
     let incarnation: Incarnation
     /// The birth of the peer's hub run, known from its first message.
@@ -65,7 +65,7 @@ struct RegistryPeer: Hashable, Sendable {
     }
 
     /// The scope of an exchange that the peer started.
-    struct Answered: Hashable, Sendable {
+    struct Answered: Equatable, Sendable {
         var round: UInt64
         /// The local log position at the start.
         var mark: UInt64
@@ -103,7 +103,7 @@ struct RegistryPeer: Hashable, Sendable {
 }
 
 /// One delta in flight.
-struct DeltaFlight: Hashable, Sendable {
+struct DeltaFlight: Equatable, Sendable {
     var number: UInt64
     /// The local log position of the delta's last entry.
     var desiredEntries: UInt64
@@ -116,7 +116,7 @@ struct DeltaFlight: Hashable, Sendable {
 }
 
 /// The progress of sending one slice to one peer.
-struct SliceStream: Hashable, Sendable {
+struct SliceStream: Equatable, Sendable {
     var slice: UInt16
     var acknowledged: UInt64 = 0
     var sent: UInt64 = 0
@@ -134,7 +134,7 @@ struct SliceStream: Hashable, Sendable {
 }
 
 /// One exchange that this node started with a peer.
-struct ExchangeRound: Hashable, Sendable {
+struct ExchangeRound: Equatable, Sendable {
     let number: UInt64
     /// The local log position at the start. The exchange covers all entries up to it.
     let mark: UInt64

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The limits of a registry. The simulator randomizes them.
-package struct RegistrySettings: Hashable, Sendable {
+package struct RegistrySettings: Equatable, Sendable {
     /// The interval between full exchanges with a member.
     package var antiEntropy: Duration = Limits.antiEntropyInterval
     /// How long a tombstone is kept, on the holder's monotonic clock.

@@ -2,13 +2,13 @@
 
 /// An index from tags to children. Memberships are linked per tag and per child, so adding, removing and listing cost
 /// only the entries involved.
-struct TagIndex: Hashable, Sendable {
+struct TagIndex: Equatable, Sendable {
     private var tags = SlotTable(bits: 6)
     /// The first membership of each tag, by the tag's slot.
     private var heads = Column<UInt32>()
     private var members = Pool<Membership>(blank: Membership(child: .none, tag: .none))
 
-    private struct Membership: Hashable, Sendable {
+    private struct Membership: Equatable, Sendable {
         var child: UInt32
         var tag: UInt32
         var previous = UInt32.none

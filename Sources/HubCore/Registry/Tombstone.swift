@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// An entry in the queue of tombstones to collect. It is obsolete once the child has a newer desired entry.
-struct Tombstone: Hashable, Sendable {
+struct Tombstone: Equatable, Sendable {
     var slot: UInt32
     var stamp: Stamp
     var due: Instant

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Acknowledges the operations that this node decided, once they are complete and sufficiently replicated.
-struct Acknowledgements: Hashable, Sendable {
+struct Acknowledgements: Equatable, Sendable {
     var holding = HolderQueue()
     /// Stopped children whose hosts have not acknowledged the tombstone.
     var awaitingHosts = PiecedQueue<Slot>()
@@ -13,7 +13,7 @@ struct Acknowledgements: Hashable, Sendable {
 }
 
 /// Answers to one chunk that are not sent yet.
-private struct Said: Hashable, Sendable {
+private struct Said: Equatable, Sendable {
     var chunk: UInt32
     var key: ChunkKey
     var asker: NodeName

@@ -2,7 +2,7 @@
 
 /// Queries a custom strategy about existing children, in batches and outside the machine. It asks for `owners` after a
 /// membership change, and for a new placement when all recorded nodes of a child are gone.
-struct Placer: Hashable, Sendable {
+struct Placer: Equatable, Sendable {
     /// Children whose recorded nodes are lost, without duplicates.
     var lost = PiecedQueue<SlotReference>()
     /// The children in `lost`, plus those in the pending query.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The pending operations of local callers. Each is sent to the owners, retried, and answered once.
-struct Requests: Hashable, Sendable {
+struct Requests: Equatable, Sendable {
     var asked = NumberMap<UInt64, AskedOperation>()
     var runnable = PiecedQueue<UInt64>()
     var unseen = PiecedQueue<UnseenItem>()
@@ -10,7 +10,7 @@ struct Requests: Hashable, Sendable {
 }
 
 /// An owner's answer that this node's registry does not show yet.
-struct UnseenItem: Hashable, Sendable {
+struct UnseenItem: Equatable, Sendable {
     var operation: UInt64
     var chunk: UInt32
     var place: UInt8

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// What happens to a child whose instance ended without an order from the hub.
-package enum ExitVerdict: Hashable, Sendable {
+package enum ExitVerdict: Equatable, Sendable {
     /// Restart the child on the same node.
     case restart
     /// Stop the child cluster-wide, because it asked to stop or is temporary.

@@ -2,11 +2,11 @@
 
 /// A binary heap of elements ordered by due time. Entries cannot be cancelled, so the caller must check whether a due
 /// element is still relevant.
-package struct DueQueue<Element: Equatable & Sendable>: Hashable, Sendable {
+package struct DueQueue<Element: Equatable & Sendable>: Equatable, Sendable {
     private var entries: [Entry] = []
     private var added: UInt64 = 0
 
-    private struct Entry: Hashable, Sendable {
+    private struct Entry: Equatable, Sendable {
         var at: Int64
         /// Breaks ties in insertion order.
         var order: UInt64

@@ -5,7 +5,7 @@ internal import DequeModule
 /// A log of changed rows, numbered from 1, so that a reader can resume after the last number it has.
 ///
 /// It is stored in chunks, so appending and trimming do not move the other entries.
-package struct NumberedLog: Hashable, Sendable {
+package struct NumberedLog: Equatable, Sendable {
     private var pieces: Deque<[UInt32]> = []
     /// The number before the first that is kept.
     package private(set) var trimmed: UInt64 = 0

@@ -30,7 +30,7 @@ package struct SlotTable: Sendable {
     private let bits: UInt64
     package private(set) var work = WorkMeter()
 
-    private struct Row: Hashable, Sendable {
+    private struct Row: Equatable, Sendable {
         var key: String
         var hash: UInt64
         var generation: UInt32 = 0

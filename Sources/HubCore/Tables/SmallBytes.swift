@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A byte array that stores up to 14 bytes inline, so that small child arguments need no allocation.
-package enum SmallBytes: Hashable, Sendable {
+package enum SmallBytes: Equatable, Sendable {
     case few(UInt64, UInt32, UInt16, UInt8)
     case many([UInt8])
 

@@ -2,7 +2,7 @@
 
 /// Keeps an emptied array for reuse, to avoid an allocation per event. It is not part of its owner's state, so all
 /// values are equal.
-struct SpareArray<Element: Sendable>: Hashable, Sendable {
+struct SpareArray<Element: Sendable>: Equatable, Sendable {
     private var memory: [Element] = []
 
     @inline(__always)

@@ -4,8 +4,8 @@
 ///
 /// A strand is a group of tasks. It is at rest once as many of them sleep on the clock as did before any was woken, and
 /// at least one.
-package struct StrandBook: Hashable, Sendable {
-    private struct Strand: Hashable {
+package struct StrandBook: Equatable, Sendable {
+    private struct Strand: Equatable {
         var sleepers = 0
         var expected = 1
     }

@@ -38,7 +38,7 @@ package struct TimerSlots: Sendable {
 }
 
 /// Names a timer until it fires or is cancelled.
-package struct TimerID: Hashable, Sendable {
+package struct TimerID: Equatable, Sendable {
     package var index: Int32
     package var generation: UInt32
 }

@@ -4,7 +4,7 @@
 ///
 /// Tests and the simulator use it to check that no event does work proportional to the number of children. It does not
 /// affect equality, so tables with the same contents are equal.
-package struct WorkMeter: Hashable, Sendable {
+package struct WorkMeter: Equatable, Sendable {
     package private(set) var units: UInt64 = 0
 
     package init() {}

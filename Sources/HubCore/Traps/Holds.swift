@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Keeps a process, or all processes of a kind, from running the code that trapped.
-package struct Hold: Hashable, Sendable {
-    package enum Cause: Hashable, Sendable {
+package struct Hold: Equatable, Sendable {
+    package enum Cause: Equatable, Sendable {
         /// The process trapped once, and its node needs time to come back. → child, or none
         case backoff
         /// The process is quarantined. → none
@@ -50,7 +50,7 @@ package struct Hold: Hashable, Sendable {
 }
 
 /// The holds that apply on the nodes of one release.
-package struct Holds: Hashable, Sendable {
+package struct Holds: Equatable, Sendable {
     var children: [ChildID: Hold] = [:]
     var kinds: [ProcessKind: Hold] = [:]
 

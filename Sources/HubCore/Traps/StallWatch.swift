@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Decides what a node does while the concurrency pool stands still.
-package struct StallWatch: Hashable, Sendable {
-    package enum Action: Hashable, Sendable {
+package struct StallWatch: Equatable, Sendable {
+    package enum Action: Equatable, Sendable {
         case none
         /// Log the processes that hold the pool, and take no new ones.
         case close

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The code of a process in which a trap happened.
-package struct TrapSite: Hashable, Sendable {
+package struct TrapSite: Equatable, Sendable {
     /// Sorts of process code. After a trap, the hub stops running the sort that trapped.
     package struct Code: OptionSet, Hashable, Sendable {
         package let rawValue: UInt8
@@ -37,7 +37,7 @@ package struct Release: Hashable, Sendable {
 }
 
 /// One trap. Only its two flags ever change, and only to `true`, so the reports of members merge in any order.
-package struct Trap: Hashable, Sendable {
+package struct Trap: Equatable, Sendable {
     package var child: ChildID
     package var kind: ProcessKind
     package var site: TrapSite
@@ -70,7 +70,7 @@ package struct Trap: Hashable, Sendable {
 }
 
 /// All traps that the sender knows, and the release that it runs.
-package struct TrapNews: Hashable, Sendable {
+package struct TrapNews: Equatable, Sendable {
     package var release: Release
     package var traps: [Trap]
 
@@ -81,7 +81,7 @@ package struct TrapNews: Hashable, Sendable {
 }
 
 /// What a hub's machine learns about traps on its own node.
-package enum TrapEvent: Hashable, Sendable {
+package enum TrapEvent: Equatable, Sendable {
     /// A process trapped here. The end of its instance is reported next.
     case trapped(ChildID, ProcessKind, TrapSite)
     /// The store had these.
@@ -89,7 +89,7 @@ package enum TrapEvent: Hashable, Sendable {
 }
 
 /// What a hub's machine tells its node about traps.
-package enum TrapNote: Hashable, Sendable {
+package enum TrapNote: Equatable, Sendable {
     /// Persist these, if there is a store.
     case recorded([Trap])
     /// Enforce these from now on. It precedes the orders that rely on it.

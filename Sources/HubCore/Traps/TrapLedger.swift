@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// The latest traps of a hub, which every member keeps and passes on, and the holds that follow from them.
-package struct TrapLedger: Hashable, Sendable {
+package struct TrapLedger: Equatable, Sendable {
     /// Oldest first.
     package private(set) var traps: [Trap] = []
 

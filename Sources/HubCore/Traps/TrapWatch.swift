@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One node's view of a hub's traps: the ledger, the back-offs by its own clock, and the releases of the members.
-struct TrapWatch: Hashable, Sendable {
-    struct Running: Hashable, Sendable {
+struct TrapWatch: Equatable, Sendable {
+    struct Running: Equatable, Sendable {
         var release: Release
         var incarnation: Incarnation
     }

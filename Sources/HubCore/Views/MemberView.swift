@@ -4,7 +4,7 @@
 ///
 /// A change to a member appears once that member has been stable for the settle time. A view is local to one node and
 /// only a hint. Anything that needs agreement requires an explicit grant.
-package struct MemberView: Hashable, Sendable {
+package struct MemberView: Equatable, Sendable {
     /// Grows with each view of this node (S15).
     package var version: UInt64
     /// The node that holds this view.
@@ -44,7 +44,7 @@ package struct MemberView: Hashable, Sendable {
 // MARK: - Departures
 
 /// The removal of a member's incarnation from the view.
-package struct Departure: Hashable, Sendable {
+package struct Departure: Equatable, Sendable {
     package var name: NodeName
     package var incarnation: Incarnation
     package var way: Way
@@ -88,7 +88,7 @@ extension MemberView {
 }
 
 /// A node's own membership state. Arrows list the possible next states.
-package enum Standing: UInt8, Hashable, Sendable, CaseIterable {
+package enum Standing: UInt8, Equatable, Sendable, CaseIterable {
     /// The node has neither finished an exchange with a member nor decided that it is alone. It accepts no starts or
     /// stops. → serving, leaving, left
     case joining = 0

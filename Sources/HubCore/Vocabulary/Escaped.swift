@@ -2,7 +2,7 @@
 
 /// Untrusted text made safe for a log or an error. Everything except printable ASCII is escaped, and the text is
 /// truncated after ``Limits/shownBytes`` bytes.
-package struct Escaped: Hashable, Sendable, CustomStringConvertible {
+package struct Escaped: Equatable, Sendable, CustomStringConvertible {
     package let description: String
 
     package init(_ text: some StringProtocol) { self.init(bytes: text.utf8) }

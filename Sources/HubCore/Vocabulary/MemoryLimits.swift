@@ -2,7 +2,7 @@
 
 /// A node's memory limits for calls, scaled to the memory available to its OS process. The limits are lower in a small
 /// container and reach their maximum at 2 GiB.
-package struct MemoryLimits: Hashable, Sendable {
+package struct MemoryLimits: Equatable, Sendable {
     /// The limit for the arguments of queued calls.
     package let waitingBytes: Int
     /// The limit for replies cached to answer retries.

@@ -35,7 +35,7 @@ public struct Stamp: Hashable, Comparable, Codable, Sendable, CustomStringConver
 }
 
 /// Mints stamps: each later than every stamp this node minted or saw.
-package struct StampClock: Hashable, Sendable {
+package struct StampClock: Equatable, Sendable {
     package private(set) var incarnation: Incarnation
     package private(set) var highest: UInt64 = 0
 

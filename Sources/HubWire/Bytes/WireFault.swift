@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// A violation of the wire format, and its position.
-package struct WireFault: Error, Hashable, Sendable, CustomStringConvertible {
+package struct WireFault: Error, Equatable, Sendable, CustomStringConvertible {
     package var rule: Rule
     /// How many bytes into the frame or buffer the reader was.
     package var offset: Int
@@ -16,7 +16,7 @@ package struct WireFault: Error, Hashable, Sendable, CustomStringConvertible {
 
 extension WireFault {
     /// The rules of frames and envelopes.
-    package enum Rule: String, Hashable, Sendable, CaseIterable {
+    package enum Rule: String, Equatable, Sendable, CaseIterable {
         /// The input ends before the announced data.
         case truncated
         /// Bytes follow where nothing may follow.

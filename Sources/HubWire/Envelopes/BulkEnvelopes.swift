@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// One piece of a bulk transfer; its bytes follow it.
-package struct BulkChunk: Hashable, Sendable {
+package struct BulkChunk: Equatable, Sendable {
     package var transfer: UInt64
     /// Counts the chunks of a transfer from 0, without a gap.
     package var index: UInt64
@@ -40,7 +40,7 @@ extension BulkChunk: Envelope {
 }
 
 /// The receiver's progress in a bulk transfer.
-package struct BulkAcknowledgement: Hashable, Sendable {
+package struct BulkAcknowledgement: Equatable, Sendable {
     package var transfer: UInt64
     /// The number of chunks received without a gap.
     package var chunks: UInt64
@@ -52,7 +52,7 @@ package struct BulkAcknowledgement: Hashable, Sendable {
         self.verdict = verdict
     }
 
-    package enum Verdict: UInt8, Hashable, Sendable, CaseIterable {
+    package enum Verdict: UInt8, Equatable, Sendable, CaseIterable {
         /// More may come.
         case goOn = 0
         /// Everything arrived.

@@ -3,7 +3,7 @@
 package import HubCore
 
 /// The header of a call or cast: target, method, request id and timeout. The arguments follow it.
-package struct CallEnvelope: Hashable, Sendable {
+package struct CallEnvelope: Equatable, Sendable {
     package var hub: HubID
     package var child: ChildID
     /// The number that a ``MethodDefinition`` gave on this connection.

@@ -3,7 +3,7 @@
 package import HubCore
 
 /// A ping, or the pong that echoes it.
-package struct PingEnvelope: Hashable, Sendable {
+package struct PingEnvelope: Equatable, Sendable {
     package var number: UInt64
     /// The pinging node's monotonic time, opaque to the peer.
     package var sentNanoseconds: Int64
@@ -73,7 +73,7 @@ extension MachineEnvelope: Envelope {
 }
 
 /// The sender was wrongly declared dead and continues under a new incarnation; its request ids are unchanged.
-package struct IncarnationNotice: Hashable, Sendable {
+package struct IncarnationNotice: Equatable, Sendable {
     package var old: Incarnation
     package var new: Incarnation
 
@@ -100,7 +100,7 @@ extension IncarnationNotice: Envelope {
 }
 
 /// The last frame of a gracefully closed connection.
-package struct Goodbye: Hashable, Sendable {
+package struct Goodbye: Equatable, Sendable {
     package var reason: Reason
     /// Human-readable and escaped, at most 512 bytes.
     package var text: String

@@ -3,7 +3,7 @@
 package import HubCore
 
 /// Reports that the call with this stream id failed. The encoded error follows if its type is registered.
-package struct ErrorEnvelope: Hashable, Sendable {
+package struct ErrorEnvelope: Equatable, Sendable {
     /// The epoch of the activation that answered, or `.none` if none did.
     package var epoch: Epoch
     package var failure: Failure

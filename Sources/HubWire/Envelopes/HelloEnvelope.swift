@@ -42,7 +42,7 @@ extension Hello: Envelope {
 }
 
 /// The answer to a `Hello` that is not admitted.
-package struct RefusalEnvelope: Hashable, Sendable {
+package struct RefusalEnvelope: Equatable, Sendable {
     package var refusal: HandshakeRefusal
     /// Human-readable, at most 512 bytes, and escaped because it comes from a peer that was not admitted.
     package var text: String

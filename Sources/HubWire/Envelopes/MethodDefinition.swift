@@ -3,7 +3,7 @@
 package import HubCore
 
 /// Assigns the number by which calls on this connection refer to a method.
-package struct MethodDefinition: Hashable, Sendable {
+package struct MethodDefinition: Equatable, Sendable {
     /// Below ``HubCore/Limits/methodsPerConnection``.
     package var number: UInt32
     package var kind: ProcessKind

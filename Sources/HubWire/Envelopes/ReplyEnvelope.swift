@@ -3,7 +3,7 @@
 package import HubCore
 
 /// The call of this stream id was executed. The result follows it.
-package struct ReplyEnvelope: Hashable, Sendable {
+package struct ReplyEnvelope: Equatable, Sendable {
     /// The epoch of the activation that answered.
     package var epoch: Epoch
     /// No bit has a meaning yet; a receiver ignores those it does not know.
@@ -32,7 +32,7 @@ extension ReplyEnvelope: Envelope {
 }
 
 /// The caller of this request no longer waits for it.
-package struct CancelEnvelope: Hashable, Sendable {
+package struct CancelEnvelope: Equatable, Sendable {
     package var request: RequestID
 
     package init(_ request: RequestID) { self.request = request }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// What a frame carries. The numbers never change.
-package enum FrameType: UInt8, Hashable, Sendable, CaseIterable {
+package enum FrameType: UInt8, Equatable, Sendable, CaseIterable {
     /// Identifies the sender; the first frame from each side.
     case hello = 1
     /// The handshake is refused: code and text.

@@ -6,7 +6,7 @@ internal import HubCore
 ///
 /// The caller buffers unconsumed bytes. That buffer is bounded, because the length and type are validated as soon as
 /// they arrive, before the rest of the frame.
-package struct FrameDecoder: Hashable, Sendable {
+package struct FrameDecoder: Equatable, Sendable {
     /// Whether the peer was admitted. Until then only a `hello` or a `refusal` of 4 KiB is decoded.
     package var admitted: Bool
 

@@ -4,7 +4,7 @@ package import HubCore
 
 /// Consecutive pieces of a stored journal. Only the instance with this epoch writes them, and it alternates between two
 /// tags, so that a long life leaves few tombstones.
-package struct JournalRun: Hashable, Sendable {
+package struct JournalRun: Equatable, Sendable {
     package let epoch: Epoch
     package let tag: UInt64
     package var count: Int
@@ -71,7 +71,7 @@ package struct StoredHead: Sendable {
 }
 
 /// A search for the pieces that earlier instances of a child have left behind, as when they were killed while writing.
-package struct PieceSweep: Hashable, Sendable {
+package struct PieceSweep: Equatable, Sendable {
     /// List the pieces after this name.
     package private(set) var last: ChildID
     private let child: ChildID

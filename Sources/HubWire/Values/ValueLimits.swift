@@ -3,7 +3,7 @@
 internal import HubCore
 
 /// Limits on one value, shared by the encoder and decoder so that every encoded value can be decoded.
-package struct ValueLimits: Hashable, Sendable {
+package struct ValueLimits: Equatable, Sendable {
     /// The maximum nesting depth of arrays, maps and tags.
     package var depth: Int
     /// Data items in the whole value, keys of maps included.

@@ -3,7 +3,7 @@
 /// A tree representation of any well-formed value, for tests and tools.
 ///
 /// Floats are stored as bit patterns, so equality is bitwise.
-package enum ValueTree: Hashable, Sendable {
+package enum ValueTree: Equatable, Sendable {
     case unsigned(UInt64)
     /// The number −1 − *n*.
     case negative(UInt64)
@@ -24,7 +24,7 @@ package enum ValueTree: Hashable, Sendable {
     /// The bits of a 64-bit float.
     case double(UInt64)
 
-    package struct Entry: Hashable, Sendable {
+    package struct Entry: Equatable, Sendable {
         package var key: ValueTree
         package var value: ValueTree
 

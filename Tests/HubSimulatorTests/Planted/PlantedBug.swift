@@ -220,6 +220,6 @@ extension BuggyDriver {
             }
         }
         guard bug == .orderOfADictionary, effects.count > start + 1 else { return }
-        effects.replaceSubrange(start..., with: Array(Set(effects[start...])))
+        effects.replaceSubrange(start..., with: Set(start..<effects.count).map { effects[$0] })
     }
 }

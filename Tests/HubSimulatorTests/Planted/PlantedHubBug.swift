@@ -96,7 +96,7 @@ final class BuggyHub: Meddler {
         case .stopIsDoneAtOnce: answerWithoutHosts(&machine, &effects)
         case .seenByAllIsForgotten, .horizonIsIgnored: machine.registry.horizon = .zero
         case .hubOrderOfADictionary:
-            if effects.count > start + 1 { effects.replaceSubrange(start..., with: Array(Set(effects[start...]))) }
+            effects.replaceSubrange(start..., with: Set(start..<effects.count).map { effects[$0] })
         case .hashesMissCopies:
             if Int.random(in: 0..<200, using: &chance) == 0 {
                 _ = machine.registry.loseCopy(isHashed: false, using: &chance)
