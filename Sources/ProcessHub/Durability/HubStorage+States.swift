@@ -22,7 +22,7 @@ extension HubStorage {
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
         states: [ChildID: FoundCopy], faults: [ChildID: String]
     ) {
-        var (heads, faults, _) = try await heads(of: children)
+        var (heads, faults, _) = try await heads(of: children, known: known)
         for (child, head) in heads where !head.runs.isEmpty {
             writer.saw(head, of: child)
             if known[child]?.covers(head.copy.mark) == true { continue }
@@ -37,8 +37,10 @@ extension HubStorage {
 
     /// The states without their pieces.
     ///
+    /// - Parameter known: the states that the asker has. A damaged record of no later epoch counts as absent, so that the
+    ///   next save replaces it.
     /// - Returns: also the records that cannot be decoded, and in `faults` why.
-    func heads(of children: [ChildID]) async throws -> (
+    func heads(of children: [ChildID], known: [ChildID: StateLine.Mark] = [:]) async throws -> (
         heads: [ChildID: StoredHead], faults: [ChildID: String], undecodable: [StoredState]
     ) {
         defer { logProblems() }
@@ -57,6 +59,8 @@ extension HubStorage {
                 (heads[child], faults[child]) = (nil, error.description)
             }
             if heads[child] == nil, !record.value.isEmpty {
+                let epoch = Epoch(bytes: record.version.prefix(16)) ?? .none
+                if faults[child] == nil, let mark = known[child], epoch <= mark.epoch { continue }
                 faults[child] = faults[child] ?? "\(child): its stored state is damaged"
                 undecodable.append(StoredState(undecodable: child, version: record.version))
             }

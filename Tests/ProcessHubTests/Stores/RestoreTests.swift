@@ -258,6 +258,20 @@ extension RestoreTests {
         }
     }
 
+    @Test(
+        "a process goes on from its whole copy, and replaces the damaged one",
+        arguments: [Damage.journal, .record], [0, 1])
+    func heals(damage: Damage, disk: Int) async throws {
+        let disks = [Disk(isShared: false), Disk(isShared: false)]
+        try await withSleepers(on: disks) { cluster in
+            try disks[disk].damage(damage, "j", of: cluster.hub.id)
+            try await inbox("j", in: cluster.hub)
+            try await cluster.advance(by: .seconds(100))
+            try disks[1 - disk].damage(damage, "j", of: cluster.hub.id)
+            #expect(try await words("j", in: cluster.hub) == ["own", "own"])
+        }
+    }
+
     @Test("a drain hands over the states that follow a damaged one", arguments: [Damage.journal, .record])
     func drain(damage: Damage) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
