@@ -16,7 +16,8 @@ extension HubStorage {
         return states
     }
 
-    /// - Parameter known: a state that its mark covers may lack its pieces.
+    /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. A damaged one of no
+    ///   later epoch counts as absent, so that the next save replaces it.
     /// - Returns: also why some states cannot be read: only a later release can, or they are damaged. Starting
     ///   without such a state would overwrite it.
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
@@ -29,7 +30,8 @@ extension HubStorage {
             if let whole = try await whole(head, of: child) {
                 heads[child]?.copy = whole
             } else {
-                (heads[child], faults[child]) = (nil, "\(child): its stored journal is damaged")
+                heads[child] = nil
+                faults[child] = damage(of: "journal", child, head.copy.version, known)
             }
         }
         return (heads.mapValues(\.copy), faults)
@@ -37,8 +39,6 @@ extension HubStorage {
 
     /// The states without their pieces.
     ///
-    /// - Parameter known: the states that the asker has. A damaged record of no later epoch counts as absent, so that the
-    ///   next save replaces it.
     /// - Returns: also the records that cannot be decoded, and in `faults` why.
     func heads(of children: [ChildID], known: [ChildID: StateLine.Mark] = [:]) async throws -> (
         heads: [ChildID: StoredHead], faults: [ChildID: String], undecodable: [StoredState]
@@ -59,13 +59,19 @@ extension HubStorage {
                 (heads[child], faults[child]) = (nil, error.description)
             }
             if heads[child] == nil, !record.value.isEmpty {
-                let epoch = Epoch(bytes: record.version.prefix(16)) ?? .none
-                if faults[child] == nil, let mark = known[child], epoch <= mark.epoch { continue }
-                faults[child] = faults[child] ?? "\(child): its stored state is damaged"
+                faults[child] = faults[child] ?? damage(of: "state", child, record.version, known)
                 undecodable.append(StoredState(undecodable: child, version: record.version))
             }
         }
         return (heads, faults, undecodable)
+    }
+
+    /// The fault for a damaged record; `nil` if a known state may replace it.
+    private func damage(of part: String, _ child: ChildID, _ version: [UInt8], _ known: [ChildID: StateLine.Mark])
+        -> String?
+    {
+        if let mark = known[child], Epoch(bytes: version.prefix(16)) ?? .none <= mark.epoch { return nil }
+        return "\(child): its stored \(part) is damaged"
     }
 
     /// The states that the store has already, without their pieces.
