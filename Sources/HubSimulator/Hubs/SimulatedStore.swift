@@ -287,9 +287,10 @@ extension HostedHub {
 
     func readStore(_ request: StoreRequest, for ticket: StoreTicket, _ unwritten: [StoreWrite]) {
         do {
-            if case .loadStates(let children, _) = request {
+            if case .loadStates(let children, let known) = request {
                 for child in children {
-                    if let head = store.head(of: child, at: 0), !head.runs.isEmpty { storePlan.saw(head, of: child) }
+                    guard let head = store.head(of: child, at: 0), !head.runs.isEmpty else { continue }
+                    storePlan.saw(head, of: child, pieces: known[child] == nil ? .whole : .unread)
                 }
             }
             let answer = try store.perform(request, unwritten, at: now.wallMilliseconds)

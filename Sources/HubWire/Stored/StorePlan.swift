@@ -70,16 +70,19 @@ package struct StorePlan: Sendable {
         }
     }
 
-    /// A state with pieces was read, so the next one can go on from them.
-    package mutating func saw(_ head: StoredHead, of child: ChildID, isDamaged: Bool = false) {
+    /// What a reader has learned of a state's pieces.
+    package enum Pieces: Sendable { case whole, unread, damaged }
+
+    /// A state with pieces was read. The next one goes on from them only if they are known to be whole.
+    package mutating func saw(_ head: StoredHead, of child: ChildID, pieces: Pieces) {
         let version = head.copy.version
         if self[child]?.version.lexicographicallyPrecedes(version) ?? true {
             let tag = head.runs.last.flatMap { $0.epoch == head.copy.epoch ? $0.tag : nil }
+            let position = pieces == .whole ? head.copy.state.continues : nil
             self[child] = Stored(
-                epoch: head.copy.epoch, version: version, runs: head.runs, position: head.copy.state.continues, tag: tag
-            )
+                epoch: head.copy.epoch, version: version, runs: head.runs, position: position, tag: tag)
         }
-        if isDamaged { self[child]?.position = nil }
+        if pieces == .damaged { self[child]?.position = nil }
     }
 }
 

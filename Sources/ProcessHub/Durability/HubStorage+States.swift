@@ -25,9 +25,10 @@ extension HubStorage {
     ) {
         var (heads, faults, _) = try await heads(of: children, known: known)
         for (child, head) in heads where !head.runs.isEmpty {
-            writer.saw(head, of: child)
-            if known[child]?.covers(head.copy.mark) == true { continue }
-            if let whole = try await whole(head, of: child) {
+            if known[child]?.covers(head.copy.mark) == true {
+                writer.saw(head, of: child, pieces: .unread)
+            } else if let whole = try await whole(head, of: child) {
+                writer.saw(head, of: child, pieces: .whole)
                 heads[child]?.copy = whole
             } else {
                 heads[child] = nil
@@ -108,7 +109,7 @@ extension HubStorage {
             if let whole = head.joined(to: bytes) { return whole }
             // A later state may have replaced the pieces meanwhile.
             guard let later = try await heads(of: [child]).heads[child], later.copy.version != head.copy.version else {
-                writer.saw(head, of: child, isDamaged: true)
+                writer.saw(head, of: child, pieces: .damaged)
                 unreadable(key(.state(child)), Fault(description: "its journal is damaged"))
                 return nil
             }

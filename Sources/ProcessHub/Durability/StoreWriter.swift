@@ -78,9 +78,9 @@ final class StoreWriter: Sendable {
     /// See ``StoreQueue/unwritten(_:)``.
     func unwritten(_ key: StoreKey) -> StoreWrite? { state.withLock { $0.plan.unwritten(key) } }
 
-    /// See ``StorePlan/saw(_:of:isDamaged:)``.
-    func saw(_ head: StoredHead, of child: ChildID, isDamaged: Bool = false) {
-        state.withLock { $0.plan.saw(head, of: child, isDamaged: isDamaged) }
+    /// See ``StorePlan/saw(_:of:pieces:)``.
+    func saw(_ head: StoredHead, of child: ChildID, pieces: StorePlan.Pieces) {
+        state.withLock { $0.plan.saw(head, of: child, pieces: pieces) }
     }
 
     func record(_ write: StoreWrite) -> StoredRecord {

@@ -272,6 +272,29 @@ extension RestoreTests {
         }
     }
 
+    @Test("a holder that restarts does not append to a journal that was damaged meanwhile")
+    func damagedWhileDown() async throws {
+        let disks: [NodeName: Disk] = [
+            "a": .init(isShared: false), "b": .init(isShared: false), "c": .init(isShared: false),
+        ]
+        try await withTestCluster(nodes: 3) { hub, node in
+            Self.kinds(&hub)
+            hub.store = disks[node] ?? Disk(isShared: false)
+        } body: { cluster in
+            let (inbox, hub) = (try await inbox("j", in: cluster.hub, sleeps: false, bytes: 300_000), cluster.hub.id)
+            let (host, key) = (
+                cluster.hub.lookup("j")?.host?.node, StoredRecord.Key(hub: hub, part: .state, child: "j")
+            )
+            let (holder, disk) = try #require(disks.first { $0.key != host && !$0.value.read([key]).isEmpty })
+            try await cluster.crash(holder)
+            try disk.damage(.journal, "j", of: hub)
+            try await cluster.restart(holder)
+            let storage = try cluster.hub(on: holder).runtime.ownStorage
+            try await inbox.add("later")
+            #expect(try await storage.load(["j"]).count == 1)
+        }
+    }
+
     @Test("a drain hands over the states that follow a damaged one", arguments: [Damage.journal, .record])
     func drain(damage: Damage) async throws {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
