@@ -35,6 +35,10 @@ extension DurabilityMachine {
         case .decides(let silent): return decide(number, fence, silent: silent)
         case .waits(let until): wake = min(wake, until)
         case .blocked(let why):
+            if settings.store == .local, fences.open[number]?.retriesFailed() == true {
+                fences.unjudged.append(number)
+                return workLater()
+            }
             switch fence.purpose {
             case .lookup(let ticket), .recovery(let ticket):
                 close(number)

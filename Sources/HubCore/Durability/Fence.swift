@@ -26,6 +26,8 @@ struct Fence: Sendable {
     let began: Instant
     /// The state that the host has.
     var own: FoundCopy?
+    /// The latest state that was found before the members that failed were asked again.
+    var foundBefore: StateLine.Mark?
     /// For a repeated fence, what the earlier ones reached.
     var reach: Reach?
     /// The members that were asked. This node's name stands for its own memory and store.
@@ -104,6 +106,17 @@ struct Fence: Sendable {
         unsure.remove(node)
         failed.remove(node)
         partial.removeAll { $0.node == node }
+    }
+
+    /// A damaged state stops counting once a later one is known, so the members that failed are told of it once.
+    ///
+    /// - Returns: whether they are to be asked again.
+    mutating func retriesFailed() -> Bool {
+        guard own == nil, foundBefore == nil, !failed.isEmpty else { return false }
+        foundBefore = found.map(\.mark).max { ($0.epoch, $0.turns) < ($1.epoch, $1.turns) }
+        guard foundBefore != nil else { return false }
+        for node in failed { forget(node) }
+        return true
     }
 
     /// Records a part of an answer, and the answer once it is whole.

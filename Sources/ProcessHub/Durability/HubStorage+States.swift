@@ -16,8 +16,8 @@ extension HubStorage {
         return states
     }
 
-    /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. A damaged one of no
-    ///   later epoch counts as absent, so that the next save replaces it.
+    /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. A damaged one that
+    ///   is certainly no later counts as absent, so that the next save replaces it.
     /// - Returns: also why some states cannot be read: only a later release can, or they are damaged. Starting
     ///   without such a state would overwrite it.
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
@@ -32,7 +32,8 @@ extension HubStorage {
                 heads[child]?.copy = whole
             } else {
                 heads[child] = nil
-                faults[child] = damage(of: "journal", child, head.copy.version, known)
+                if let mark = known[child], (head.copy.epoch, head.copy.turns) <= (mark.epoch, mark.turns) { continue }
+                faults[child] = "\(child): its stored journal is damaged"
             }
         }
         return (heads.mapValues(\.copy), faults)
@@ -60,19 +61,13 @@ extension HubStorage {
                 (heads[child], faults[child]) = (nil, error.description)
             }
             if heads[child] == nil, !record.value.isEmpty {
-                faults[child] = faults[child] ?? damage(of: "state", child, record.version, known)
+                let epoch = Epoch(bytes: record.version.prefix(16)) ?? .none
+                if faults[child] == nil, let mark = known[child], epoch < mark.epoch { continue }
+                faults[child] = faults[child] ?? "\(child): its stored state is damaged"
                 undecodable.append(StoredState(undecodable: child, version: record.version))
             }
         }
         return (heads, faults, undecodable)
-    }
-
-    /// The fault for a damaged record; `nil` if a known state may replace it.
-    private func damage(of part: String, _ child: ChildID, _ version: [UInt8], _ known: [ChildID: StateLine.Mark])
-        -> String?
-    {
-        if let mark = known[child], Epoch(bytes: version.prefix(16)) ?? .none <= mark.epoch { return nil }
-        return "\(child): its stored \(part) is damaged"
     }
 
     /// The states that the store has already, without their pieces.

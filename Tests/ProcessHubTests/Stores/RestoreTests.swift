@@ -272,26 +272,47 @@ extension RestoreTests {
         }
     }
 
-    @Test("a holder that restarts does not append to a journal that was damaged meanwhile")
-    func damagedWhileDown() async throws {
-        let disks: [NodeName: Disk] = [
-            "a": .init(isShared: false), "b": .init(isShared: false), "c": .init(isShared: false),
-        ]
+    /// Runs three nodes and `j`, and passes the other node that holds its state.
+    private func withHolder(
+        sleeps: Bool, _ body: (TestCluster, _ holder: NodeName, [NodeName: Disk]) async throws -> Void
+    ) async throws {
+        let disks = Dictionary(
+            uniqueKeysWithValues: (["a", "b", "c"] as [NodeName]).map { ($0, Disk(isShared: false)) })
         try await withTestCluster(nodes: 3) { hub, node in
             Self.kinds(&hub)
             hub.store = disks[node] ?? Disk(isShared: false)
         } body: { cluster in
-            let (inbox, hub) = (try await inbox("j", in: cluster.hub, sleeps: false, bytes: 300_000), cluster.hub.id)
-            let (host, key) = (
-                cluster.hub.lookup("j")?.host?.node, StoredRecord.Key(hub: hub, part: .state, child: "j")
-            )
-            let (holder, disk) = try #require(disks.first { $0.key != host && !$0.value.read([key]).isEmpty })
+            try await inbox("j", in: cluster.hub, sleeps: sleeps, bytes: 300_000)
+            let key = StoredRecord.Key(hub: cluster.hub.id, part: .state, child: "j")
+            let host = cluster.hub.lookup("j")?.host?.node
+            let holder = try #require(disks.first { $0.key != host && !$0.value.read([key]).isEmpty })
+            try await body(cluster, holder.key, disks)
+        }
+    }
+
+    @Test("a holder that restarts does not append to a journal that was damaged meanwhile")
+    func damagedWhileDown() async throws {
+        try await withHolder(sleeps: false) { cluster, holder, disks in
             try await cluster.crash(holder)
-            try disk.damage(.journal, "j", of: hub)
+            try disks[holder]?.damage(.journal, "j", of: cluster.hub.id)
             try await cluster.restart(holder)
-            let storage = try cluster.hub(on: holder).runtime.ownStorage
-            try await inbox.add("later")
-            #expect(try await storage.load(["j"]).count == 1)
+            try await cluster.hub.process("j", as: Inbox.self).add("later")
+            #expect(try await cluster.hub(on: holder).runtime.ownStorage.load(["j"]).count == 1)
+        }
+    }
+
+    @Test("damaged copies do not keep a process from a whole one, unless they are later", arguments: [true, false])
+    func twoDamaged(isWholeLatest: Bool) async throws {
+        try await withHolder(sleeps: true) { cluster, holder, disks in
+            let (hub, host) = (cluster.hub, try #require(cluster.hub.lookup("j")?.host?.node))
+            try await cluster.crash(holder)
+            try await hub.process("j", as: Inbox.self).add("later")
+            try await cluster.advance(by: .seconds(100))
+            try await cluster.restart(holder)
+            for (node, disk) in disks where node != (isWholeLatest ? host : holder) {
+                try disk.damage(.journal, "j", of: hub.id)
+            }
+            #expect((try? await words("j", in: hub)) == (isWholeLatest ? ["later", "own"] : nil))
         }
     }
 
