@@ -47,6 +47,8 @@ struct CallBook {
     /// All answered increments, in worlds whose histories may fork.
     private var acknowledged: [HubChild: Set<State>] = [:]
     private(set) var ended: UInt64 = 0
+    /// The total length of each child's turns.
+    var turnTimes: [HubChild: Time] = [:]
 
     private var last: State { increments.count - 1 }
 

@@ -13,6 +13,8 @@ struct OngoingCall {
     let deadline: Instant
     /// Whether the call has the default deadline.
     let isPatient: Bool
+    /// The total length of the child's turns when the call began.
+    var earlierTurns: Time = 0
     /// `nil` while the call has only waited at a local gate.
     var machine: OutgoingCall?
     var oldestOpen: UInt64 = 0
@@ -63,7 +65,7 @@ extension HostedHub {
         let deadline = now.advanced(by: time)
         calls[key] = OngoingCall(
             child: child, number: world.calls.begin(child, of: self), deadline: deadline,
-            isPatient: time >= Limits.callDeadline)
+            isPatient: time >= Limits.callDeadline, earlierTurns: turnTime(of: child))
         later(.wakes(key), after: Time(now.duration(to: deadline)))
         guard open[child] != nil else { return goOut(key) }
         let stream = resident.mint()
@@ -160,9 +162,12 @@ extension HostedHub {
         guard world.isSmooth, !isLeaving, call.isPatient, world.calls.knows(call.child, of: self),
             case .desired(let kind, _, _, _)? = rows[call.child]
         else { return false }
+        let isOverloaded = turnTime(of: call.child) - call.earlierTurns > Time(Limits.callDeadline) * 4 / 5
         // A rare kind may have no eligible host.
-        return Behaviour(kind) != .rare
+        return Behaviour(kind) != .rare && !isOverloaded
     }
+
+    private func turnTime(of child: ChildID) -> Time { world.calls.turnTimes[HubChild(hub: id, child: child)] ?? 0 }
 
     /// Whether a call is long overdue although its process was not paused.
     private func isLate(_ call: OngoingCall) -> Bool {

@@ -70,7 +70,11 @@ extension HostedHub {
     private func run(_ turn: TurnID, _ waiter: CallWaiter, _ number: UInt64) {
         let longest: Time = .milliseconds(
             callChance.pick([20, 20, 20, 20, 200, callChance.below(20) == 0 ? 2_000 : 20]))
-        later(.turnEnds(number, turn, waiter), after: callChance.within(0...longest))
+        let time = callChance.within(0...longest)
+        if let child = instances[number]?.id.child {
+            world.calls.turnTimes[HubChild(hub: id, child: child), default: 0] += time
+        }
+        later(.turnEnds(number, turn, waiter), after: time)
     }
 
     func endTurn(_ number: UInt64, _ turn: TurnID, _ caller: CallWaiter) {
