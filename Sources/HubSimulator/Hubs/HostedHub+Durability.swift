@@ -101,6 +101,10 @@ extension HostedHub {
             var merged: HandedState?
             if world.plan.conditions.hubs.merges {
                 let state = world.calls.merge(theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine))
+                for fork in [mine] + theirs where fork.line?.id.copies == 1 {
+                    let timers = (try? RecordContents(fork))?.library.allTimers ?? []
+                    world.once.forkedTimers.formUnion(timers.map { CallBook.state(in: $0.call.arguments) })
+                }
                 merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
             }
             later(.durability(.merged(number, merged)), after: storeChance.within(0...(.milliseconds(2))))

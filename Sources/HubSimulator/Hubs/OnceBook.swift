@@ -23,6 +23,10 @@ struct OnceBook {
     /// For each event, which is an increment, the one before it in its log.
     var previousEvents: [CallBook.State: CallBook.State] = [:]
 
+    /// The timers that a merge has taken from a state with one copy. Such a state forks if its node fails too, and its
+    /// timers may fire again.
+    var forkedTimers: Set<Int> = []
+
     mutating func add(_ debt: Debt, as call: Int) { debts[call] = debt }
 
     mutating func giveUp(_ call: Int) { debts[call]?.isGivenUp = true }
@@ -31,7 +35,9 @@ struct OnceBook {
     func willExecute(_ call: Int, on state: CallBook.State, in hub: HostedHub, isSend: Bool) {
         let calls = hub.world.calls
         guard hub.world.losesNothing, !hub.world.mayFork else { return }
-        if calls.has(state, executed: call) { hub.complain(.twice, "call \(call) takes effect twice") }
+        if calls.has(state, executed: call), !forkedTimers.contains(call) {
+            hub.complain(.twice, "call \(call) takes effect twice")
+        }
         guard isSend, let debt = debts[call] else { return }
         for (earlier, other) in debts.sorted(by: { $0.key < $1.key })
         where earlier < call && other.hub == debt.hub && other.maker == debt.maker && other.receiver == debt.receiver
