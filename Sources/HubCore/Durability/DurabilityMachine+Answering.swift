@@ -75,7 +75,7 @@ extension DurabilityMachine {
         var known: [ChildID: StateLine.Mark] = [:]
         // Two questions about one child may know different states.
         if questions.contains(where: { $0.known != nil }) {
-            let marks = Dictionary(questions.map { ($0.child, $0.known) }) { _, _ in nil }
+            let marks = Dictionary(questions.map { ($0.child, $0.known) }) { $0 == $1 ? $0 : nil }
             known = marks.compactMapValues(\.self)
         }
         effects.append(.store(.reading(number), .loadStates(questions.map(\.child), known: known)))

@@ -64,7 +64,7 @@ extension DurabilityMachine {
         for peer in audience where !fence.answered.contains(peer) && (peer == node || roster.reports[peer] != nil) {
             guard fence.asked.insert(peer).inserted else { continue }
             var question = FenceQuestion(number: number, child: fence.child, epoch: fence.epoch)
-            question.known = fence.own?.mark ?? fence.foundBefore
+            question.known = fence.own?.mark ?? fence.retry?.known
             question.isRepeated = fence.reach != nil
             question.reads = fence.reach.map { !isReached(peer, $0) } ?? true
             fences.unsent[peer, default: []].append(question)

@@ -35,7 +35,7 @@ extension DurabilityMachine {
         case .decides(let silent): return decide(number, fence, silent: silent)
         case .waits(let until): wake = min(wake, until)
         case .blocked(let why):
-            if settings.store == .local, fences.open[number]?.retriesFailed() == true {
+            if settings.store == .local, fences.open[number]?.retriesFailed(at: now) == true {
                 fences.unjudged.append(number)
                 return workLater()
             }
@@ -64,7 +64,8 @@ extension DurabilityMachine {
         let unheard = audience.filter { !fence.answered.contains($0) && !fence.failed.contains($0) }
         // Any member may have a fork, so slow ones get a moment. They are asked again afterwards.
         let hasState = fence.flow != nil || fence.activating.isHandedOver
-        let grace = fence.began.advanced(by: hasState ? Limits.copyRetry : Limits.copySearchOfStrangers)
+        let asked = fence.retry?.began ?? fence.began
+        let grace = asked.advanced(by: hasState ? Limits.copyRetry : Limits.copySearchOfStrangers)
         if !unheard.isEmpty, now < grace { return .waits(until: grace) }
         if let reach = fence.reach, let flow = fence.flow.flatMap({ flows[$0] }), flow.standing == .serving,
             fence.answered.allSatisfy({ isReached($0, reach) })

@@ -26,8 +26,8 @@ struct Fence: Sendable {
     let began: Instant
     /// The state that the host has.
     var own: FoundCopy?
-    /// The latest state that was found before the members that failed were asked again.
-    var foundBefore: StateLine.Mark?
+    /// When the members that failed were asked again, and the latest state that had been found.
+    var retry: (began: Instant, known: StateLine.Mark)?
     /// For a repeated fence, what the earlier ones reached.
     var reach: Reach?
     /// The members that were asked. This node's name stands for its own memory and store.
@@ -111,10 +111,11 @@ struct Fence: Sendable {
     /// A damaged state stops counting once a later one is known, so the members that failed are told of it once.
     ///
     /// - Returns: whether they are to be asked again.
-    mutating func retriesFailed() -> Bool {
-        guard own == nil, foundBefore == nil, !failed.isEmpty else { return false }
-        foundBefore = found.map(\.mark).max { ($0.epoch, $0.turns) < ($1.epoch, $1.turns) }
-        guard foundBefore != nil else { return false }
+    mutating func retriesFailed(at now: Instant) -> Bool {
+        guard own == nil, retry == nil, !failed.isEmpty,
+            let latest = found.map(\.mark).max(by: { ($0.epoch, $0.turns) < ($1.epoch, $1.turns) })
+        else { return false }
+        retry = (now, latest)
         for node in failed { forget(node) }
         return true
     }

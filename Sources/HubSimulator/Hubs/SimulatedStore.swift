@@ -290,7 +290,8 @@ extension HostedHub {
             if case .loadStates(let children, let known) = request {
                 for child in children {
                     guard let head = store.head(of: child, at: 0), !head.runs.isEmpty else { continue }
-                    storePlan.saw(head, of: child, pieces: known[child] == nil ? .whole : .unread)
+                    storePlan.saw(head, of: child)
+                    if known[child] == nil { storePlan.checked(head, of: child, isWhole: true) }
                 }
             }
             let answer = try store.perform(request, unwritten, at: now.wallMilliseconds)

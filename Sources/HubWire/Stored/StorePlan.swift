@@ -70,19 +70,22 @@ package struct StorePlan: Sendable {
         }
     }
 
-    /// What a reader has learned of a state's pieces.
-    package enum Pieces: Sendable { case whole, unread, damaged }
-
-    /// A state with pieces was read. The next one goes on from them only if they are known to be whole.
-    package mutating func saw(_ head: StoredHead, of child: ChildID, pieces: Pieces) {
+    /// A state with pieces was read. The next one goes on from them only once they are known to be whole.
+    package mutating func saw(_ head: StoredHead, of child: ChildID) {
         let version = head.copy.version
-        if self[child]?.version.lexicographicallyPrecedes(version) ?? true {
-            let tag = head.runs.last.flatMap { $0.epoch == head.copy.epoch ? $0.tag : nil }
-            let position = pieces == .whole ? head.copy.state.continues : nil
-            self[child] = Stored(
-                epoch: head.copy.epoch, version: version, runs: head.runs, position: position, tag: tag)
+        guard self[child]?.version.lexicographicallyPrecedes(version) ?? true else { return }
+        let tag = head.runs.last.flatMap { $0.epoch == head.copy.epoch ? $0.tag : nil }
+        self[child] = Stored(epoch: head.copy.epoch, version: version, runs: head.runs, tag: tag)
+    }
+
+    /// The pieces of a state were read. It may have been replaced meanwhile.
+    package mutating func checked(_ head: StoredHead, of child: ChildID, isWhole: Bool) {
+        guard let known = self[child] else { return }
+        if !isWhole {
+            self[child]?.position = nil
+        } else if known.version == head.copy.version, known.runs == head.runs {
+            self[child]?.position = head.copy.state.continues
         }
-        if pieces == .damaged { self[child]?.position = nil }
     }
 }
 

@@ -25,10 +25,9 @@ extension HubStorage {
     ) {
         var (heads, faults, _) = try await heads(of: children, known: known)
         for (child, head) in heads where !head.runs.isEmpty {
-            if known[child]?.covers(head.copy.mark) == true {
-                writer.saw(head, of: child, pieces: .unread)
-            } else if let whole = try await whole(head, of: child) {
-                writer.saw(head, of: child, pieces: .whole)
+            writer.saw(head, of: child)
+            if known[child]?.covers(head.copy.mark) == true { continue }
+            if let whole = try await whole(head, of: child) {
                 heads[child]?.copy = whole
             } else {
                 heads[child] = nil
@@ -101,10 +100,15 @@ extension HubStorage {
                 let keys = names[start...].prefix(Limits.readPieces).map { key(.piece($0)) }
                 for piece in try await reader.read(keys) { bytes += piece.value }
             }
-            if let whole = head.joined(to: bytes) { return whole }
-            // A later state may have replaced the pieces meanwhile.
-            guard let later = try await heads(of: [child]).heads[child], later.copy.version != head.copy.version else {
-                writer.saw(head, of: child, pieces: .damaged)
+            if let whole = head.joined(to: bytes) {
+                writer.checked(head, of: child, isWhole: true)
+                return whole
+            }
+            // A later write, even of the same state, may have replaced the pieces meanwhile.
+            guard let later = try await heads(of: [child]).heads[child],
+                later.copy.version != head.copy.version || later.runs != head.runs
+            else {
+                writer.checked(head, of: child, isWhole: false)
                 unreadable(key(.state(child)), Fault(description: "its journal is damaged"))
                 return nil
             }

@@ -78,9 +78,12 @@ final class StoreWriter: Sendable {
     /// See ``StoreQueue/unwritten(_:)``.
     func unwritten(_ key: StoreKey) -> StoreWrite? { state.withLock { $0.plan.unwritten(key) } }
 
-    /// See ``StorePlan/saw(_:of:pieces:)``.
-    func saw(_ head: StoredHead, of child: ChildID, pieces: StorePlan.Pieces) {
-        state.withLock { $0.plan.saw(head, of: child, pieces: pieces) }
+    /// See ``StorePlan/saw(_:of:)``.
+    func saw(_ head: StoredHead, of child: ChildID) { state.withLock { $0.plan.saw(head, of: child) } }
+
+    /// See ``StorePlan/checked(_:of:isWhole:)``.
+    func checked(_ head: StoredHead, of child: ChildID, isWhole: Bool) {
+        state.withLock { $0.plan.checked(head, of: child, isWhole: isWhole) }
     }
 
     func record(_ write: StoreWrite) -> StoredRecord {

@@ -47,4 +47,33 @@ import Testing
         disk[piece.key] = nil
         #expect(try recover(disk) == nil)
     }
+
+    @Test("a slow reader does not make a later state rely on pieces that a stop has deleted")
+    func slowReader() throws {
+        var (plan, disk) = (StorePlan(isShared: false), Disk())
+        func perform(_ request: StoreRequest) throws {
+            let write = try StoredForm.write(request, for: .none, at: 0) { .none }
+            _ = plan.add(try #require(write))
+            while let batch = plan.take(at: 0) {
+                for write in batch { disk[write.key] = write }
+                _ = plan.written { _ in .done }
+            }
+        }
+        var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: true)
+        let bytes = [UInt8](repeating: 1, count: 700 * 100)
+        var state = try writer.snapshot(of: (1, bytes), with: RecordFormTests.gate, at: .zero)
+        try perform(.saveState("c", FoundCopy(state: state, number: 1)))
+        let stored = try #require(disk[.state("c")])
+        let head = try #require(try StoredHead(stored.value, version: stored.version, at: 0))
+        try #require(!head.runs.isEmpty)
+
+        plan.saw(head, of: "c")
+        var stamp = head.copy.epoch.stamp
+        stamp = Stamp(time: stamp.time + 1, incarnation: stamp.incarnation)
+        try perform(.erase("c", at: stamp))
+        plan.checked(head, of: "c", isWhole: true)
+        state.gate.epoch = Epoch(Stamp(time: stamp.time + 1, incarnation: stamp.incarnation))
+        try perform(.saveState("c", FoundCopy(state: state, number: 1)))
+        #expect(try recover(disk) == 100)
+    }
 }
