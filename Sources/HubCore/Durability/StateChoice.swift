@@ -10,6 +10,14 @@ extension StateLine.Mark {
     package func covers(_ other: Self) -> Bool {
         (line == other.line || line == .stop) && (epoch, turns) >= (other.epoch, other.turns)
     }
+
+    /// Whether a damaged state is certainly no later than this one. It then counts as absent, and the next save
+    /// replaces it.
+    ///
+    /// - Parameter turns: `nil` if not even they can be read.
+    package func replaces(damaged epoch: Epoch, turns: UInt64?) -> Bool {
+        (self.epoch, self.turns) >= (epoch, turns ?? .max)
+    }
 }
 
 extension StateLine {

@@ -16,8 +16,8 @@ extension HubStorage {
         return states
     }
 
-    /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. A damaged one that
-    ///   is certainly no later counts as absent, so that the next save replaces it.
+    /// - Parameter known: the states that the asker has. One that they cover may lack its pieces. For a damaged
+    ///   one, see ``StateLine/Mark/replaces(damaged:turns:)``.
     /// - Returns: also why some states cannot be read: only a later release can, or they are damaged. Starting
     ///   without such a state would overwrite it.
     func load(_ children: [ChildID], known: [ChildID: StateLine.Mark]) async throws -> (
@@ -31,7 +31,7 @@ extension HubStorage {
                 heads[child]?.copy = whole
             } else {
                 heads[child] = nil
-                if let mark = known[child], (head.copy.epoch, head.copy.turns) <= (mark.epoch, mark.turns) { continue }
+                if known[child]?.replaces(damaged: head.copy.epoch, turns: head.copy.turns) == true { continue }
                 faults[child] = "\(child): its stored journal is damaged"
             }
         }
@@ -61,7 +61,7 @@ extension HubStorage {
             }
             if heads[child] == nil, !record.value.isEmpty {
                 let epoch = Epoch(bytes: record.version.prefix(16)) ?? .none
-                if faults[child] == nil, let mark = known[child], epoch < mark.epoch { continue }
+                if faults[child] == nil, known[child]?.replaces(damaged: epoch, turns: nil) == true { continue }
                 faults[child] = faults[child] ?? "\(child): its stored state is damaged"
                 undecodable.append(StoredState(undecodable: child, version: record.version))
             }

@@ -290,11 +290,11 @@ extension RestoreTests {
         }
     }
 
-    @Test("a holder that restarts does not append to a journal that was damaged meanwhile")
-    func damagedWhileDown() async throws {
+    @Test("a holder that restarts replaces a state that was damaged meanwhile", arguments: [Damage.journal, .record])
+    func damagedWhileDown(damage: Damage) async throws {
         try await withHolder(sleeps: false) { cluster, holder, disks in
             try await cluster.crash(holder)
-            try disks[holder]?.damage(.journal, "j", of: cluster.hub.id)
+            try disks[holder]?.damage(damage, "j", of: cluster.hub.id)
             try await cluster.restart(holder)
             try await cluster.hub.process("j", as: Inbox.self).add("later")
             #expect(try await cluster.hub(on: holder).runtime.ownStorage.load(["j"]).count == 1)
@@ -312,7 +312,12 @@ extension RestoreTests {
             for (node, disk) in disks where node != (isWholeLatest ? host : holder) {
                 try disk.damage(.journal, "j", of: hub.id)
             }
-            #expect((try? await words("j", in: hub)) == (isWholeLatest ? ["later", "own"] : nil))
+            if isWholeLatest {
+                #expect(try await words("j", in: hub) == ["later", "own"])
+            } else {
+                let error = await #expect(throws: HubError.self) { try await words("j", in: hub) }
+                #expect(error?.code == .notStored)
+            }
         }
     }
 
