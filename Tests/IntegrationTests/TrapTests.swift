@@ -32,7 +32,10 @@ import Testing
             _ = try await b.ask("work f-0")
             #expect(try await a.end().status == SIGABRT)
             #expect(a.text.contains("process=bank/f-0") && a.text.contains("memory may be corrupt"), "\(a.text)")
-            #expect(try await b.ask("sum 1") == "0")
+            // A call that `b` sends before it notices the end has an unknown outcome.
+            try await b.sees(members: "b")
+            let sum = try await b.ask("sum 1")
+            #expect(sum == "0")
         }
 
         @Test("a process that traps twice is quarantined with its state, across restarts of its only node")
@@ -78,12 +81,7 @@ import Testing
         private func pair(in folder: Folder) async throws -> (Misbehaving, Misbehaving) {
             let a = try Misbehaving(in: folder, ["NAME": "a", "TRAP_WAIT": "3600"])
             let b = try Misbehaving(in: folder, ["NAME": "b", "TRAP_WAIT": "3600", "SEEDS": await a.answer(0)])
-            for node in [a, b] {
-                for _ in 0..<1_200 {
-                    if try await node.ask("members") == "ab" { break }
-                    try await Task.sleep(for: .milliseconds(100))
-                }
-            }
+            for node in [a, b] { try await node.sees(members: "ab") }
             return (a, b)
         }
     }
@@ -136,6 +134,14 @@ import Testing
 
         func expect(_ commands: String...) async throws {
             for command in commands { try #require(try await ask(command) == "done", "\(text)") }
+        }
+
+        func sees(members: String) async throws {
+            for _ in 0..<1_200 {
+                if try await ask("members") == members { return }
+                try await Task.sleep(for: .milliseconds(100))
+            }
+            Issue.record("its members are not \(members): \(text)")
         }
 
         /// The first answer is the node's address.
