@@ -24,6 +24,14 @@ extension HubContext {
     @inline(__always)
     mutating func mayStart() -> Bool {
         serves && isConfirmed() && isPastMargin() && now >= failoverFrom && formerMembers.areBack(at: now)
+            && view?.isPartial == false && !awaitsFirstReports()
+    }
+
+    /// Whether this node is new to the cluster, and a member has yet to report its copies.
+    @inline(__always)
+    mutating func awaitsFirstReports() -> Bool {
+        guard let newcomerUntil, now < newcomerUntil else { return false }
+        return registry.exchangedMembers < otherMembers
     }
 
     /// Whether instances of this node's dead incarnation may resume if no other node took them over.

@@ -30,6 +30,8 @@ struct HubContext: Equatable, Sendable {
     var runBegan = Stamp.zero
     /// When failover stops waiting for members that have not reported their copies.
     var confirmedAnyway = Instant(nanoseconds: .min)
+    /// The same for the members that this node met when it joined, which may run any child.
+    var newcomerUntil: Instant?
     /// The earliest time to take over the children of unreachable members.
     var takeoverFrom = Instant(nanoseconds: .min)
     /// Until then, a child without a known copy may run on a node whose news is still on the way.

@@ -46,13 +46,14 @@ extension HubMachine {
         if hub.quorum.hasQuorum, hub.quorum.missesSilent { leaveToSilent() }
         beginSweep()
         requests.wakeOperations(&hub)
-        opensOnceConfirmed = hub.quorum.hasQuorum
+        sweepsOnceConfirmed = hub.quorum.hasQuorum
     }
 
-    /// Once all members have reported their copies, resumes the suspended instances that were not taken over.
-    mutating func openIfConfirmed() {
-        guard opensOnceConfirmed, hub.isConfirmed() else { return }
-        opensOnceConfirmed = false
+    /// Once all members have reported their copies, resumes the suspended instances that were not taken over, and
+    /// starts the children that run nowhere.
+    mutating func sweepIfConfirmed() {
+        guard sweepsOnceConfirmed, hub.isConfirmed(), !hub.awaitsFirstReports() else { return }
+        sweepsOnceConfirmed = false
         beginSweep()
     }
 

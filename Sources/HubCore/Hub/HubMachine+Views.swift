@@ -37,6 +37,9 @@ extension HubMachine {
         hub.memberIncarnations = Set(view.members.map(\.incarnation))
         seeDeclarations()
         hub.otherMembers = view.members.count - (view.contains(hub.node) ? 1 : 0)
+        if hub.newcomerUntil == nil, hub.otherMembers > 0 {
+            hub.newcomerUntil = hub.now.advanced(by: Limits.newcomerPatience)
+        }
         hub.candidates.see(view, isDraining: hub.drain != nil)
         if hub.candidates.isEmpty { nobodyTakes() } else { hub.drain?.stopsAt = nil }
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
@@ -84,6 +87,14 @@ extension HubMachine {
         hub.confirmedAnyway = hub.now.advanced(by: hub.settings.confirmation)
         hub.due.add(.confirmation, at: hub.confirmedAnyway)
         beginSweep()
+    }
+
+    /// A wait is over. A newcomer may have to wait longer, and then sweeps again when the last report arrives.
+    mutating func confirmationIsDue() {
+        beginSweep()
+        guard hub.awaitsFirstReports(), let until = hub.newcomerUntil else { return }
+        sweepsOnceConfirmed = true
+        hub.due.add(.confirmation, at: until)
     }
 
     /// Sweeps again once the registry is ready, which can be long after the view. Earlier sweeps could not act.

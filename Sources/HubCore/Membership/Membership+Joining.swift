@@ -104,8 +104,10 @@ extension Membership {
     mutating func sweepJoining() {
         guard case .joining(var joining) = phase else { return }
         if let opensBy = joining.opensBy {
-            if opensBy <= now || candidates.isEmpty && isEveryoneSettled { serve() }
-            return
+            guard opensBy <= now || candidates.isEmpty && isEveryoneSettled else { return }
+            expected = records.keys.filter(isOnItsWay).sorted()
+            expectedUntil = now.advanced(by: Limits.newcomerPatience)
+            return serve()
         }
         guard joining.nextPull <= now else { return }
         if let member = chooseServing(except: joining.pulls.last?.member) {

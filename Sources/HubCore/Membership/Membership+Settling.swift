@@ -93,6 +93,10 @@ extension Membership {
         return low
     }
 
+    func isOnItsWay(_ name: NodeName) -> Bool {
+        records[name].map { $0.isCandidate || ($0.isPresent && $0.settled == nil) } ?? false
+    }
+
     var isEveryoneSettled: Bool {
         settling.allSatisfy { records[$0.name]?.unsettledSince == nil }
     }

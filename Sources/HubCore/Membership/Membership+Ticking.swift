@@ -66,6 +66,10 @@ extension Membership {
 extension Membership {
     /// Publishes the changes that an event caused and returns the accumulated actions.
     package mutating func finish() -> [MembershipAction] {
+        if !expected.isEmpty {
+            expected = now < expectedUntil ? expected.filter(isOnItsWay) : []
+            if expected.isEmpty { isViewDirty = true }
+        }
         if isViewDirty { showView() }
         if isRosterDirty, nextRoster <= now || standing != shownStanding { showRoster() }
         // This comes last because the driver may ignore any later action.
@@ -83,8 +87,9 @@ extension Membership {
         var members = settled
         let index = members.firstIndex { $0.name > name } ?? members.count
         members.insert(own.member, at: index)
-        let view = MemberView(
+        var view = MemberView(
             version: viewVersion, node: name, standing: standing, members: members, departures: departures)
+        view.isPartial = !expected.isEmpty
         actions.append(.viewChanged(view))
     }
 

@@ -63,6 +63,9 @@ package struct Membership: Equatable, Sendable {
     var settling: Deque<Settling> = []
     var settled: [Member] = []
     var departures: [Departure] = []
+    /// The nodes that were on their way into the view when this one began to serve, and until when they are expected.
+    var expected: [NodeName] = []
+    var expectedUntil = Instant.zero
     var viewVersion: UInt64 = 0
     var isViewDirty = false
     var isRosterDirty = false

@@ -22,7 +22,7 @@ extension Registry {
         // A departed member may have sent some of its entries to only a few peers.
         needsChoice = settings.passesOn
         if !needsChoice { for place in peers.indices where peers[place].isMember { hurryRound(place, at: now) } }
-        let isAlone = view.standing == .serving && peers.allSatisfy { !$0.isMember }
+        let isAlone = view.standing == .serving && !view.isPartial && peers.allSatisfy { !$0.isMember }
         becomeReady(if: isAlone, into: &actions)
         if hasWork { actions.append(.continueWork) }
     }

@@ -14,6 +14,8 @@ package struct MemberView: Equatable, Sendable {
     package var members: [Member]
     /// Recently departed members.
     package var departures: [Departure]
+    /// The node has just joined, and has yet to reach members that it was told of.
+    package var isPartial = false
 
     package init(
         version: UInt64, node: NodeName, standing: Standing, members: [Member], departures: [Departure] = []

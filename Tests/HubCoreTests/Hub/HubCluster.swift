@@ -139,7 +139,7 @@ final class HubCluster {
     ///   - flapping: those that these nodes keep out of placement.
     func view(
         of names: [NodeName], for seers: [NodeName]? = nil, draining: [NodeName] = [], cordoned: [NodeName] = [],
-        idle: [NodeName] = [], flapping: [NodeName] = []
+        idle: [NodeName] = [], flapping: [NodeName] = [], isPartial: Bool = false
     ) {
         versions += 1
         let members = names.sorted().map {
@@ -154,11 +154,10 @@ final class HubCluster {
         for seer in seers ?? names where self[seer].isUp {
             self[seer].disk.members = names
             let standing: Standing = draining.contains(seer) ? .leaving : .serving
-            post(
-                .viewChanged(
-                    MemberView(
-                        version: versions, node: seer, standing: standing, members: members, departures: departures)),
-                to: seer)
+            var view = MemberView(
+                version: versions, node: seer, standing: standing, members: members, departures: departures)
+            view.isPartial = isPartial
+            post(.viewChanged(view), to: seer)
             for member in members where member.name != seer {
                 post(.linkUp(member.name, member.incarnation), to: seer)
             }

@@ -314,6 +314,45 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
+    /// Lets `c` join `a` and `b`, without a link to `b`.
+    private func joinSlowly(_ cluster: HubCluster, isInView: Bool) {
+        cluster.boot("c")
+        cluster.cut("b", "c")
+        cluster.view(of: ["a", "b", "c"], for: ["a"])
+        cluster.view(of: isInView ? ["a", "b", "c"] : ["a", "c"], for: ["c"], isPartial: !isInView)
+    }
+
+    @Test(
+        "a node that joins takes nothing from a member that is slow to connect or to answer", arguments: [false, true])
+    func slowMember(isInView: Bool) {
+        let cluster = cluster(2)
+        var all = carts(40)
+        for place in stride(from: 0, to: all.count, by: 2) { all[place].restart = .temporary }
+        cluster.start(all, on: "a")
+        cluster.run(.seconds(3))
+        let theirs = Set(cluster["b"].running)
+        joinSlowly(cluster, isInView: isInView)
+        #expect(!cluster.run(.seconds(7)) { !theirs.isDisjoint(with: cluster["c"].running) })
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        #expect(cluster.run(.seconds(20)) { cluster.runsOnceEverywhere(all.map(\.id)) })
+        #expect(cluster.faults == [])
+    }
+
+    @Test("a node that joins takes over once such a member is dead")
+    func lostMember() {
+        let cluster = cluster(2)
+        let all = carts(40)
+        cluster.start(all, on: "a")
+        cluster.run(.seconds(3))
+        joinSlowly(cluster, isInView: false)
+        cluster.kill("b")
+        cluster.run(.seconds(2))
+        cluster.view(of: ["a", "c"])
+        #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere(all.map(\.id)) })
+        #expect(cluster.faults == [])
+    }
+
     @Test("a child that fails to initialize on the new node stays where it is, with its state")
     func cannotBeMade() {
         let cluster = cluster(1)

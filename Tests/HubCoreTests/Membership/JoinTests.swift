@@ -81,6 +81,24 @@ import Testing
         #expect(stage.views.first?.members.map(\.name) == ["a", "m"], "the first view shows who was there")
     }
 
+    @Test("a joiner's view is partial until each member of the table is reached or given up", arguments: [true, false])
+    func partialView(isReached: Bool) throws {
+        var stage = Stage(seeds: [Town.address("a")])
+        stage.meet("a")
+        stage.pass(.milliseconds(200))
+        let asked = stage.sent.compactMap { sent -> UInt64? in
+            if case .compare(let number, _) = sent.message.body { number } else { nil }
+        }
+        let slow = Stage.statement("x", 5)
+        stage.say(.table(number: try #require(asked.last), part: 0, parts: 1), [.alive(slow)], from: "a")
+        stage.pass(.seconds(3))
+        #expect(stage.seen == ["a", "m"] && stage.views.allSatisfy(\.isPartial))
+        if isReached { stage.reachable = [slow.memberID] }
+        stage.pass(.seconds(isReached ? 2 : 8))
+        #expect(
+            stage.views.first { !$0.isPartial }?.members.map(\.name) == (isReached ? ["a", "m", "x"] : ["a", "m"]))
+    }
+
     @Test("a joiner whose only member dies before its table came is alone, not stuck")
     func memberDies() {
         var stage = Stage(seeds: [Town.address("a")])
