@@ -24,14 +24,19 @@ extension HubContext {
     @inline(__always)
     mutating func mayStart() -> Bool {
         serves && isConfirmed() && isPastMargin() && now >= failoverFrom && formerMembers.areBack(at: now)
-            && view?.isPartial == false && !awaitsFirstReports()
+            && !registry.isViewPartial && !awaitsFirstReports()
     }
 
-    /// Whether this node is new to the cluster, and a member has yet to report its copies.
-    @inline(__always)
+    /// Whether this node has just met the cluster, and has not heard what all of it runs. A sweep follows the wait.
     mutating func awaitsFirstReports() -> Bool {
-        guard let newcomerUntil, now < newcomerUntil else { return false }
-        return registry.exchangedMembers < otherMembers
+        guard let metAt = registry.metAt, registry.hasUnheardPeer else { return false }
+        let until = metAt.advanced(by: Limits.newcomerPatience * max(1, settings.distance))
+        guard now < until else { return false }
+        if reportsDue == nil {
+            reportsDue = until
+            due.add(.firstReports, at: until)
+        }
+        return true
     }
 
     /// Whether instances of this node's dead incarnation may resume if no other node took them over.

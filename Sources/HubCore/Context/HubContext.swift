@@ -30,8 +30,8 @@ struct HubContext: Equatable, Sendable {
     var runBegan = Stamp.zero
     /// When failover stops waiting for members that have not reported their copies.
     var confirmedAnyway = Instant(nanoseconds: .min)
-    /// The same for the members that this node met when it joined, which may run any child.
-    var newcomerUntil: Instant?
+    /// The end of a wait for first reports that has held something back.
+    var reportsDue: Instant?
     /// The earliest time to take over the children of unreachable members.
     var takeoverFrom = Instant(nanoseconds: .min)
     /// Until then, a child without a known copy may run on a node whose news is still on the way.
@@ -86,6 +86,7 @@ enum Due: Equatable, Sendable {
     case operation(UInt64)
     case arrivals
     case confirmation
+    case firstReports
     case drain
     /// Renew the tombstones of declared children.
     case declared

@@ -14,6 +14,8 @@ struct Members: Equatable, Sendable {
     var corrected: [NodeName: Correction] = [:]
     /// When members of a release without fences were lost with their directories. They are on no roster.
     var lostEarlier: [NodeName: Instant] = [:]
+    /// Until then, the keepers that a node outside the view has named may be on their way into it.
+    var expectedUntil = Instant(nanoseconds: .min)
     var areGapsWatched = false
     var isGivingUp = false
 
@@ -95,6 +97,7 @@ extension DurabilityMachine {
         let isOther = before.map { $0.id != news?.own.id } ?? false
         let isChanged = news.map { roster.merge(era: $0.era, keepers: $0.keepers, retired: $0.retired) } ?? false
         if isOther { arrived(peer) }
+        if isChanged, view?.contains(peer) != true { members.expectedUntil = now.advanced(by: Limits.newcomerPatience) }
         updateRoster(after: view, isChanged: isChanged)
         if let news, news.replaced.contains(news.own.id) { roster.gaps[news.own.id]?.isEvacuated = true }
         if asks {
@@ -221,6 +224,7 @@ extension DurabilityMachine {
         guard !roster.replaced.isEmpty, placement.hasQuorum else { return }
         let peers = placement.present.filter { $0 != node && !roster.isEarlierRelease($0) }
         let others = peers.filter { peer in roster.keepers.contains { $0.name == peer } }
+        if others.isEmpty, now < members.expectedUntil { return }
         retire(
             roster.replaced.filter { id in others.allSatisfy { roster.reports[$0]?.replaced.contains(id) ?? false } })
     }

@@ -135,7 +135,7 @@ extension HubMachine {
     /// Starts a sweep that suspends or resumes the instances.
     private mutating func become(isAuthorityLost isLost: Bool) {
         hub.isAuthorityLost = isLost
-        sweepsOnceConfirmed = !isLost
+        opensOnceConfirmed = !isLost
         requests.wakeOperations(&hub)
         beginSweep()
     }

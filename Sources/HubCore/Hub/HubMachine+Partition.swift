@@ -46,14 +46,13 @@ extension HubMachine {
         if hub.quorum.hasQuorum, hub.quorum.missesSilent { leaveToSilent() }
         beginSweep()
         requests.wakeOperations(&hub)
-        sweepsOnceConfirmed = hub.quorum.hasQuorum
+        opensOnceConfirmed = hub.quorum.hasQuorum
     }
 
-    /// Once all members have reported their copies, resumes the suspended instances that were not taken over, and
-    /// starts the children that run nowhere.
-    mutating func sweepIfConfirmed() {
-        guard sweepsOnceConfirmed, hub.isConfirmed(), !hub.awaitsFirstReports() else { return }
-        sweepsOnceConfirmed = false
+    /// Once all members have reported their copies, resumes the suspended instances that were not taken over.
+    mutating func openIfConfirmed() {
+        guard opensOnceConfirmed, hub.isConfirmed() else { return }
+        opensOnceConfirmed = false
         beginSweep()
     }
 

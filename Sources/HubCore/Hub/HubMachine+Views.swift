@@ -37,9 +37,6 @@ extension HubMachine {
         hub.memberIncarnations = Set(view.members.map(\.incarnation))
         seeDeclarations()
         hub.otherMembers = view.members.count - (view.contains(hub.node) ? 1 : 0)
-        if hub.newcomerUntil == nil, hub.otherMembers > 0 {
-            hub.newcomerUntil = hub.now.advanced(by: Limits.newcomerPatience)
-        }
         hub.candidates.see(view, isDraining: hub.drain != nil)
         if hub.candidates.isEmpty { nobodyTakes() } else { hub.drain?.stopsAt = nil }
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
@@ -89,12 +86,9 @@ extension HubMachine {
         beginSweep()
     }
 
-    /// A wait is over. A newcomer may have to wait longer, and then sweeps again when the last report arrives.
-    mutating func confirmationIsDue() {
-        beginSweep()
-        guard hub.awaitsFirstReports(), let until = hub.newcomerUntil else { return }
-        sweepsOnceConfirmed = true
-        hub.due.add(.confirmation, at: until)
+    /// The sweep asks again, and so begins a new wait if one is needed.
+    mutating func endWaitForReports() {
+        if hub.reportsDue.take() != nil { beginSweep() }
     }
 
     /// Sweeps again once the registry is ready, which can be long after the view. Earlier sweeps could not act.

@@ -151,7 +151,8 @@ extension HubMachine {
             hub.tellCluster(to: node)
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
-            sweepIfConfirmed()
+            openIfConfirmed()
+            if !hub.registry.hasUnheardPeer { endWaitForReports() }
         case .continueWork: break
         case .becameReady: becameReady()
         case .dropped(let child): hub.step.tell(.droppedAsStopped(child))
@@ -171,7 +172,8 @@ extension HubMachine {
             case .child(let reference): if let slot = hub.registry.slot(of: reference) { look(at: slot) }
             case .operation(let number): requests.operationDue(number, &hub)
             case .arrivals: hosting.dropArrivals(&hub)
-            case .confirmation: confirmationIsDue()
+            case .confirmation: beginSweep()
+            case .firstReports: endWaitForReports()
             case .drain: drainDue()
             case .declared: hub.renewStops()
             case .undeclared: findUndeclared()

@@ -32,8 +32,8 @@ package struct HubMachine: Machine, Equatable {
     var isInformed = false
     /// The last value reported by ``HubNote/quorumChanged(_:members:of:)``. Until then, callers assume quorum.
     var reportedQuorum = true
-    /// Quorum or authority is back, or this node is new. Children are checked once all members have reported.
-    var sweepsOnceConfirmed = false
+    /// Quorum or authority is back. Suspended instances are checked once all members have reported their copies.
+    var opensOnceConfirmed = false
     /// A ``HubEffect/continueWork`` is pending.
     var isContinued = false
     /// Another event follows at once. Messages are read together, and the registry's changes leave together.

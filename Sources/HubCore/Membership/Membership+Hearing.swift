@@ -110,6 +110,7 @@ extension Membership {
         guard endedIncarnations[statement.memberID] == nil, statement.memberID.name != name else { return }
         if teller == statement.memberID.name { compareSight(with: statement) }
         let statement = located(statement)
+        defer { if teller != statement.memberID.name { expect(statement.memberID.name) } }
         guard let record = records[statement.memberID.name] else { return makeCandidate(statement, teller) }
         if record.memberID == statement.memberID { return update(statement, record, teller) }
         if record.statement.succeeds == statement.memberID.incarnation { return }

@@ -105,9 +105,10 @@ extension Membership {
         guard case .joining(var joining) = phase else { return }
         if let opensBy = joining.opensBy {
             guard opensBy <= now || candidates.isEmpty && isEveryoneSettled else { return }
-            expected = records.keys.filter(isOnItsWay).sorted()
-            expectedUntil = now.advanced(by: Limits.newcomerPatience)
-            return serve()
+            serve()
+            for name in records.keys.sorted() { expect(name) }
+            if expected.isEmpty { expectedUntil = now }
+            return
         }
         guard joining.nextPull <= now else { return }
         if let member = chooseServing(except: joining.pulls.last?.member) {

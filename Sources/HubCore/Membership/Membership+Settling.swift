@@ -93,6 +93,16 @@ extension Membership {
         return low
     }
 
+    /// Makes the view partial until the node is in it, if this one has only just met the cluster.
+    mutating func expect(_ name: NodeName) {
+        guard now < expectedUntil ?? .distantFuture, !isJoining, isOnItsWay(name), !expected.contains(name) else {
+            return
+        }
+        expectedUntil = expectedUntil ?? now.advanced(by: settings.newcomerPatience)
+        if expected.isEmpty { isViewDirty = true }
+        expected.append(name)
+    }
+
     func isOnItsWay(_ name: NodeName) -> Bool {
         records[name].map { $0.isCandidate || ($0.isPresent && $0.settled == nil) } ?? false
     }

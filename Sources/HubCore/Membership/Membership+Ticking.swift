@@ -66,7 +66,7 @@ extension Membership {
 extension Membership {
     /// Publishes the changes that an event caused and returns the accumulated actions.
     package mutating func finish() -> [MembershipAction] {
-        if !expected.isEmpty {
+        if let expectedUntil, !expected.isEmpty {
             expected = now < expectedUntil ? expected.filter(isOnItsWay) : []
             if expected.isEmpty { isViewDirty = true }
         }

@@ -63,9 +63,10 @@ package struct Membership: Equatable, Sendable {
     var settling: Deque<Settling> = []
     var settled: [Member] = []
     var departures: [Departure] = []
-    /// The nodes that were on their way into the view when this one began to serve, and until when they are expected.
+    /// The members that this node was told of when it met the cluster, and that are still on their way into the view.
     var expected: [NodeName] = []
-    var expectedUntil = Instant.zero
+    /// `nil` while it has been told of none, because it started alone.
+    var expectedUntil: Instant?
     var viewVersion: UInt64 = 0
     var isViewDirty = false
     var isRosterDirty = false

@@ -30,6 +30,8 @@ package struct MembershipSettings: Hashable, Sendable {
     package var discoveredTime = Limits.discoveredTime
     /// A node whose seeds are all silent for this long is alone.
     package var aloneAfter = Limits.aloneAfter
+    /// How long the view of a node that has just met the cluster may be partial.
+    package var newcomerPatience = Limits.newcomerPatience
     /// How long a leaving node waits for acknowledgements.
     package var leaveTime = Limits.leaveTime
     /// A member that rejoins more often than this is excluded from placement.
@@ -52,6 +54,7 @@ package struct MembershipSettings: Hashable, Sendable {
         suspicionMaximum = suspicionMaximum * factor
         settleTime = settleTime * factor
         aloneAfter = aloneAfter * factor
+        newcomerPatience = newcomerPatience * factor
     }
 
     /// The timeout multiplier. It allows one more round trip for a direct probe and three for an indirect one.

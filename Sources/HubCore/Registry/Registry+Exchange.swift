@@ -138,8 +138,7 @@ extension Registry {
             actions.append(.held(name, upTo: DesiredMark(mark)))
         }
         actions.append(.exchanged(name))
-        let isKnown = peers[place].isReady || peers.allSatisfy { !$0.isMember || $0.isExchanged }
-        becomeReady(if: isKnown, into: &actions)
+        becomeReady(if: peers[place].isReady || hasExchangedWithAll, into: &actions)
     }
 
     func hasSlice(of place: Int, upTo number: UInt64) -> Bool {

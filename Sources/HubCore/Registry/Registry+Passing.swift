@@ -170,6 +170,7 @@ extension Registry {
         if case .newer(let slot) = taken, passesOn(from: place), !isExchange || peers[place].isExchanged {
             pass(slot, from: place, at: now)
         }
+        if case .newer = taken, isExchange, !peers[place].isExchanged { metAt = now }
         if case .older(let slot) = taken, desiredEntry.isRunning, isAsleep(slot) { _ = tellAgain(slot) }
         return taken
     }

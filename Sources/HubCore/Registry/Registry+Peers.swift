@@ -18,12 +18,12 @@ extension Registry {
             peers[peers.count - 1].isMember = true
         }
         loseFormerRuns(isUnheardLater: true)
-        if firstMet == nil, peers.contains(where: \.isMember) { firstMet = now }
+        if !hasMet, peers.contains(where: \.isMember) { (hasMet, metAt) = (true, now) }
+        isViewPartial = view.isPartial
         // A departed member may have sent some of its entries to only a few peers.
         needsChoice = settings.passesOn
         if !needsChoice { for place in peers.indices where peers[place].isMember { hurryRound(place, at: now) } }
-        let isAlone = view.standing == .serving && !view.isPartial && peers.allSatisfy { !$0.isMember }
-        becomeReady(if: isAlone, into: &actions)
+        becomeReady(if: view.standing == .serving && hasExchangedWithAll, into: &actions)
         if hasWork { actions.append(.continueWork) }
     }
 
@@ -56,7 +56,7 @@ extension Registry {
         clock.become(incarnation)
         hubRun = HubRun(node: node, birth: clock.mint(at: now))
         slices[Int(Slice.own)].hubRun = hubRun
-        isCaughtUp = false
+        (isCaughtUp, metAt) = (false, now)
         for place in peers.indices { restart(place, at: now) }
     }
 
@@ -72,8 +72,7 @@ extension Registry {
         peers.indices.reduce(1) { $0 + (peers[$1].isMember && peers[$1].holds(mark) ? 1 : 0) }
     }
 
-    /// How long to wait for a non-member that has the child and may be joining, or `nil` if there is none. A node that
-    /// started alone learns desired entries before copies, so it assumes that any peer may have the child.
+    /// How long to wait for a non-member that has the child and may be joining, or `nil` if there is none.
     package func strangerComes(with slot: Slot, at now: Instant) -> Instant? {
         var until: Instant?
         forEachCopy(of: slot) { known in
@@ -81,18 +80,16 @@ extension Registry {
             let due = peers[place].strangerUntil.advanced(by: Limits.strangerPatience - Limits.strangerTime)
             if due > now { until = max(until ?? due, due) }
         }
-        if let firstMet {
-            // Members enter the view of a joining node one by one, and the last of them may have the only copy.
-            let due = firstMet.advanced(by: Limits.copyStranger)
-            let isJoining = due > now && peers.contains { !$0.isMember && $0.birth != nil }
-            return isJoining ? max(until ?? due, due) : until
-        }
-        for peer in peers {
-            let due = peer.strangerUntil.advanced(by: Limits.strangerPatience - Limits.strangerTime)
-            if due > now { until = max(until ?? due, due) }
-        }
         return until
     }
+
+    /// Whether a peer has yet to enter the view or to report its copies. Desired entries arrive before copies, and
+    /// members enter the view one by one.
+    var hasUnheardPeer: Bool {
+        peers.indices.contains { peers[$0].isMember ? !peers[$0].isExchanged : !hasMet || peers[$0].birth != nil }
+    }
+
+    var hasExchangedWithAll: Bool { !isViewPartial && peers.allSatisfy { !$0.isMember || $0.isExchanged } }
 
     /// Whether an exchange with the member's current hub run has completed.
     package func isExchanged(with name: NodeName) -> Bool {
@@ -123,6 +120,7 @@ extension Registry {
         peers.append(RegistryPeer(name, incarnation, base: log.last, at: now))
         peers[peers.count - 1].roundDue = nextRound(peers.count - 1, at: now)
         hurryRound(peers.count - 1, at: now)
+        if !hasMet { metAt = now }
         hasNews = true
         return peers.count - 1
     }

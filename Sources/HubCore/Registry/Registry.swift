@@ -46,8 +46,13 @@ package struct Registry: Sendable {
     var isCollecting = false
 
     var peers: [RegistryPeer] = []
-    /// When another member first appeared in the view.
-    var firstMet: Instant?
+    /// Whether the view has ever had another member.
+    var hasMet = false
+    /// When this node last met members that may run children unseen: it joined, rejoined, or learned of new children
+    /// in a first exchange.
+    var metAt: Instant?
+    /// See ``MemberView/isPartial``.
+    var isViewPartial = false
     /// The number of direct recipients, or `nil` if this node sends to all members.
     package internal(set) var fanout: Int?
     /// Whether the set of relaying members changed, so that ``choose(_:among:at:)`` must be called again.

@@ -14,7 +14,7 @@ package struct MemberView: Equatable, Sendable {
     package var members: [Member]
     /// Recently departed members.
     package var departures: [Departure]
-    /// The node has just joined, and has yet to reach members that it was told of.
+    /// The node has just met the cluster, and has yet to reach members that it was told of.
     package var isPartial = false
 
     package init(

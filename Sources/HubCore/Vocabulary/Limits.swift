@@ -232,8 +232,8 @@ package enum Limits {
     package static let movedRecord: Duration = .seconds(2)
     /// How long a member that has not synchronized its copies can delay the restart of lost children.
     package static let confirmation: Duration = .seconds(1)
-    /// How long a node that has joined waits for members that it has not heard, because it does not know what they run.
-    /// A silent one is declared dead before that.
+    /// How long a node that has met the cluster waits for members that it has not heard, because it does not know what
+    /// they run. A silent one is declared dead before that.
     package static let newcomerPatience: Duration = .seconds(8)
 
     /// How long members remember that a child went to sleep.

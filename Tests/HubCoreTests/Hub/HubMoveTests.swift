@@ -296,7 +296,7 @@ struct HubMoveTests {
     @Test("a node that started alone does not take over the children of members it is about to join")
     func beganAlone() {
         let cluster = cluster(2)
-        let all = carts(40)
+        let all = halfTemporary(40)
         cluster.start(all, on: "a")
         cluster.run(.seconds(3))
         let answered = call(all, in: cluster, for: .milliseconds(50))
@@ -314,24 +314,23 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    /// Lets `c` join `a` and `b`, without a link to `b`.
-    private func joinSlowly(_ cluster: HubCluster, isInView: Bool) {
-        cluster.boot("c")
-        cluster.cut("b", "c")
-        cluster.view(of: ["a", "b", "c"], for: ["a"])
-        cluster.view(of: isInView ? ["a", "b", "c"] : ["a", "c"], for: ["c"], isPartial: !isInView)
+    private func halfTemporary(_ count: Int) -> [Child] {
+        var all = carts(count)
+        for place in stride(from: 0, to: count, by: 2) { all[place].restart = .temporary }
+        return all
     }
 
-    @Test(
-        "a node that joins takes nothing from a member that is slow to connect or to answer", arguments: [false, true])
-    func slowMember(isInView: Bool) {
+    @Test("a node that joins takes nothing from a member that is slow to connect")
+    func slowMember() {
         let cluster = cluster(2)
-        var all = carts(40)
-        for place in stride(from: 0, to: all.count, by: 2) { all[place].restart = .temporary }
+        let all = halfTemporary(40)
         cluster.start(all, on: "a")
         cluster.run(.seconds(3))
         let theirs = Set(cluster["b"].running)
-        joinSlowly(cluster, isInView: isInView)
+        cluster.boot("c")
+        cluster.cut("b", "c")
+        cluster.view(of: ["a", "b", "c"], for: ["a"])
+        cluster.view(of: ["a", "c"], for: ["c"], isPartial: true)
         #expect(!cluster.run(.seconds(7)) { !theirs.isDisjoint(with: cluster["c"].running) })
         cluster.heal()
         cluster.view(of: ["a", "b", "c"])
@@ -339,17 +338,24 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
-    @Test("a node that joins takes over once such a member is dead")
-    func lostMember() {
-        let cluster = cluster(2)
-        let all = carts(40)
+    @Test("a node that joins takes over once all members have reported, or after 8 s", arguments: [true, false])
+    func lateReport(isHealed: Bool) {
+        let cluster = cluster(3)
+        let all = carts(60)
         cluster.start(all, on: "a")
         cluster.run(.seconds(3))
-        joinSlowly(cluster, isInView: false)
-        cluster.kill("b")
-        cluster.run(.seconds(2))
-        cluster.view(of: ["a", "c"])
-        #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere(all.map(\.id)) })
+        let lost = Set(cluster["c"].running)
+        cluster.kill("c")
+        cluster.boot("d")
+        cluster.cut("b", "d")
+        cluster.view(of: ["a", "b", "d"])
+        func isTakenOver() -> Bool { !lost.isDisjoint(with: cluster["d"].running) }
+        #expect(!cluster.run(.seconds(isHealed ? 2 : 7), until: isTakenOver))
+        if isHealed {
+            cluster.heal()
+            cluster.post(.linkUp("d", cluster["d"].incarnation), to: "b")
+        }
+        #expect(cluster.run(.seconds(2), until: isTakenOver))
         #expect(cluster.faults == [])
     }
 

@@ -99,6 +99,20 @@ import Testing
             stage.views.first { !$0.isPartial }?.members.map(\.name) == (isReached ? ["a", "m", "x"] : ["a", "m"]))
     }
 
+    @Test("a node that started alone has a partial view while a member that it was told of is on its way")
+    func partialAfterAlone() {
+        var stage = Stage(seeds: [])
+        stage.meet("a")
+        stage.pass(.seconds(60))
+        #expect(stage.seen == ["a", "m"] && !stage.views.contains(where: \.isPartial))
+        stage.update(.alive(Stage.statement("x", 5)), from: "a")
+        stage.pass(.seconds(7))
+        #expect(stage.views.last?.isPartial == true)
+        stage.pass(.seconds(2))
+        stage.update(.alive(Stage.statement("y", 6)), from: "a")
+        #expect(stage.views.last?.isPartial == false)
+    }
+
     @Test("a joiner whose only member dies before its table came is alone, not stuck")
     func memberDies() {
         var stage = Stage(seeds: [Town.address("a")])
