@@ -262,7 +262,7 @@ extension HostedChild {
     /// The child's state for the reconciler.
     ///
     /// - Parameters:
-    ///   - lifeBegan: older activations belong to an incarnation of this node that was declared dead.
+    ///   - runBegan: older activations belong to an incarnation of this node that was declared dead.
     ///   - members: the incarnations of the members.
     package func fact(runBegan: Stamp, members: Set<Incarnation>) -> OwnFact {
         switch move {

@@ -38,7 +38,11 @@ extension Hosting {
         }
         if rivals.count > 1 { rivals.sort { $0.node < $1.node } }
         let hosted = children.place(of: slot).flatMap { children[$0] }
-        let own = hosted?.fact(runBegan: hub.runBegan, members: hub.memberIncarnations) ?? .nothing
+        var own = hosted?.fact(runBegan: hub.runBegan, members: hub.memberIncarnations) ?? .nothing
+        // Going on without the source is a failover too. One that left may have given up on this node for another.
+        if case .arriving(let epoch, false, true) = own, hub.now < hub.failoverFrom {
+            own = .arriving(epoch, isSourceThere: true, isPrepared: true)
+        }
         // A cordoned node also keeps the children that were placed on it.
         let isCordoned = hub.view?[hub.node]?.service == .damped
         let isAtHome = hub.drain == nil && !hub.isEvacuating && (isCordoned || !hub.candidates.movesOnJoin)

@@ -180,6 +180,31 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a target that stalls does not run the state that a leaving node has since given to another")
+    func targetStalls() {
+        let cluster = cluster(3)
+        let all = carts(60)
+        cluster.start(all, on: "a")
+        cluster.run(.seconds(3))
+        let (own, leaving) = (Set(cluster["b"].running), Set(cluster["c"].running))
+        var answered = call(all, in: cluster, for: .milliseconds(50))
+        cluster.post(.drainAsked(deadline: .seconds(25)), to: "c")
+        cluster.view(of: ["a", "b", "c"], draining: ["c"])
+        #expect(cluster.run(.seconds(1)) { cluster["b"].counts.keys.contains { leaving.contains($0.child) } })
+        for name: NodeName in ["a", "c"] { cluster.cut("b", name) }
+        #expect(cluster.run(.seconds(10)) { cluster["c"].drained != nil })
+        cluster.departures = [Departure("c", cluster["c"].incarnation, .left)]
+        cluster.kill("c")
+        cluster.view(of: ["a", "b"])
+        answered.merge(call(all, in: cluster, for: .milliseconds(200))) { $0 + $1 }
+        #expect(Set(cluster["b"].running) == own)
+        cluster.heal()
+        cluster.post(.linkUp("b", cluster["b"].incarnation), to: "a")
+        cluster.run(.seconds(10))
+        expectAll(answered, in: cluster)
+        #expect(cluster.faults == [])
+    }
+
     @Test(
         "a target that dies during moves loses no state of children that it never ran (S3)",
         arguments: Self.moments)
