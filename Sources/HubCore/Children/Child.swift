@@ -78,13 +78,16 @@ package enum StartFault: Hashable, Sendable {
 }
 
 extension StartFault {
-    /// A start that failed because of a trap. It has the form of a thrown error, which earlier releases can read.
+    /// A start that failed for another reason, such as a trap. Earlier releases can read it as a thrown error.
     package init(_ code: HubError.Code, _ reason: String) { self = .initializerThrew("\(code): \(reason)") }
 
     /// The code and the reason, if the start failed because of a trap.
-    package var trap: (code: HubError.Code, reason: String)? {
+    package var trap: (code: HubError.Code, reason: String)? { refusal.flatMap { $0.code == .startFailed ? nil : $0 } }
+
+    /// The code and the reason that ``init(_:_:)`` was given.
+    package var refusal: (code: HubError.Code, reason: String)? {
         guard case .initializerThrew(let text) = self,
-            let code = [HubError.Code.trapped, .quarantined].first(where: { text.hasPrefix("\($0): ") })
+            let code = [HubError.Code.trapped, .quarantined, .startFailed].first(where: { text.hasPrefix("\($0): ") })
         else { return nil }
         return (code, String(text.dropFirst("\(code): ".count)))
     }

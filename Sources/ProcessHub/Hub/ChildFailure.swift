@@ -76,7 +76,7 @@ extension HubError {
         case .undecodableArguments(let reason):
             self.init(.undecodableArguments, "\(child) on \(node): \(reason)", outcome: .notExecuted)
         case .initializerThrew(let text):
-            let (code, reason) = fault.trap ?? (.startFailed, "its initializer threw \(text)")
+            let (code, reason) = fault.refusal ?? (.startFailed, "its initializer threw \(text)")
             self.init(code, "\(child) on \(node): \(reason)", outcome: .notExecuted)
         case .timedOut:
             self.init(

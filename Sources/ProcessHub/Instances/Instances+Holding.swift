@@ -90,7 +90,7 @@ extension Instances {
         let refusal = calls.holds.refusal(ofHusk: start.id, plan.kind)
         guard order.isHusk else { return fail(start, StartFault(refusal.code, refusal.message)) }
         let left = await recover(start, plan, arguments: order.child.arguments)
-        if let fault = left.fault { return fail(start, .initializerThrew(fault)) }
+        if let fault = left.fault { return fail(start, StartFault(.startFailed, fault)) }
         let info = InstanceInfo(InstanceInfo.Facts(order, order.child))
         let actor = NoProcess(actorSystem: actorSystem)
         let instance = Instance(order, kind: plan, actor: actor, info: info, owner: start.owner)

@@ -197,7 +197,7 @@ extension Instances {
             return fail(start, .undecodableArguments("\(error)".capped(bytes: Limits.shownBytes)))
         }
         let left = await recover(start, plan, arguments: child.arguments)
-        if let fault = left.fault { return fail(start, .initializerThrew(fault)) }
+        if let fault = left.fault { return fail(start, StartFault(.startFailed, fault)) }
         // The process may have trapped elsewhere during the search. The next start makes a husk.
         if let hold = calls.holds.vacancy(of: start.id, plan.kind) {
             return fail(start, StartFault(hold.errorCode, hold.reason))

@@ -90,7 +90,8 @@ extension Observatory {
         guard case .failed(let instance, let fault) = report else { return }
         switch fault {
         case .initializerThrew(let text):
-            failed(instance.child, in: hub, fault.trap?.reason ?? "it could not start: \(text)")
+            failed(
+                instance.child, in: hub, fault.trap?.reason ?? "it could not start: \(fault.refusal?.reason ?? text)")
         case .undecodableArguments(let text): failed(instance.child, in: hub, "its arguments do not fit: \(text)")
         case .timedOut: failed(instance.child, in: hub, "its initializer did not return in time")
         case .unknownKind, .nodeLeaves: break
