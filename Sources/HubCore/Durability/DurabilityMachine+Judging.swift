@@ -126,7 +126,9 @@ extension DurabilityMachine {
         let isBlocked =
             members.union(awaited.map(\.name)).count >= needed || mayMissOnlyCopy
             || (isEmpty && awaited.contains { $0.gap.hadOnlyCopies })
-        return isBlocked ? .blocked(why) : .decides(silent: silent.sorted())
+        guard isBlocked else { return .decides(silent: silent.sorted()) }
+        let isPassing = roster.keepers.contains { roster.gaps[$0.id]?.way != nil && roster.isBeingRetired($0.id) }
+        return isPassing && now < end ? .waits(until: end) : .blocked(why)
     }
 
     /// The members that have not answered, and the keepers that are not members.

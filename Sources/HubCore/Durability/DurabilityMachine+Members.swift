@@ -136,6 +136,7 @@ extension DurabilityMachine {
         }
         if roster.keepers.count <= 1 { repair.hasOnlyCopies = true }
         for keeper in roster.keepers { roster.gaps[keeper.id] = gap(of: keeper, in: view, after: old) }
+        if missingKeepers.isEmpty { members.expectedUntil = now }
         watchGaps()
         if isOwnNews { tellRoster() }
         if isOwnNews || isChanged { saveRoster() }
@@ -202,6 +203,7 @@ extension DurabilityMachine {
     mutating func closeGaps() {
         members.areGapsWatched = false
         watchGaps()
+        hurryRepair()
         let replaced = roster.keepers.filter(isReplaced).map(\.id)
         // Repeated, because a message may be lost.
         let isNews = replaced != roster.replaced || !replaced.isEmpty

@@ -15,6 +15,8 @@ struct KeeperRoster: Equatable, Sendable {
         var isEvacuated = false
         /// This node has copied its own directory again since.
         var isRepaired = false
+        /// That copying was begun early for it.
+        var isHurried = false
     }
 
     /// What a member has told of itself.
@@ -52,6 +54,9 @@ struct KeeperRoster: Equatable, Sendable {
 
     /// Whether the node, as it runs now, is on the roster.
     func counts(_ node: NodeName) -> Bool { id(of: node).map { keepers.contains(Keeper(node, id: $0)) } ?? false }
+
+    /// Whether a member no longer needs the keeper.
+    func isBeingRetired(_ id: UInt64) -> Bool { reports.values.contains { $0.replaced.contains(id) } }
 
     func isEarlierRelease(_ node: NodeName) -> Bool { reports[node].map { $0.id == nil } ?? false }
 
