@@ -24,15 +24,16 @@ extension HubContext {
     @inline(__always)
     mutating func mayStart() -> Bool {
         serves && isConfirmed() && isPastMargin() && now >= failoverFrom && formerMembers.areBack(at: now)
-            && !registry.isViewPartial && !awaitsFirstReports()
+            && !awaitsFirstReports()
     }
 
     /// Whether this node has just met the cluster, and has not heard what all of it runs. A sweep follows the wait.
     mutating func awaitsFirstReports() -> Bool {
-        guard let metAt = registry.metAt, registry.hasUnheardPeer else { return false }
-        let until = metAt.advanced(by: Limits.newcomerPatience * max(1, settings.distance))
+        if registry.isViewPartial { return true }
+        guard let metAt = registry.metAt, let patience = registry.patienceWithUnheard else { return false }
+        let until = metAt.advanced(by: patience * max(1, settings.distance))
         guard now < until else { return false }
-        if reportsDue == nil {
+        if until < reportsDue ?? .distantFuture {
             reportsDue = until
             due.add(.firstReports, at: until)
         }

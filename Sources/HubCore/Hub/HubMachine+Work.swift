@@ -152,7 +152,7 @@ extension HubMachine {
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
             openIfConfirmed()
-            if !hub.registry.hasUnheardPeer { endWaitForReports() }
+            endWaitForReports()
         case .continueWork: break
         case .becameReady: becameReady()
         case .dropped(let child): hub.step.tell(.droppedAsStopped(child))

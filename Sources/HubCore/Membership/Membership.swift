@@ -251,6 +251,8 @@ extension Membership {
         actions.append(.renew(next))
         actions.append(.note(.renewed(from: old.incarnation, to: next)))
         if case .unsure = phase { doubtAnew() }
+        expectedUntil = now.advanced(by: settings.newcomerPatience)
+        for name in records.keys.sorted() { expect(name) }
         restate { _ in }
     }
 }

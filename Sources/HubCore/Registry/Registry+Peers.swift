@@ -83,10 +83,17 @@ extension Registry {
         return until
     }
 
-    /// Whether a peer has yet to enter the view or to report its copies. Desired entries arrive before copies, and
-    /// members enter the view one by one.
-    var hasUnheardPeer: Bool {
-        peers.indices.contains { peers[$0].isMember ? !peers[$0].isExchanged : !hasMet || peers[$0].birth != nil }
+    /// How long after ``metAt`` to wait for peers that have yet to report their copies or to enter the view; `nil` if
+    /// there are none. Desired entries arrive before copies, and members enter the view one by one.
+    var patienceWithUnheard: Duration? {
+        var patience: Duration?
+        for place in peers.indices {
+            let runsHub = peers[place].birth != nil
+            if peers[place].isMember ? !peers[place].isExchanged : runsHub && !hasMet { return Limits.newcomerPatience }
+            // It may have left already, or run no such hub.
+            if !peers[place].isMember, runsHub || !hasMet { patience = Limits.copyStranger }
+        }
+        return patience
     }
 
     var hasExchangedWithAll: Bool { !isViewPartial && peers.allSatisfy { !$0.isMember || $0.isExchanged } }
@@ -120,7 +127,7 @@ extension Registry {
         peers.append(RegistryPeer(name, incarnation, base: log.last, at: now))
         peers[peers.count - 1].roundDue = nextRound(peers.count - 1, at: now)
         hurryRound(peers.count - 1, at: now)
-        if !hasMet { metAt = now }
+        if metAt == nil { metAt = now }
         hasNews = true
         return peers.count - 1
     }
@@ -202,6 +209,7 @@ extension Registry {
         else { return nil }
         guard let known = peers[place].birth else {
             peers[place].birth = birth
+            if !hasMet { metAt = now }
             // A message queued since before the view changed may be from an older incarnation.
             loseFormerRuns(isUnheardLater: false)
             loseSlices(before: HubRun(node: name, birth: birth))
