@@ -105,6 +105,13 @@ package struct OpenChunk: Hashable, Sendable {
     package var retryAt: Instant
     /// The last view in which the strategy was asked to replace nodes that had left.
     package fileprivate(set) var placedIn: UInt64 = 0
+    /// The node that each child was last asked of, by position, and when the chunk was first sent.
+    package fileprivate(set) var sent: Sent?
+
+    package struct Sent: Hashable, Sendable {
+        var nodes: [NodeName?]
+        let at: Instant
+    }
 
     package enum Item: Hashable, Sendable {
         /// → unseen, done
@@ -164,7 +171,13 @@ extension AskedOperation {
         return !(failed[index]?.isFailure ?? false)
     }
 
-    package mutating func noteAsked(_ node: NodeName) {
+    package mutating func noteAsked(_ node: NodeName, for places: [UInt8], of chunk: UInt32, at now: Instant) {
+        if let chunk = position(of: chunk) {
+            let nodes = open[chunk].sent?.nodes ?? Array(repeating: nil, count: open[chunk].items.count)
+            var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now)
+            for place in places { sent.nodes[Int(place)] = node }
+            open[chunk].sent = sent
+        }
         let place = askedNodes.firstIndex { $0 >= node } ?? askedNodes.count
         if place == askedNodes.count || askedNodes[place] != node { askedNodes.insert(node, at: place) }
     }

@@ -106,10 +106,15 @@ extension Requests {
                 continue
             }
             let nodes = operation.nodes(at: index)
-            guard let owner = ownerToAsk(operation.work, index, on: nodes, isRecorded: operation.isRecorded, &hub)
+            guard var owner = ownerToAsk(operation.work, index, on: nodes, isRecorded: operation.isRecorded, &hub)
             else {
                 if !nodes.isEmpty { unplaced.append(index) }
                 continue
+            }
+            if let sent = open.sent, let earlier = sent.nodes[Int(place)], earlier != owner,
+                mayBeStarting(operation.work, index, on: earlier, since: sent.at, &hub)
+            {
+                owner = earlier
             }
             if let known = places.firstIndex(where: { $0.owner == owner }) {
                 places[known].places.append(place)
@@ -125,9 +130,20 @@ extension Requests {
                 remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
             request.isDeclared = operation.work.isDeclared
             request.chain = operation.chain
-            operation.noteAsked(owner)
+            operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
             hub.send(.asked(request), to: owner)
         }
+    }
+
+    /// Whether a former owner may have begun a start that no other node knows of. It is asked again, and forwards the
+    /// start if it has not. The new owner would make a second instance.
+    private func mayBeStarting(
+        _ work: AskedOperation.Work, _ index: Int, on node: NodeName, since: Instant, _ hub: inout HubContext
+    ) -> Bool {
+        guard case .start(let children, _) = work, since.duration(to: hub.now) < Limits.formerOwnerPatience,
+            hub.view?.contains(node) == true, !hub.candidates.lacks(children[index].kind, node)
+        else { return false }
+        return !hub.isRunning(hub.registry.find(children[index].id))
     }
 
     /// The node to send a child's request to; `nil` while there is none, so the child waits until its deadline.

@@ -375,6 +375,8 @@ package enum Limits {
     package static let lateRequest: Duration = .milliseconds(400)
     /// The retry delay of an unanswered operation request.
     package static let operationRetry: Duration = .milliseconds(500)
+    /// How long a start is repeated to the member that first got it, although the owner has changed.
+    package static let formerOwnerPatience: Duration = .seconds(3)
     /// Messages queued for the driver's next batch. Further ones are dropped, which the protocols tolerate.
     package static let waitingMessages = 4_096
     /// Rows and children that a hub's machine looks at in one batch of the driver.

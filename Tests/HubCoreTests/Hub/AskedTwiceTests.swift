@@ -46,4 +46,26 @@ struct AskedTwiceTests {
         #expect(Set(cluster["a"].running).isDisjoint(with: children.map(\.id)))
         #expect(cluster.faults == [])
     }
+
+    @Test("a start is not repeated to a new owner while the former one may have begun it", arguments: [true, false])
+    func ownerChanged(formerReturns: Bool) {
+        let cluster = HubClusterTests().cluster(3)
+        let children = HubClusterTests().children(30)
+        cluster.view(of: ["a", "b", "c"], idle: ["a", "c"])
+        cluster.run(.seconds(1))
+        let start = cluster.start(children, on: "a", .init(deadline: .seconds(20)))
+        // `b` gets the request, and then stalls.
+        cluster.run(.microseconds(50))
+        for name: NodeName in ["a", "c"] { cluster.cut("b", name) }
+        cluster.view(of: ["a", "b", "c"], for: ["a", "c"], idle: ["a"])
+        cluster.run(.seconds(2))
+        #expect(cluster["b"].running.count == children.count)
+        #expect(cluster["c"].running == [])
+        guard formerReturns else { return #expect(cluster.run(.seconds(2)) { !cluster["c"].running.isEmpty }) }
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"], idle: ["a"])
+        #expect(cluster.run(.seconds(5)) { cluster.finished[start] == false })
+        #expect(cluster.run(.seconds(5)) { cluster.runsOnceEverywhere(children.map(\.id)) })
+        #expect(cluster.faults == [])
+    }
 }
