@@ -80,6 +80,8 @@ package struct RosterNews: Equatable, Sendable {
     package var retired: [UInt64]
     /// The ids of missing or leaving keepers whose copies the sender no longer needs.
     package var replaced: [UInt64]
+    /// The ids of keepers that handed their states over before they went. They are not saved.
+    package var evacuated: [UInt64] = []
 
     package init(own: Keeper, era: Stamp, keepers: [Keeper], retired: [UInt64], replaced: [UInt64] = []) {
         self.own = own

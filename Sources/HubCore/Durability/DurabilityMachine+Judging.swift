@@ -112,13 +112,15 @@ extension DurabilityMachine {
             $0.name != node && placement.present.contains($0.name) && roster.reports[$0.name] == nil
         }
         if now < end, isArriving || !members.isSubset(of: fence.failed) { return .waits(until: end) }
-        if settings.neverGuesses || !placement.hasQuorum { return .blocked(why) }
+        guard placement.hasQuorum else { return .blocked(why) }
+        // Members come into view one by one when this node joins, or a partition heals.
+        let quiet = view?.isPartial == true ? end : min(end, self.members.changedAt.advanced(by: Limits.copyStranger))
+        let mayAppear = now < quiet && gaps.contains { $0.gap.way == .silent }
+        if settings.neverGuesses { return mayAppear ? .waits(until: quiet) : .blocked(why) }
         if hurries(fence) { return .decides(silent: silent.sorted()) }
+        // Without a store, a member that has ended took its copies with it.
         guard settings.store == .local else {
-            // Members return one by one when a partition heals. One that has ended took its copies with it.
-            let quiet = self.members.changedAt.advanced(by: Limits.copyStranger)
-            let mayReturn = now < min(quiet, end) && gaps.contains { $0.gap.way == .silent }
-            return mayReturn ? .waits(until: min(quiet, end)) : .decides(silent: silent.sorted())
+            return mayAppear ? .waits(until: quiet) : .decides(silent: silent.sorted())
         }
         let awaited = gaps.filter {
             !$0.gap.isEvacuated && $0.gap.way != .left && $0.gap.since.duration(to: now) < settings.formerMembersTime
@@ -127,8 +129,7 @@ extension DurabilityMachine {
             members.union(awaited.map(\.name)).count >= needed || mayMissOnlyCopy
             || (isEmpty && awaited.contains { $0.gap.hadOnlyCopies })
         guard isBlocked else { return .decides(silent: silent.sorted()) }
-        let isPassing = roster.keepers.contains { roster.gaps[$0.id]?.way != nil && roster.isBeingRetired($0.id) }
-        return isPassing && now < end ? .waits(until: end) : .blocked(why)
+        return mayAppear ? .waits(until: quiet) : .blocked(why)
     }
 
     /// The members that have not answered, and the keepers that are not members.

@@ -99,7 +99,7 @@ extension DurabilityMachine {
         if isOther { arrived(peer) }
         if isChanged, view?.contains(peer) != true { members.expectedUntil = now.advanced(by: Limits.newcomerPatience) }
         updateRoster(after: view, isChanged: isChanged)
-        if let news, news.replaced.contains(news.own.id) { roster.gaps[news.own.id]?.isEvacuated = true }
+        if let news { roster.noteEvacuations(in: news) }
         if asks {
             if hasSleepers { send(.store(.hasSleepers), to: peer) }
             listAsides(to: peer)
@@ -155,6 +155,7 @@ extension DurabilityMachine {
         let way = old?[keeper.name].map { view.departure(of: $0.name, $0.incarnation) } ?? .silent
         gap = gap?.isEvacuated == true ? gap : KeeperRoster.Gap(since: now)
         gap?.way = isOther ? .ended : way
+        gap?.wasLost = way != .left && old?[keeper.name] != nil && !isOther
         if way == .left, settings.store != .local { gap?.isEvacuated = true }
         gap?.hadOnlyCopies = way != .left && repair.hasOnlyCopies && roster.keepers.count <= 2
         return gap
@@ -203,7 +204,6 @@ extension DurabilityMachine {
     mutating func closeGaps() {
         members.areGapsWatched = false
         watchGaps()
-        hurryRepair()
         let replaced = roster.keepers.filter(isReplaced).map(\.id)
         // Repeated, because a message may be lost.
         let isNews = replaced != roster.replaced || !replaced.isEmpty

@@ -67,18 +67,6 @@ extension DurabilityMachine {
         due.add(.repair, at: now.advanced(by: time))
     }
 
-    /// A keeper that a member is done with gets no more time to return. This node may have joined too late to see it
-    /// hand its states over.
-    mutating func hurryRepair() {
-        guard repair.pass == nil, repair.nextAt != nil else { return }
-        for keeper in roster.keepers where roster.isBeingRetired(keeper.id) {
-            guard let gap = roster.gaps[keeper.id], gap.way != nil, !gap.isEvacuated, !gap.isRepaired, !gap.isHurried
-            else { continue }
-            roster.gaps[keeper.id]?.isHurried = true
-            repairLater(by: .zero)
-        }
-    }
-
     mutating func repairIsDue() {
         if let pass = repair.pass {
             guard pass.due <= now else { return }

@@ -15,8 +15,8 @@ struct KeeperRoster: Equatable, Sendable {
         var isEvacuated = false
         /// This node has copied its own directory again since.
         var isRepaired = false
-        /// That copying was begun early for it.
-        var isHurried = false
+        /// This node saw it go without leaving.
+        var wasLost = false
     }
 
     /// What a member has told of itself.
@@ -43,7 +43,19 @@ struct KeeperRoster: Equatable, Sendable {
 
     init(own: Keeper) { self.own = own }
 
-    var news: RosterNews { RosterNews(own: own, era: era, keepers: keepers, retired: retired, replaced: replaced) }
+    var news: RosterNews {
+        var news = RosterNews(own: own, era: era, keepers: keepers, retired: retired, replaced: replaced)
+        news.evacuated = gaps.filter { $0.value.isEvacuated && $0.value.way != nil }.keys.sorted()
+        return news
+    }
+
+    /// Takes note of the keepers that have handed their states over. A node that joined since has it from the others.
+    mutating func noteEvacuations(in news: RosterNews) {
+        if news.replaced.contains(news.own.id) { gaps[news.own.id]?.isEvacuated = true }
+        for id in news.evacuated where gaps[id].map({ $0.way != nil && !$0.wasLost }) == true {
+            gaps[id]?.isEvacuated = true
+        }
+    }
 
     /// The most copies that a line may count on. Beyond a majority, two fences need not meet.
     ///
@@ -54,9 +66,6 @@ struct KeeperRoster: Equatable, Sendable {
 
     /// Whether the node, as it runs now, is on the roster.
     func counts(_ node: NodeName) -> Bool { id(of: node).map { keepers.contains(Keeper(node, id: $0)) } ?? false }
-
-    /// Whether a member no longer needs the keeper.
-    func isBeingRetired(_ id: UInt64) -> Bool { reports.values.contains { $0.replaced.contains(id) } }
 
     func isEarlierRelease(_ node: NodeName) -> Bool { reports[node].map { $0.id == nil } ?? false }
 

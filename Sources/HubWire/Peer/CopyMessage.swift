@@ -17,6 +17,7 @@ extension CopyMessage {
                 guard let roster else { return }
                 var field = ByteWriter()
                 try field.roster(roster)
+                if !roster.evacuated.isEmpty { try field.ids(roster.evacuated) }
                 writer.extensionField(Self.extraField, field.bytes)
             case .state(let child, let copy):
                 // A release without journals must not take changes for a whole state.
@@ -103,8 +104,10 @@ extension CopyMessage {
         case 0:
             let asks = try fields.u8() & 1 != 0
             let kinds: [ProcessKind] = try fields.names(try fields.rowCount())
-            var roster = try fields.extensionField(Self.extraField)
-            self = .keeps(kinds, asks: asks, roster: try roster?.roster())
+            var field = try fields.extensionField(Self.extraField)
+            var roster = try field?.roster()
+            if var rest = field, !rest.isAtEnd { roster?.evacuated = try rest.ids() }
+            self = .keeps(kinds, asks: asks, roster: roster)
         case 1, 21:
             let child: ChildID = try fields.name()
             let number = try fields.varint()

@@ -33,10 +33,13 @@ extension ByteWriter {
         try rowCount(news.keepers.count)
         try names(of: news.keepers) { $0.name }
         for keeper in news.keepers { u64(keeper.id) }
-        for ids in [news.retired, news.replaced] {
-            try rowCount(ids.count)
-            for id in ids { u64(id) }
-        }
+        try ids(news.retired)
+        try ids(news.replaced)
+    }
+
+    mutating func ids(_ ids: [UInt64]) throws(WireFault) {
+        try rowCount(ids.count)
+        for id in ids { u64(id) }
     }
 
     mutating func questions(_ questions: [FenceQuestion]) throws(WireFault) {
@@ -104,7 +107,7 @@ extension ByteReader {
         return RosterNews(own: own, era: era, keepers: keepers, retired: try ids(), replaced: try ids())
     }
 
-    private mutating func ids() throws(WireFault) -> [UInt64] {
+    mutating func ids() throws(WireFault) -> [UInt64] {
         try (0..<(try rowCount())).map { _ throws(WireFault) in try u64() }
     }
 

@@ -12,19 +12,29 @@ struct KeeperRosterTests {
         private var now = Instant.zero
         private(set) var recoveries: [Recovery] = []
 
-        init(store: DurabilitySettings.Store, members: [NodeName], replaced: [UInt64]) {
+        init(store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64]) {
             var (settings, policy) = (DurabilitySettings(), CopyPolicy())
             policy.hasState = true
             (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
             machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
-            let members = members.map { Member(name: $0, incarnation: Incarnation(rawValue: 1)) }
-            let all = [Keeper("a", id: 1), Keeper("b", id: 2), Keeper("c", id: 3)]
-            let news = RosterNews(own: all[0], era: .zero, keepers: all, retired: [], replaced: replaced)
-            tell(.viewChanged(MemberView(version: 1, node: "s", standing: .serving, members: members)))
-            tell(.received(.keeps(["k"], asks: true, roster: news), from: "a"))
+            see(members)
+            hear(evacuated: evacuated)
         }
 
-        /// The directory is empty, and `a` has no states.
+        func see(_ names: [NodeName]) {
+            let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: 1)) }
+            let version = (machine.view?.version ?? 0) + 1
+            tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
+        }
+
+        func hear(from sender: Int = 0, evacuated: [UInt64]) {
+            let all = [Keeper("a", id: 1), Keeper("b", id: 2), Keeper("c", id: 3)]
+            var news = RosterNews(own: all[sender], era: .zero, keepers: all, retired: [], replaced: evacuated)
+            news.evacuated = evacuated
+            tell(.received(.keeps(["k"], asks: true, roster: news), from: all[sender].name))
+        }
+
+        /// The directory is empty, and the members have no states.
         func tell(_ event: DurabilityEvent) {
             var effects: [DurabilityEffect] = []
             machine.handle(event, at: now, into: &effects)
@@ -53,17 +63,38 @@ struct KeeperRosterTests {
 
     @Test("a node that started alone waits before it gives up on the keepers that a stranger names")
     func alone() {
-        let node = Newcomer(store: .none, members: ["s"], replaced: [])
+        let node = Newcomer(store: .none, members: ["s"], evacuated: [])
         #expect(node.keepers(at: .seconds(7)) == ["a", "b", "c", "s"])
         #expect(node.keepers(at: .seconds(9)) == ["s"])
     }
 
-    @Test("a start on a new node outwaits keepers that are being retired, and no others", arguments: [true, false])
-    func justLeft(areRetired: Bool) {
-        let node = Newcomer(store: .local, members: ["a", "s"], replaced: areRetired ? [2, 3] : [])
+    @Test(
+        "a new node does not wait for keepers that handed their states over before it came", arguments: [true, false])
+    func justLeft(areEvacuated: Bool) {
+        let node = Newcomer(store: .local, members: ["a", "s"], evacuated: areEvacuated ? [2, 3] : [])
         let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
         node.tell(.recoveryAsked(1, Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)))
-        #expect(node.keepers(at: .seconds(1)) == (areRetired ? ["a", "s"] : ["a", "b", "c", "s"]))
-        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [areRetired])
+        #expect(node.recoveries.count == (areEvacuated ? 1 : 0))
+        #expect(node.keepers(at: .seconds(3)) == (areEvacuated ? ["a", "s"] : ["a", "b", "c", "s"]))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [areEvacuated])
+    }
+
+    @Test("a start on a new node waits for keepers that are about to come into its view")
+    func comingIntoView() {
+        let node = Newcomer(store: .local, members: ["a", "s"], evacuated: [])
+        let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
+        node.tell(.recoveryAsked(1, Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)))
+        _ = node.keepers(at: .seconds(1))
+        node.see(["a", "b", "s"])
+        node.hear(from: 1, evacuated: [])
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
+    }
+
+    @Test("a node that saw a keeper fail does not believe that it handed its states over")
+    func seenLost() {
+        let node = Newcomer(store: .local, members: ["a", "b", "s"], evacuated: [])
+        node.see(["a", "s"])
+        node.hear(evacuated: [2, 3])
+        #expect(node.keepers(at: .seconds(1)) == ["a", "b", "s"])
     }
 }

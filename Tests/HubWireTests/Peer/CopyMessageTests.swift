@@ -107,6 +107,15 @@ import Testing
         #expect(try HubMessage.decode([UInt8](hex: Self.bytes[place])) == message)
     }
 
+    @Test("evacuated keepers reach the members, and are not saved")
+    func evacuated() throws {
+        var roster = Self.roster
+        roster.evacuated = [2]
+        let message = HubMessage.copy(.keeps(["K"], asks: false, roster: roster))
+        #expect(try HubMessage.decode(message.encoded) == message)
+        #expect(try StoredForm.bytes(of: roster, floor: .none) == StoredForm.bytes(of: Self.roster, floor: .none))
+    }
+
     @Test("a message that is cut anywhere is refused", arguments: messages.indices)
     func cut(place: Int) throws {
         let bytes = try HubMessage.copy(Self.messages[place]).encoded
