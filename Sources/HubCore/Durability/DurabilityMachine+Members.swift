@@ -56,13 +56,16 @@ extension DurabilityMachine {
         members.arrived = members.arrived.filter { new.contains($0.key) }
         members.corrected = members.corrected.filter { new.contains($0.key) }
         if old?.members.map(\.incarnation) != new.members.map(\.incarnation) { members.changedAt = now }
+        let hasRejoined =
+            old?[node].flatMap { before in new[node].map { $0.incarnation != before.incarnation } } == true
+        if hasRejoined || !placement.hasQuorum { roster.doubtEvacuations() }
         updateRoster(after: old, isChanged: false)
         if old == nil, !missingKeepers.isEmpty { effects.append(.tell(.waitsFor(missingKeepers))) }
         for peer in arrivals {
             arrived(peer)
             linked(peer)
         }
-        if let before = old?[node], let own = new[node], own.incarnation != before.incarnation {
+        if hasRejoined {
             for id in flows.keys.sorted() { change(id) { $0.doubt(&$1) } }
         }
         for change in changes where settings.sendsCopies { due.add(.membersSettled, at: change) }
@@ -155,7 +158,7 @@ extension DurabilityMachine {
         let way = old?[keeper.name].map { view.departure(of: $0.name, $0.incarnation) } ?? .silent
         gap = gap?.isEvacuated == true ? gap : KeeperRoster.Gap(since: now)
         gap?.way = isOther ? .ended : way
-        gap?.wasLost = way != .left && old?[keeper.name] != nil && !isOther
+        gap?.mayHaveRun = way != .left && old?[keeper.name] != nil && !isOther
         if way == .left, settings.store != .local { gap?.isEvacuated = true }
         gap?.hadOnlyCopies = way != .left && repair.hasOnlyCopies && roster.keepers.count <= 2
         return gap

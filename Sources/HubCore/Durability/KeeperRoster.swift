@@ -15,8 +15,8 @@ struct KeeperRoster: Equatable, Sendable {
         var isEvacuated = false
         /// This node has copied its own directory again since.
         var isRepaired = false
-        /// This node saw it go without leaving.
-        var wasLost = false
+        /// It may have run again since an evacuation: this node saw it fail, or was cut off afterwards.
+        var mayHaveRun = false
     }
 
     /// What a member has told of itself.
@@ -45,16 +45,20 @@ struct KeeperRoster: Equatable, Sendable {
 
     var news: RosterNews {
         var news = RosterNews(own: own, era: era, keepers: keepers, retired: retired, replaced: replaced)
-        news.evacuated = gaps.filter { $0.value.isEvacuated && $0.value.way != nil }.keys.sorted()
+        news.evacuated = gaps.filter { $1.isEvacuated && $1.way != nil && !$1.mayHaveRun }.keys.sorted()
         return news
     }
 
     /// Takes note of the keepers that have handed their states over. A node that joined since has it from the others.
     mutating func noteEvacuations(in news: RosterNews) {
         if news.replaced.contains(news.own.id) { gaps[news.own.id]?.isEvacuated = true }
-        for id in news.evacuated where gaps[id].map({ $0.way != nil && !$0.wasLost }) == true {
+        for id in news.evacuated where gaps[id].map({ $0.way != nil && !$0.mayHaveRun }) == true {
             gaps[id]?.isEvacuated = true
         }
+    }
+
+    mutating func doubtEvacuations() {
+        for (id, gap) in gaps where gap.isEvacuated { gaps[id]?.mayHaveRun = true }
     }
 
     /// The most copies that a line may count on. Beyond a majority, two fences need not meet.

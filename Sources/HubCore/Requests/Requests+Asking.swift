@@ -112,7 +112,7 @@ extension Requests {
                 continue
             }
             if let sent = open.sent, let earlier = sent.nodes[Int(place)], earlier != owner,
-                mayBeStarting(operation.work, index, on: earlier, since: sent.at, &hub)
+                asksFormerOwner(operation, index, on: earlier, since: sent.at, &hub)
             {
                 owner = earlier
             }
@@ -135,14 +135,18 @@ extension Requests {
         }
     }
 
-    /// Whether a former owner may have begun a start that no other node knows of. It is asked again, and forwards the
-    /// start if it has not. The new owner would make a second instance.
-    private func mayBeStarting(
-        _ work: AskedOperation.Work, _ index: Int, on node: NodeName, since: Instant, _ hub: inout HubContext
+    /// Whether to repeat a start to a former owner, which may have begun it unknown to the others. If it has not, it
+    /// forwards the start. The new owner would make a second instance.
+    private func asksFormerOwner(
+        _ operation: AskedOperation, _ index: Int, on node: NodeName, since: Instant, _ hub: inout HubContext
     ) -> Bool {
-        guard case .start(let children, _) = work, since.duration(to: hub.now) < Limits.formerOwnerPatience,
-            hub.view?.contains(node) == true, !hub.candidates.lacks(children[index].kind, node)
+        // A rollback goes to the new owner, and stops only what that has recorded.
+        guard case .start(let children, _) = operation.work, !operation.work.rollsBack,
+            since.duration(to: hub.now) < Limits.formerOwnerPatience, hub.view?.contains(node) == true,
+            !hub.candidates.lacks(children[index].kind, node)
         else { return false }
+        // It cannot forward a start whose nodes only the requester knows.
+        if hub.candidates.isAsked, !operation.isRecorded, hub.candidates.areAway([node]) { return false }
         return !hub.isRunning(hub.registry.find(children[index].id))
     }
 

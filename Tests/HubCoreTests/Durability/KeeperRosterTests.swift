@@ -21,8 +21,8 @@ struct KeeperRosterTests {
             hear(evacuated: evacuated)
         }
 
-        func see(_ names: [NodeName]) {
-            let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: 1)) }
+        func see(_ names: [NodeName], as own: UInt64 = 1) {
+            let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: $0 == "s" ? own : 1)) }
             let version = (machine.view?.version ?? 0) + 1
             tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
         }
@@ -96,5 +96,13 @@ struct KeeperRosterTests {
         node.see(["a", "s"])
         node.hear(evacuated: [2, 3])
         #expect(node.keepers(at: .seconds(1)) == ["a", "b", "s"])
+    }
+
+    @Test("a node that was cut off no longer tells which keepers handed their states over")
+    func cutOff() {
+        let node = Newcomer(store: .local, members: ["a", "s"], evacuated: [2, 3])
+        #expect(node.machine.roster.news.evacuated == [2, 3])
+        node.see(["a", "s"], as: 2)
+        #expect(node.machine.roster.news.evacuated == [])
     }
 }

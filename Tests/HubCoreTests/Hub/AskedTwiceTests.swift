@@ -68,4 +68,22 @@ struct AskedTwiceTests {
         #expect(cluster.run(.seconds(5)) { cluster.runsOnceEverywhere(children.map(\.id)) })
         #expect(cluster.faults == [])
     }
+
+    @Test("a start that is rolled back while its former owner stalls leaves nothing running")
+    func rolledBackMeanwhile() {
+        let cluster = HubClusterTests().cluster(3)
+        let children = HubClusterTests().children(30)
+        cluster.view(of: ["a", "b", "c"], idle: ["a", "c"])
+        cluster.run(.seconds(1))
+        let start = cluster.start(children, on: "a", .init(deadline: .seconds(2), onFailure: .rollBack))
+        cluster.run(.microseconds(50))
+        for name: NodeName in ["a", "c"] { cluster.cut("b", name) }
+        cluster.view(of: ["a", "b", "c"], for: ["a", "c"], idle: ["a"])
+        cluster.run(.seconds(3))
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"], idle: ["a"])
+        cluster.run(.seconds(20))
+        #expect(cluster.finished[start] == true)
+        #expect(cluster.live.flatMap(\.running) == [])
+    }
 }
