@@ -113,6 +113,7 @@ extension DurabilityMachine {
         }
         if now < end, isArriving || !members.isSubset(of: fence.failed) { return .waits(until: end) }
         guard placement.hasQuorum else { return .blocked(why) }
+        if mayBeCutOff(fence) { return now < end ? .waits(until: end) : .blocked(why) }
         // Members come into view one by one when this node joins, or a partition heals.
         let quiet = view?.isPartial == true ? end : min(end, self.members.changedAt.advanced(by: Limits.copyStranger))
         let mayAppear = now < quiet && gaps.contains { $0.gap.way == .silent }
@@ -130,6 +131,15 @@ extension DurabilityMachine {
             || (isEmpty && awaited.contains { $0.gap.hadOnlyCopies })
         guard isBlocked else { return .decides(silent: silent.sorted()) }
         return mayAppear ? .waits(until: quiet) : .blocked(why)
+    }
+
+    /// Whether the view, and so the quorum, may be out of date: members are silent, and no majority of the keepers has
+    /// answered. They will answer, or be declared dead.
+    private func mayBeCutOff(_ fence: Fence) -> Bool {
+        let heard = fence.answered.union(fence.failed)
+        let keepers = Set(roster.keepers.filter { roster.gaps[$0.id]?.isEvacuated != true }.map(\.name))
+        return keepers.count(where: heard.contains) * 2 <= keepers.count
+            && audience.contains { !heard.contains($0) && (keepers.contains($0) || roster.reports[$0] != nil) }
     }
 
     /// The members that have not answered, and the keepers that are not members.

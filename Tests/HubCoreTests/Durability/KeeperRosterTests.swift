@@ -105,4 +105,17 @@ struct KeeperRosterTests {
         node.see(["a", "s"], as: 2)
         #expect(node.machine.roster.news.evacuated == [])
     }
+
+    @Test("a node that hears from no majority does not guess before the silent members are declared dead")
+    func cutOffAgain() {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [])
+        let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
+        let activating = Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)
+        node.tell(.recoveryAsked(1, activating))
+        _ = node.keepers(at: .seconds(6))
+        node.see(["a", "s"])
+        node.tell(.recoveryAsked(2, activating))
+        _ = node.keepers(at: .seconds(12))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+    }
 }
