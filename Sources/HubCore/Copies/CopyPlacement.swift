@@ -20,6 +20,8 @@ package struct CopyPlacement: Sendable {
     package private(set) var keepers: [NodeName: Set<ProcessKind>] = [:]
     /// Until when each new member is assumed to keep copies without having announced it.
     private var presumed: [NodeName: Instant] = [:]
+    /// Until when each new member may have gone again unnoticed, unless it announces itself.
+    private var unconfirmed: [NodeName: Instant] = [:]
     /// Unreachable members, and the earliest time at which replies stop waiting for them.
     private var silent: [NodeName: Instant] = [:]
     /// Whether this side of the cluster may run children.
@@ -56,6 +58,10 @@ package struct CopyPlacement: Sendable {
         keepers = keepers.filter { names.contains($0.key) }
         presumed = presumed.filter { now < $0.value }
         for name in new { presumed[name] = changes.insert(now.advanced(by: Limits.copyStranger)).memberAfterInsert }
+        unconfirmed = unconfirmed.filter { names.contains($0.key) && now < $0.value }
+        for name in new where margin > .zero && keepers[name] == nil {
+            unconfirmed[name] = changes.insert(now.advanced(by: Limits.silenceNoticed)).memberAfterInsert
+        }
         (members, present) = (view.members, names)
         let inService = members.filter { $0.service == .inService }.map(PlacementView.Candidate.init)
         reserves = members.filter { $0.service == .damped }.map(PlacementView.Candidate.init)
@@ -67,7 +73,18 @@ package struct CopyPlacement: Sendable {
     ///
     /// - Returns: whether they changed.
     package mutating func note(_ peer: NodeName, keeps kinds: Set<ProcessKind>) -> Bool {
-        keepers.updateValue(kinds, forKey: peer) != kinds
+        unconfirmed[peer] = nil
+        return keepers.updateValue(kinds, forKey: peer) != kinds
+    }
+
+    /// Whether the member counts for the quorum, but has not been heard since it appeared.
+    package func isUnconfirmed(_ member: NodeName, at now: Instant) -> Bool {
+        unconfirmed[member].map { now < $0 } ?? false
+    }
+
+    /// Whether `hasQuorum` may be about to change, because members have just come or fallen silent.
+    package func isQuorumUncertain(at now: Instant) -> Bool {
+        unconfirmed.values.contains { now < $0 } || silent.values.contains { now < $0 }
     }
 
     /// The desired number of instances, including the host's.

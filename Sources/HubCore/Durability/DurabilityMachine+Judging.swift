@@ -133,13 +133,14 @@ extension DurabilityMachine {
         return mayAppear ? .waits(until: quiet) : .blocked(why)
     }
 
-    /// Whether the view, and so the quorum, may be out of date: members are silent, and no majority of the keepers has
-    /// answered. They will answer, or be declared dead.
+    /// Whether no majority of the keepers has answered, while the view or the quorum may be out of date. Silent members
+    /// will answer, or be declared dead.
     private func mayBeCutOff(_ fence: Fence) -> Bool {
         let heard = fence.answered.union(fence.failed)
         let keepers = Set(roster.keepers.filter { roster.gaps[$0.id]?.isEvacuated != true }.map(\.name))
-        return keepers.count(where: heard.contains) * 2 <= keepers.count
-            && audience.contains { !heard.contains($0) && (keepers.contains($0) || roster.reports[$0] != nil) }
+        guard keepers.count(where: heard.contains) * 2 <= keepers.count else { return false }
+        return placement.isQuorumUncertain(at: now)
+            || audience.contains { !heard.contains($0) && (keepers.contains($0) || roster.reports[$0] != nil) }
     }
 
     /// The members that have not answered, and the keepers that are not members.

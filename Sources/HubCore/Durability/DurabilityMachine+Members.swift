@@ -229,7 +229,7 @@ extension DurabilityMachine {
         guard !roster.replaced.isEmpty, placement.hasQuorum else { return }
         let peers = placement.present.filter { $0 != node && !roster.isEarlierRelease($0) }
         let others = peers.filter { peer in roster.keepers.contains { $0.name == peer } }
-        if others.isEmpty, now < members.expectedUntil { return }
+        if others.isEmpty, now < members.expectedUntil || placement.isQuorumUncertain(at: now) { return }
         retire(
             roster.replaced.filter { id in others.allSatisfy { roster.reports[$0]?.replaced.contains(id) ?? false } })
     }

@@ -165,8 +165,13 @@ extension DurabilityMachine {
         flow.unstored.formIntersection(flow.source.wanted)
         let copies = copies(of: flow.child, on: flow.source.wanted.filter { $0 != node && !flow.unstored.contains($0) })
         let isGuess = copies < wantedCopies(of: flow.child) && (!missingKeepers.isEmpty || !flow.unstored.isEmpty)
-        flow.isShort = (isGuess && settings.neverGuesses) || (copies < line.id.copies && !placement.hasQuorum)
+        flow.isShort = (isGuess && settings.neverGuesses) || (copies < line.id.copies && !mayDoWithFewer)
         if copies != line.id.copies, !flow.isShort { branch(&flow, copies: copies) }
+    }
+
+    /// Whether no other side of a partition can count on the copies that this node would do without.
+    private var mayDoWithFewer: Bool {
+        placement.hasQuorum && !roster.keepers.contains { placement.isUnconfirmed($0.name, at: now) }
     }
 
     private mutating func branch(_ flow: inout Flow, copies: Int) {

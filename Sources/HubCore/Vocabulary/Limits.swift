@@ -291,6 +291,8 @@ package enum Limits {
     package static let copySearchOfStrangers: Duration = .seconds(1)
     /// How long a new member is assumed to keep copies until it confirms that.
     package static let copyStranger: Duration = .seconds(2)
+    /// How long a node that is cut off may take to declare its members dead. It is slow if it doubts its own health.
+    package static let silenceNoticed: Duration = .seconds(30)
     /// How often a leaving node asks whether its copies are still needed, and how long it waits for the next dismissal.
     package static let leavingPause: ClosedRange<Duration> = .milliseconds(10) ... .milliseconds(250)
     package static let leavingPatience: Duration = .seconds(10)

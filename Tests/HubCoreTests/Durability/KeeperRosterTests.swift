@@ -11,10 +11,15 @@ struct KeeperRosterTests {
         private(set) var machine: DurabilityMachine
         private var now = Instant.zero
         private(set) var recoveries: [Recovery] = []
+        private(set) var acknowledged: [Ticket] = []
+        private var turns: UInt64 = 0
+        static let activating = Activating(
+            Child(id: "c", kind: "k"), under: Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1))), since: .zero
+        )
 
-        init(store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64]) {
+        init(store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64], margin: Duration = .zero) {
             var (settings, policy) = (DurabilitySettings(), CopyPolicy())
-            policy.hasState = true
+            (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, margin)
             (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
             machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
             see(members)
@@ -22,7 +27,8 @@ struct KeeperRosterTests {
         }
 
         func see(_ names: [NodeName], as own: UInt64 = 1) {
-            let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: $0 == "s" ? own : 1)) }
+            let numbers: [NodeName: UInt64] = ["a": 11, "b": 12, "c": 13]
+            let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: numbers[$0] ?? own)) }
             let version = (machine.view?.version ?? 0) + 1
             tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
         }
@@ -47,9 +53,20 @@ struct KeeperRosterTests {
                     let answers = questions.map { FenceAnswer(number: $0.number, .promised) }
                     tell(.received(.answers(answers, serial: 1), from: peer))
                 case .recovered(_, let recovery): recoveries.append(recovery)
+                case .release(_, let tickets, nil): acknowledged += tickets
+                case .snapshot(let flow):
+                    let epoch = Self.activating.epoch
+                    let state = HandedState(bytes: [1], gate: GateCopy(epoch: epoch, version: turns, since: epoch))
+                    tell(.took(flow, state, changed: turns, isLast: false))
                 default: break
                 }
             }
+        }
+
+        func call(_ flow: FlowID) {
+            turns += 1
+            tell(.changed(flow, turns))
+            tell(.replyWaits(flow, turns, changed: turns))
         }
 
         func keepers(at time: Duration) -> [NodeName] {
@@ -72,8 +89,7 @@ struct KeeperRosterTests {
         "a new node does not wait for keepers that handed their states over before it came", arguments: [true, false])
     func justLeft(areEvacuated: Bool) {
         let node = Newcomer(store: .local, members: ["a", "s"], evacuated: areEvacuated ? [2, 3] : [])
-        let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
-        node.tell(.recoveryAsked(1, Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)))
+        node.tell(.recoveryAsked(1, Newcomer.activating))
         #expect(node.recoveries.count == (areEvacuated ? 1 : 0))
         #expect(node.keepers(at: .seconds(3)) == (areEvacuated ? ["a", "s"] : ["a", "b", "c", "s"]))
         #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [areEvacuated])
@@ -82,8 +98,7 @@ struct KeeperRosterTests {
     @Test("a start on a new node waits for keepers that are about to come into its view")
     func comingIntoView() {
         let node = Newcomer(store: .local, members: ["a", "s"], evacuated: [])
-        let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
-        node.tell(.recoveryAsked(1, Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)))
+        node.tell(.recoveryAsked(1, Newcomer.activating))
         _ = node.keepers(at: .seconds(1))
         node.see(["a", "b", "s"])
         node.hear(from: 1, evacuated: [])
@@ -109,13 +124,43 @@ struct KeeperRosterTests {
     @Test("a node that hears from no majority does not guess before the silent members are declared dead")
     func cutOffAgain() {
         let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [])
-        let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
-        let activating = Activating(Child(id: "c", kind: "k"), under: epoch, since: .zero)
-        node.tell(.recoveryAsked(1, activating))
+        node.tell(.recoveryAsked(1, Newcomer.activating))
         _ = node.keepers(at: .seconds(6))
         node.see(["a", "s"])
-        node.tell(.recoveryAsked(2, activating))
+        node.tell(.recoveryAsked(2, Newcomer.activating))
         _ = node.keepers(at: .seconds(12))
         #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+    }
+
+    @Test("with a quorum, a node makes no guess before it can know whether it has lost it")
+    func quorumLags() {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [], margin: .seconds(4))
+        node.see(["a", "s"])
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        _ = node.keepers(at: .seconds(3))
+        #expect(node.recoveries.isEmpty)
+        _ = node.keepers(at: .milliseconds(4500))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
+    }
+
+    @Test("a quorum of members that have not been heard since they returned lets no process go on with fewer copies")
+    func returnedInSilence() throws {
+        let all: [NodeName] = ["a", "b", "c", "s"]
+        let node = Newcomer(store: .none, members: all, evacuated: [], margin: .seconds(4))
+        for sender in 1...2 { node.hear(from: sender, evacuated: []) }
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        guard case .run(_, _, let fenced) = try #require(node.recoveries.first) else { throw CancellationError() }
+        node.tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: fenced)))
+        node.see(["s"])
+        node.tell(.quorumChanged(false))
+        _ = node.keepers(at: .seconds(10))
+        node.see(all)
+        node.tell(.quorumChanged(true))
+        node.call(1)
+        _ = node.keepers(at: .seconds(25))
+        #expect(node.acknowledged == [])
+        // They are still members, so they are alive and keep no copies.
+        _ = node.keepers(at: .seconds(45))
+        #expect(node.acknowledged == [1])
     }
 }
