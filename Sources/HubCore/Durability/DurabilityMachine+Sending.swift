@@ -169,11 +169,9 @@ extension DurabilityMachine {
         if copies != line.id.copies, !flow.isShort { branch(&flow, copies: copies) }
     }
 
-    /// Whether no other side of a partition can count on the copies that this node would do without. The loss
-    /// of a quorum is told only after the view that causes it.
+    /// Whether no other side of a partition can count on the copies that this node would do without.
     private var mayDoWithFewer: Bool {
-        placement.hasQuorum && placement.awaited(at: now).isEmpty
-            && !roster.keepers.contains { placement.isUnconfirmed($0.name, at: now) }
+        placement.hasQuorum && !roster.keepers.contains { placement.isUnconfirmed($0.name, at: now) }
     }
 
     private mutating func branch(_ flow: inout Flow, copies: Int) {

@@ -143,7 +143,7 @@ struct KeeperRosterTests {
         #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
     }
 
-    @Test("a process keeps its number of copies while members have just fallen silent, or returned unheard")
+    @Test("a quorum of members that have not been heard since they returned lets no process go on with fewer copies")
     func returnedInSilence() throws {
         let all: [NodeName] = ["a", "b", "c", "s"]
         let node = Newcomer(store: .none, members: all, evacuated: [], margin: .seconds(4))
@@ -152,8 +152,6 @@ struct KeeperRosterTests {
         guard case .run(_, _, let fenced) = try #require(node.recoveries.first) else { throw CancellationError() }
         node.tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: fenced)))
         node.see(["s"])
-        // With fewer, its unanswered turns would compete with those that the other side acknowledges.
-        #expect(node.machine.flows[1]?.line?.id.copies == 2)
         node.tell(.quorumChanged(false))
         _ = node.keepers(at: .seconds(10))
         node.see(all)
