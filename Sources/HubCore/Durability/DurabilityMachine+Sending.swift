@@ -165,12 +165,15 @@ extension DurabilityMachine {
         flow.unstored.formIntersection(flow.source.wanted)
         let copies = copies(of: flow.child, on: flow.source.wanted.filter { $0 != node && !flow.unstored.contains($0) })
         let isGuess = copies < wantedCopies(of: flow.child) && (!missingKeepers.isEmpty || !flow.unstored.isEmpty)
-        flow.isShort = (isGuess && settings.neverGuesses) || (copies < line.id.copies && !mayDoWithFewer)
-        if copies != line.id.copies, !flow.isShort { branch(&flow, copies: copies) }
+        flow.isShort = (isGuess && settings.neverGuesses) || (copies < line.id.copies && !trustsQuorum)
+        // A successor would take unanswered turns in another era for a fork. Nodes that start together each begin one.
+        let isOfOtherEra = settings.store != .shared && line.era != roster.era
+        let joinsEra = isOfOtherEra && flow.fence == nil && trustsQuorum
+        if copies != line.id.copies || joinsEra, !flow.isShort { branch(&flow, copies: copies) }
     }
 
-    /// Whether no other side of a partition can count on the copies that this node would do without.
-    private var mayDoWithFewer: Bool {
+    /// Whether this side has quorum, and has heard from the keepers that returned to it.
+    private var trustsQuorum: Bool {
         placement.hasQuorum && !roster.keepers.contains { placement.isUnconfirmed($0.name, at: now) }
     }
 

@@ -33,9 +33,9 @@ struct KeeperRosterTests {
             tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
         }
 
-        func hear(from sender: Int = 0, evacuated: [UInt64]) {
+        func hear(from sender: Int = 0, evacuated: [UInt64], era: Stamp = .zero) {
             let all = [Keeper("a", id: 1), Keeper("b", id: 2), Keeper("c", id: 3)]
-            var news = RosterNews(own: all[sender], era: .zero, keepers: all, retired: [], replaced: evacuated)
+            var news = RosterNews(own: all[sender], era: era, keepers: all, retired: [], replaced: evacuated)
             news.evacuated = evacuated
             tell(.received(.keeps(["k"], asks: true, roster: news), from: all[sender].name))
         }
@@ -162,5 +162,20 @@ struct KeeperRosterTests {
         // They are still members, so they are alive and keep no copies.
         _ = node.keepers(at: .seconds(45))
         #expect(node.acknowledged == [1])
+    }
+
+    @Test("a running process joins the era that the members agree on, once its side has quorum")
+    func joinsEra() throws {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [])
+        for sender in 1...2 { node.hear(from: sender, evacuated: []) }
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        guard case .run(_, _, let fenced) = try #require(node.recoveries.first) else { throw CancellationError() }
+        node.tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: fenced)))
+        node.tell(.quorumChanged(false))
+        let era = Stamp(time: 1 << 20, incarnation: Incarnation(rawValue: 11))
+        node.hear(evacuated: [], era: era)
+        #expect(node.machine.flows[1]?.line?.era == fenced.line.era)
+        node.tell(.quorumChanged(true))
+        #expect(node.machine.flows[1]?.line?.era == era)
     }
 }
