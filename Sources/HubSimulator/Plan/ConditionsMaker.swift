@@ -38,7 +38,8 @@ enum ConditionsMaker {
             conditions.hubs.settings.reunion = .seconds(2)
         }
         var copies = Chance.copies.stream(of: seed)
-        let hasReplicasOnly = profile == .copies || (profile == .records && seed % 3 == 0)
+        let hasReplicasOnly =
+            profile == .copies || (profile == .records && seed % 3 == 0) || (profile == .splits && seed % 3 != 0)
         conditions.hubs.hasRecords = profile == .records
         if hasReplicasOnly || (profile == nil && copies.below(4) == 0) {
             conditions.hubs.copies = copies.pick([2, 2, 3])
@@ -47,6 +48,7 @@ enum ConditionsMaker {
         drawMoves(&conditions)
         if profile != .forks { conditions.hubs.settings.partition = .majority(initialSize: nodes) }
         if !hasReplicasOnly { drawStores(&conditions.hubs, forks: profile == .forks, &copies) }
+        if profile == .splits, copies.below(2) == 0 { conditions.hubs.copies = 3 }
         return conditions
     }
 

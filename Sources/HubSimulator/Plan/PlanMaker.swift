@@ -17,9 +17,10 @@ package struct PlanMaker {
         case loss, doubling, delay, jump
         case drain, leave, twin, find, hubs
         case relapse, shrink, newFirst
+        case minority, mute, stutter, halfHeal
 
         /// Those that a world without a profile mixes.
-        static var usual: [Trouble] { allCases.filter { $0 != .relapse && $0 != .shrink && $0 != .newFirst } }
+        static var usual: [Trouble] { Array(allCases.prefix { $0 != .relapse }) }
     }
 
     /// - Parameter profile: `nil` lets the seed draw its own mixture, and its own limits.
@@ -59,6 +60,7 @@ package struct PlanMaker {
             case .stores, .records:
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
+            case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
             case .moves: [.leave, .leave, .drain, .drain, .crash, .vanish, .pause, .hiccups, .cut, .sever, .loss]
@@ -133,6 +135,7 @@ package struct PlanMaker {
         case .jump: add(time, .jump(someNode, byMilliseconds: chance.within(-3_600_000...3_600_000)))
         case .drain, .leave, .twin, .find, .hubs: drawOrders(trouble, at: time)
         case .relapse, .shrink, .newFirst: drawPair(trouble, at: time)
+        case .minority, .mute, .stutter, .halfHeal: drawSplit(trouble, at: time)
         }
     }
 
@@ -344,6 +347,37 @@ extension PlanMaker {
             for node in 0..<plan.nodes {
                 add(time, .leave(node, backAfter: node == first ? .seconds(1) : within(7...9)))
             }
+        }
+    }
+
+    /// Cuts off fewer nodes than a state has copies, so that the others must not miss an answered call.
+    private mutating func drawSplit(_ trouble: Trouble, at time: Time) {
+        var rest = Array(0..<plan.nodes)
+        chance.shuffle(&rest)
+        let most = min(max(2, plan.conditions.hubs.copies) - 1, plan.nodes / 2)
+        let side = rest.prefix(trouble == .minority ? most : 1 + chance.index(below: max(1, most))).sorted()
+        rest.removeAll(where: side.contains)
+        let span = within(2...14)
+        switch trouble {
+        case .mute:
+            let isDeaf = chance.below(2) == 0
+            for one in side {
+                for other in rest {
+                    add(time, .cut(isDeaf ? other : one, isDeaf ? one : other, both: false, for: span))
+                }
+            }
+        case .stutter:
+            var next = time
+            for span in [span, within(2...7), within(2...7)].prefix(2 + chance.index(below: 2)) {
+                add(next, .split(side, for: span))
+                next += span + chance.within(.milliseconds(50)...(.milliseconds(2_500)))
+            }
+        case .halfHeal:
+            add(time, .split(side, for: span))
+            if let one = side.first, let other = rest.first {
+                add(time, .cut(one, other, both: true, for: span + within(2...12)))
+            }
+        default: add(time, .split(side, for: span))
         }
     }
 

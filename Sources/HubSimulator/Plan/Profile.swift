@@ -32,9 +32,12 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// As `stores`, or with replicas alone. Processes keep journals, set timers, send and publish, and callers use keys.
     /// Each of these must take effect once.
     case records
+    /// As `copies` or `stores`, but only the network fails: in two groups, one way, on one link, or again just as it has
+    /// healed.
+    case splits
 
     /// Whether its children have synchronous copies, are never stopped, and meet one fault at a time.
-    var keepsState: Bool { self == .copies || self == .stores || self == .forks || self == .records }
+    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits].contains(self) }
 }
 
 /// All inputs of a run.
