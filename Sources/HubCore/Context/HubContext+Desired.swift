@@ -11,21 +11,25 @@ extension HubContext {
 
     /// Stops a child without a user's request, such as a temporary child that ended. The tombstone covers only the
     /// current start, so a later start that has not reached this node still wins.
-    mutating func stopDesiring(of slot: Slot, sleeps: Bool = false) {
-        let origin = sleeps ? DesiredChild.sleep : RequestID(caller: incarnation, sequence: 0)
+    mutating func stopDesiring(of slot: Slot, as origin: RequestID? = nil) {
+        let origin = origin ?? RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
         _ = registry.setDesired(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
     }
 
-    /// Rolls back a failed start. An on-demand child goes back to sleep, because a stop would erase its stored state.
+    /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
     mutating func takeBackStart(of slot: Slot) {
-        stopDesiring(of: slot, sleeps: registry.child(of: slot)?.idle != nil)
+        let sleeps = settings.registry.isRecorded && registry.child(of: slot)?.idle != nil
+        let failure = RequestID(caller: DesiredChild.failedStart, sequence: registry.lastStop(of: slot))
+        stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : failure)
     }
 
     /// Whether a user stopped the child. If a node stopped it, because it finished or failed to start, any member that
     /// declares it may start it again.
     func isStoppedOnPurpose(_ slot: Slot) -> Bool {
-        registry.desired(of: slot) == .stopped && registry.origin(of: slot).sequence != 0
+        let origin = registry.origin(of: slot)
+        return registry.desired(of: slot) == .stopped && origin.sequence != 0
+            && origin.caller != DesiredChild.failedStart
     }
 
     /// Whether this is a declared child that a user has stopped.

@@ -9,7 +9,11 @@ extension HubContext {
             guard !id.rawValue.isEmpty else { return }
             var row = ReadRow(child: id, content: .gone)
             if registry.desired(of: slot) == .stopped {
-                row.end = registry.origin(of: slot) == DesiredChild.sleep ? .sleeps : .stopped(registry.stamp(of: slot))
+                switch registry.origin(of: slot) {
+                case DesiredChild.sleep: row.end = .sleeps
+                case let origin where origin.caller == DesiredChild.failedStart: row.end = .neverRan
+                default: row.end = .stopped(registry.stamp(of: slot))
+                }
             }
             step.publish(row)
             return

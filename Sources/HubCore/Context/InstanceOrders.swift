@@ -16,8 +16,6 @@ package struct StartOrder: Equatable, Sendable {
     package var isHusk = false
     /// The state to restore, if any.
     package var state: HandedState?
-    /// The stamp of the child's start. Older copies belong to an earlier child with the same id.
-    package var since = Stamp.zero
     package var role = Role.active
 
     /// The id under which to report the instance.
@@ -55,8 +53,6 @@ package struct OpenOrder: Equatable, Sendable {
     package var activation: Activation
     /// The instance must first look for a newer state in replicas and the store.
     package var mayBeStale = false
-    /// When the child was started. Older states belong to an earlier start.
-    package var since = Stamp.zero
 
     package init(instance: InstanceID, epoch: Epoch, activation: Activation) {
         self.instance = instance

@@ -29,6 +29,8 @@ package struct ReadRow: Equatable, Sendable {
         case stopped(Stamp)
         /// The child was idle. The next call wakes it.
         case sleeps
+        /// Its start failed. A state with its id belongs to another start.
+        case neverRan
     }
 
     package enum Content: Equatable, Sendable {

@@ -25,6 +25,8 @@ package struct CopySource: Equatable, Sendable {
         var number: UInt64
         /// The turns that had finished.
         var version: UInt64
+        /// The turns of the state that holders keep for it. They are sent no other until it changes.
+        var kept: UInt64
         var at: Instant
     }
 
@@ -46,6 +48,7 @@ package struct CopySource: Equatable, Sendable {
     private var hurried: UInt64 = 0
     private var taken: Taken?
     private var lastNumber: UInt64 = 0
+    private var lastNews: UInt64 = 0
     private var isTaking = false
     private var takeFrom = Instant(nanoseconds: .min)
     private var holders: [Holder] = []
@@ -85,11 +88,16 @@ package struct CopySource: Equatable, Sendable {
     package func isHeld(_ version: UInt64) -> Bool { heldVersion.map { $0 >= version } ?? false }
 
     /// The highest version that every wanted holder has acknowledged; `nil` if one has no copy.
-    var heldVersion: UInt64? {
+    var heldVersion: UInt64? { least { $0.version } }
+
+    /// The fewest turns of the states that the wanted holders keep; `nil` if one has no copy.
+    var keptVersion: UInt64? { least { $0.kept } }
+
+    private func least(_ turns: (Taken) -> UInt64) -> UInt64? {
         var least = UInt64.max
         for place in holders.indices where holders[place].isWanted {
             guard let held = holders[place].held else { return nil }
-            least = min(least, held.version)
+            least = min(least, turns(held))
         }
         return least
     }
@@ -125,7 +133,8 @@ extension CopySource {
         isTaking = false
         takeFrom = version < hurried ? now : now.advanced(by: interval)
         if isNews || version != taken?.version { lastNumber += 1 }
-        taken = Taken(number: lastNumber, version: version, at: now)
+        if isNews { lastNews = version }
+        taken = Taken(number: lastNumber, version: version, kept: lastNews, at: now)
         return lastNumber
     }
 

@@ -130,17 +130,14 @@ package struct StoppedChild: Equatable, Sendable {
 package struct Activating: Equatable, Sendable {
     package var child: Child
     package var epoch: Epoch
-    /// When the child was started.
-    package var since: Stamp
     /// The state that came with a move.
     package var own: HandedState?
     /// `own` came straight from an instance that served until then.
     package var isHandedOver = false
 
-    package init(_ child: Child, under epoch: Epoch, since: Stamp, own: HandedState? = nil) {
+    package init(_ child: Child, under epoch: Epoch, own: HandedState? = nil) {
         self.child = child
         self.epoch = epoch
-        self.since = since
         self.own = own
     }
 }

@@ -10,7 +10,7 @@ extension DurabilityMachine {
     }
 
     mutating func lookUp(_ child: ChildID, for ticket: Ticket) {
-        let activating = Activating(Child(id: child, kind: ""), under: .none, since: .zero)
+        let activating = Activating(Child(id: child, kind: ""), under: .none)
         open(Fence(.lookup(ticket), activating, own: nil, at: now))
     }
 

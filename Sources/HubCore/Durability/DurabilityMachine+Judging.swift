@@ -187,10 +187,7 @@ extension DurabilityMachine {
 extension DurabilityMachine {
     private mutating func decide(_ number: UInt64, _ fence: Fence, silent: [NodeName]) {
         let child = fence.activating.child
-        // Each wake is a new start, and a store has the tombstone of every stop.
-        let since = settings.store == .none && child.idle == nil && fence.own == nil ? fence.activating.since : .zero
-        let choice = StateChoice(
-            among: fence.candidates, own: fence.own, chosen: fence.chosen?.copy, since: since)
+        let choice = StateChoice(among: fence.candidates, own: fence.own, chosen: fence.chosen?.copy)
         if case .lookup(let ticket) = fence.purpose {
             close(number)
             if choice.winner == nil { vault.dropStrays(of: child.id) }

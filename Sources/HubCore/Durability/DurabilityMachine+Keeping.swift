@@ -83,7 +83,9 @@ extension DurabilityMachine {
     /// Leaves a tombstone in place of a stopped child's state.
     mutating func erase(_ stop: StoppedChild, isAwaited: Bool) {
         // A kind that this node does not know may have a state.
-        guard stop.kind.map({ settings.kinds[$0]?.hasState ?? true }) ?? hasSleepers else { return }
+        guard stop.kind.map({ settings.kinds[$0]?.hasState ?? true }) ?? (hasSleepers || settings.store == .none) else {
+            return
+        }
         vault.dropStrays(of: stop.child)
         if let id = current[stop.child], lingering.contains(id), let flow = flows.removeValue(forKey: id) {
             remove(flow)
@@ -104,7 +106,8 @@ extension DurabilityMachine {
         for row in rows {
             let kept = vault[row.child]
             guard case .desired(_, let metadata, let tags, _) = row.content else {
-                guard row.end != nil else { continue }
+                if row.end == .neverRan { forgetPromiseLater(row.child) }
+                guard row.end != nil, row.end != .neverRan else { continue }
                 // The copy may belong to a later start that has not reached this node yet.
                 if let kept, kept.host != node { lacked[kept.host, default: []].append(row.child) }
                 unlisted(row.child)
@@ -127,6 +130,10 @@ extension DurabilityMachine {
         vault.drop(child)
         if settings.store == .none { vault.dropStrays(of: child) }
         endStandby(of: child, isStopped: true)
+        forgetPromiseLater(child)
+    }
+
+    private mutating func forgetPromiseLater(_ child: ChildID) {
         if promises[child] != .none { due.add(.promise(child), at: now.advanced(by: Limits.promiseKept)) }
     }
 

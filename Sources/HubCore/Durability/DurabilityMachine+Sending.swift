@@ -53,7 +53,7 @@ extension DurabilityMachine {
         guard flow.policy.hasState, flow.standing != .outdated else { return }
         close(flow.fence)
         (flow.standing, flow.wasInDoubt, flow.lines) = (.fencing, true, 0)
-        let activating = Activating(flow.child, under: epoch, since: .zero)
+        let activating = Activating(flow.child, under: epoch)
         flow.fence = open(Fence(.first(flow.id), activating, own: flow.latest, at: now))
     }
 
@@ -67,7 +67,7 @@ extension DurabilityMachine {
 
     private mutating func repeatFence(_ flow: inout Flow) {
         guard flow.fence == nil, let own = flow.everything else { return }
-        let activating = Activating(flow.child, under: flow.epoch, since: .zero)
+        let activating = Activating(flow.child, under: flow.epoch)
         var fence = Fence(.repeated(flow.id), activating, own: own, at: now)
         fence.reach = flow.reach
         flow.fence = open(fence)
@@ -260,9 +260,11 @@ extension DurabilityMachine {
         }
         if flow.policy.hasState { label(&state, &flow) }
         let last = flow.latest?.state
+        var lastLine = last?.line
+        lastLine?.confirmed = state.line?.confirmed
         // The last snapshot also saves the replies that callers may still ask for.
         let isNews =
-            last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.line != last?.line
+            last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.line != lastLine
             || (isLast && state.gate.version != last?.gate.version)
         // Earlier snapshots stop counting as held, because `run()` changes the state without a turn.
         if isLast, flow.policy.isRestless { flow.source.renewed() }
@@ -283,6 +285,7 @@ extension DurabilityMachine {
         if roster.reports.values.contains(where: { $0.id == nil }) {
             flow.line?.name(StateLine.Mark(.zero, flow.epoch, turns: .max))
         }
+        if !flow.policy.isSynchronous { flow.line?.confirmed = nil }
         state.line = flow.line
     }
 
@@ -343,6 +346,7 @@ extension DurabilityMachine {
         guard !flow.isShort else { return }
         confirmRestore(&flow)
         flow.acknowledged = max(flow.acknowledged, flow.source.confirmed)
+        flow.noteConfirmed()
         if flow.source.holds(flow.latest?.number ?? 0), let latest = flow.latest, latest.epoch == flow.epoch {
             flow.isLatestSafe = true
             if !flow.isEnded { vault.dropAll(of: flow.child.id, coveredBy: latest) }

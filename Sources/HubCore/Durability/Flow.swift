@@ -111,14 +111,22 @@ struct Flow: Sendable {
         return !state.hasSameContent(as: latest.state) && !(latest.epoch != epoch && state.gate.version == latest.turns)
     }
 
+    /// Tells the next snapshot what all holders have. Without holders, every turn is answered at once.
+    mutating func noteConfirmed() {
+        guard let id = line?.id, let turns = source.keptVersion else { return }
+        line?.confirmed = StateLine.Mark(id, epoch, turns: turns)
+    }
+
     /// A new line that takes over from everything that the instance has written.
     ///
     /// What follows can then be replaced only by a state that was made from it.
     mutating func branched(copies: Int, era: Stamp) -> StateLine {
         lines += 1
         var new = StateLine(StateLine.ID(epoch.stamp, number: lines, copies: copies), era: era)
-        new.earlier = line?.earlier ?? []
-        new.unchangedSince = line?.unchangedSince ?? (isLatestSafe ? latest?.mark ?? .nothing : nil)
+        (new.earlier, new.confirmed) = (line?.earlier ?? [], policy.isSynchronous ? line?.confirmed : nil)
+        // Until its first snapshot, an instance that has merged states knows only the one that won.
+        let isAsLatest = isLatestSafe && latest.map { $0.epoch == epoch || $0.mark.line == line?.id } ?? true
+        new.unchangedSince = line?.unchangedSince ?? (isAsLatest ? latest?.mark ?? .nothing : nil)
         if let latest { new.name(latest.mark) }
         // Before its fence, the instance has no right to cover what others wrote in that line.
         if let line, standing == .serving { new.name(StateLine.Mark(line.id, epoch, turns: .max)) }

@@ -48,6 +48,12 @@ extension FoundCopy {
         return hasState && other.state.line?.unchangedSince.map(covers) ?? false
     }
 
+    /// Whether this state is later, and went on from all that the other's holders had confirmed. The other's further
+    /// turns may never have been answered, so they must not outweigh this state's.
+    func succeeds(_ other: FoundCopy) -> Bool {
+        epoch > other.epoch && other.state.line?.confirmed.map(covers) ?? false
+    }
+
     /// All that can be told without lines: it is not earlier, and has had no fewer turns.
     func mayFollow(_ other: FoundCopy) -> Bool { epoch >= other.epoch && turns >= other.turns }
 
@@ -68,15 +74,14 @@ package struct StateChoice: Equatable, Sendable {
     /// - Parameters:
     ///   - own: the state that the host has in memory, which is preferred to an equal one.
     ///   - chosen: a state that an operator restores. It wins against all others.
-    ///   - since: without a store there may be no tombstone, so states are ignored if all are older than this start.
-    package init(among states: [FoundCopy], own: FoundCopy? = nil, chosen: FoundCopy? = nil, since: Stamp = .zero) {
+    package init(among states: [FoundCopy], own: FoundCopy? = nil, chosen: FoundCopy? = nil) {
         let stop = states.filter(\.isErased).max { $0.epoch < $1.epoch }
         let others = states.filter(\.hasState).sorted {
             ($0.epoch, $0.turns, $0.number) > ($1.epoch, $1.turns, $1.number)
         }
         let all = (own.map { [$0] } ?? []) + others
         found = (all + (stop.map { [$0] } ?? [])).map(\.mark)
-        let living = all.contains { $0.epoch.stamp > since } ? all.filter { stop?.covers($0) != true } : []
+        let living = all.filter { stop?.covers($0) != true }
 
         // Of states that cover each other, the first stays.
         var heads: [FoundCopy] = []
@@ -85,7 +90,7 @@ package struct StateChoice: Equatable, Sendable {
             heads.append(state)
         }
         heads.sort { ($0.turns, $0.epoch) > ($1.turns, $1.epoch) }
-        winner = chosen ?? heads.first
+        winner = chosen ?? heads.first { head in !heads.contains { $0.succeeds(head) } }
         losers = heads.filter { $0.mark != winner?.mark }
     }
 
@@ -112,6 +117,7 @@ package struct StateChoice: Equatable, Sendable {
             // An earlier first state that was never acknowledged must not look like a fork.
             line.id = StateLine.ID(era, number: 0, copies: Int(id.copies))
         }
+        line.confirmed = winner?.mark
         for mark in found.reversed() where mark.line != line.id { line.name(mark) }
         return line
     }

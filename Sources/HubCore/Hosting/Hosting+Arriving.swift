@@ -179,7 +179,6 @@ extension Hosting {
         var order = OpenOrder(instance: old, epoch: epoch, activation: child.activation(at: hub.now))
         let granted = hub.settings.authority == .asked ? epoch : nil
         order.mayBeStale = child.arriving?.mayBeStale(granted: granted, at: hub.now) ?? true
-        order.since = hub.registry.since(of: child.slot.slot)
         hub.step.open(order)
     }
 

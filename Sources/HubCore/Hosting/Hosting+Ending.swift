@@ -82,7 +82,7 @@ extension Hosting {
             // The instance asked to stop during a move or a shutdown.
             abandonMove(of: place, child, &hub)
             drop(place, &hub)
-            hub.stopDesiring(of: slot, sleeps: sleeps)
+            hub.stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : nil)
         case .ending:
             if child.leaving != nil { return endedForMove(place, &hub) }
             // A discarded move target has no registry copy whose removal would trigger reconciliation.
@@ -104,7 +104,7 @@ extension Hosting {
         switch ExitVerdict(hub.registry.restart(of: slot), after: reason) {
         case .stopDesiring:
             drop(place, &hub)
-            hub.stopDesiring(of: slot, sleeps: sleeps)
+            hub.stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : nil)
         case .restart: supervise(place, isMade: isMade, &hub)
         }
     }

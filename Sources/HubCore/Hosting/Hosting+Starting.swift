@@ -82,7 +82,6 @@ extension Hosting {
         order.isHusk = hub.barsInstances(of: slot)
         if order.isHusk != hosted.isHusk { children.change(place) { $0.isHusk = order.isHusk } }
         order.state = kept?.state
-        order.since = hub.registry.since(of: slot)
         hub.step.start(order)
     }
 

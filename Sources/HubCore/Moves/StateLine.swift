@@ -11,6 +11,9 @@ package struct StateLine: Hashable, Sendable {
     package var earlier: [Mark]
     /// Set while the state is still the one at this mark, and so adds nothing to it.
     package var unchangedSince: Mark?
+    /// The last state that all holders had acknowledged when this one was taken, or else the one that its instance
+    /// began with. Only for synchronous kinds, whose replies wait for the holders.
+    package var confirmed: Mark?
 
     package init(_ id: ID, era: Stamp, earlier: [Mark] = [], unchangedSince: Mark? = nil) {
         self.id = id

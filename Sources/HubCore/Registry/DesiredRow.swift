@@ -44,6 +44,8 @@ struct DesiredExtra: Equatable, Sendable {
     var placedOn: [NodeName] = []
     var revision = 0
     var idle: Duration?
+    /// The time of the stop that this node's start replaced, or 0. It is not replicated.
+    var lastStop: UInt64 = 0
 }
 
 /// The digest of one desired entry. Stamps are unique, so the stamp identifies the content.

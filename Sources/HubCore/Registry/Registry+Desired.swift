@@ -65,13 +65,35 @@ extension Registry {
         else {
             return .refused
         }
-        if staysAwake(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
+        if keepsRunning(slot, despite: desiredEntry, at: now, into: &actions) { return .older(slot) }
         guard write(desiredEntry, to: slot, mark: 0, at: now) else {
             free(slot)
             return .refused
         }
         touch(slot)
         return .newer(slot)
+    }
+
+    /// Overrides a tombstone that concerns another instance while one runs here, as after a partition. Without a store,
+    /// ending this instance would lose its state.
+    ///
+    /// - Returns: whether the child keeps running.
+    private mutating func keepsRunning(
+        _ slot: Slot, despite tombstone: DesiredChild, at now: Instant, into actions: inout [RegistryAction]
+    ) -> Bool {
+        guard !tombstone.isRunning, let copy = ownCopy(of: slot), let own = desiredEntry(of: slot), own.isRunning
+        else { return false }
+        var isOfAnother = false
+        if tombstone.origin == DesiredChild.sleep {
+            isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
+        } else if tombstone.origin.caller == DesiredChild.failedStart, copy.status != .passive {
+            // An instance from before a stop that this node missed must end.
+            let isAfterStop = min(own.since.time, copy.epoch.stamp.time) > tombstone.origin.sequence
+            isOfAnother = isAfterStop && (own.since != tombstone.since || copy.epoch.stamp < tombstone.since)
+        }
+        return isOfAnother
+            && setDesired(own.content, since: tombstone.since, for: own.id, origin: own.origin, at: now, into: &actions)
+                != nil
     }
 
     /// Drops an entry that a collected tombstone covers, unless it has changed. Early exchanges spread the drop.
@@ -186,7 +208,7 @@ extension Registry {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
-        let shutdown = shutdown(of: slot)
+        let (shutdown, lastStop) = (shutdown(of: slot), mark == 0 ? 0 : lastStop(of: slot))
         erase(slot)
         work.count()
         desiredEntries[slot.index].stamp = desiredEntry.stamp
@@ -208,7 +230,7 @@ extension Registry {
             tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
-            fill(slot, child, placedOn, since: since)
+            fill(slot, child, placedOn, since: since, lastStop: lastStop)
             counts.running += 1
         }
         account(slot, bucketCount: 1)
@@ -216,13 +238,13 @@ extension Registry {
         return true
     }
 
-    private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp) {
+    private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, lastStop: UInt64) {
         desiredEntries[slot.index].state = .running
         desiredEntries[slot.index].arguments = SmallBytes(child.arguments)
         desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
-            placedOn: placedOn, revision: child.revision, idle: child.idle)
+            placedOn: placedOn, revision: child.revision, idle: child.idle, lastStop: lastStop)
         if !placedOn.isEmpty { counts.placed += 1 }
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }

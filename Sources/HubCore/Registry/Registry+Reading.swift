@@ -60,6 +60,14 @@ extension Registry {
         return extras[extra].since
     }
 
+    /// The time of the child's last real stop, as far as this node can tell; otherwise 0.
+    func lastStop(of slot: Slot) -> UInt64 {
+        let row = desiredEntries[slot.index]
+        guard row.state == .stopped else { return row.extra == .none ? 0 : extras[row.extra].lastStop }
+        if row.origin.caller == DesiredChild.failedStart { return row.origin.sequence }
+        return isAsleep(slot) ? 0 : row.stamp.time
+    }
+
     /// The `since` for a start or stop decided now: the request's stamp if the decision is late, otherwise `nil`.
     package func since(_ request: Stamp, at now: Instant) -> Stamp? {
         clock.isLate(for: request, at: now) ? request : nil

@@ -10,20 +10,6 @@ extension Registry {
         desiredEntries[slot.index].state == .stopped && desiredEntries[slot.index].origin == DesiredChild.sleep
     }
 
-    /// Overrides another instance's sleep while one runs here, as after a partition. Without a store, ending this
-    /// instance would lose its state.
-    ///
-    /// - Returns: whether the child stays awake.
-    mutating func staysAwake(
-        _ slot: Slot, despite tombstone: DesiredChild, at now: Instant, into actions: inout [RegistryAction]
-    ) -> Bool {
-        guard !settings.isRecorded, !tombstone.isRunning, tombstone.origin == DesiredChild.sleep,
-            ownCopy(of: slot)?.status == .active, let own = desiredEntry(of: slot), own.since == tombstone.since
-        else { return false }
-        return setDesired(own.content, since: own.since, for: own.id, origin: own.origin, at: now, into: &actions)
-            != nil
-    }
-
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {
         let due = now.advanced(by: Limits.sleepKept)
         sleepers.append(Tombstone(slot: slot.index, stamp: stamp, due: due, mark: 0))

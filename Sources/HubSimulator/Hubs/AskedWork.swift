@@ -88,6 +88,7 @@ extension HostedHub {
         let count = 1 + chance.index(below: conditions.batch)
         if conditions.isEachIDUsedOnce { return requestOnce(count, conditions, deadline) }
         let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: conditions.children))") }
+        if world.plan.profile == .splits, chance.below(3) == 0 { return startSteady([world.newChild()], deadline) }
         if conditions.areChildrenKept { return requestMove(of: ids, deadline) }
         switch chance.below(100) {
         case ..<55: start(ids.map { draw($0) }, drawOptions(deadline))
@@ -103,6 +104,10 @@ extension HostedHub {
         if chance.below(3) > 0 {
             return move(ids[0], to: Seats.name(chance.index(below: world.plan.nodes)), deadline: deadline)
         }
+        startSteady(ids, deadline)
+    }
+
+    private func startSteady(_ ids: [ChildID], _ deadline: Duration) {
         if world.plan.conditions.hubs.idle != nil { return ids.forEach(lookUp) }
         let kinds: [Behaviour] = [.ok, .ok, .ok, .slow, .lazy, world.losesNothing ? .ok : .rare]
         start(ids.map { Child(id: $0, kind: chance.pick(kinds).kind) }, StartOptions(deadline: deadline))

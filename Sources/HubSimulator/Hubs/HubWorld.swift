@@ -161,10 +161,14 @@ final class HubWorld {
             let request = chance.pick(plan.requests)
             return ChildID(chance.pick(request.children))
         }
+        if plan.profile == .splits, chance.below(3) == 0 { return newChild(back: Time(chance.below(6))) }
         guard conditions.isEachIDUsedOnce else { return ChildID("c\(chance.index(below: conditions.children))") }
         let living = sessions[id] ?? []
         return living.isEmpty ? nil : chance.pick(living)
     }
+
+    /// An id that changes every few seconds, so that both sides of a split may start the same new child.
+    func newChild(back: Time = 0) -> ChildID { ChildID("n\(max(0, now / .seconds(4) - back))") }
 
     func isDroppedAnywhere(_ child: ChildID, _ id: HubID) -> Bool {
         forgetsSoon && hubs(of: id).contains { $0.hooks.dropped.contains(child) }

@@ -58,7 +58,7 @@ struct SimulatedInstance {
     }
 
     var activating: Activating {
-        var activating = Activating(order.child, under: id.epoch, since: order.since, own: own)
+        var activating = Activating(order.child, under: id.epoch, own: own)
         activating.isHandedOver = opening?.mayBeStale == false
         return activating
     }

@@ -24,6 +24,7 @@ extension ByteWriter {
         for earlier in line.earlier { mark(earlier) }
         u8(line.unchangedSince == nil ? 0 : 1)
         if let since = line.unchangedSince { mark(since) }
+        if let confirmed = line.confirmed { mark(confirmed) }
     }
 
     mutating func roster(_ news: RosterNews) throws(WireFault) {
@@ -92,10 +93,12 @@ extension ByteReader {
         StateLine.ID(try stamp(), number: UInt32(clamping: try varint()), copies: Int(clamping: try varint()))
     }
 
+    /// Reads to the end of its field.
     mutating func line() throws(WireFault) -> StateLine {
         var line = StateLine(try lineID(), era: try stamp())
         for _ in 0..<(try rowCount()) { line.earlier.append(try mark()) }
         if try u8() != 0 { line.unchangedSince = try mark() }
+        if !isAtEnd { line.confirmed = try mark() }
         return line
     }
 

@@ -221,7 +221,7 @@ extension Instances {
             let gate = hidden.state?.gate ?? GateCopy(epoch: order.epoch, version: 0, since: order.epoch)
             goOn(from: gate, in: instance, under: order.epoch, isUnbroken: order.activation == .handedOver)
             instance.info.update { facts in (facts.epoch, facts.activation) = (order.epoch, order.activation) }
-            var activating = instance.copies.map { Activating($0.child, under: order.epoch, since: order.since) }
+            var activating = instance.copies.map { Activating($0.child, under: order.epoch) }
             activating?.own = hidden.state
             activating?.isHandedOver = !order.mayBeStale
             // A synchronous reply would wait for the fence anyway. Before it, the state can still be exchanged.

@@ -31,7 +31,7 @@ extension Instances {
         else { return recovered }
         if copies.mayHaveState(kind) {
             switch await copies.recover(
-                Activating(order.child, under: order.epoch, since: order.since, own: order.state))
+                Activating(order.child, under: order.epoch, own: order.state))
             {
             case .run(let copy, let isUnbroken, let fenced):
                 recovered = Recovered(

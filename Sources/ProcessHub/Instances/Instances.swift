@@ -279,7 +279,7 @@ extension Instances {
         if start.order.role == .active { instance.info.record?.begin(instance, isFirst: true) }
         if instance.copies != nil {
             let order = start.order
-            let activating = Activating(order.child, under: order.epoch, since: order.since, own: order.state)
+            let activating = Activating(order.child, under: order.epoch, own: order.state)
             start.owner.copies?.began(instance, activating, fenced: fenced)
         }
         let displaced = serve(instance)

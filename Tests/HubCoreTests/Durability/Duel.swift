@@ -97,7 +97,7 @@ struct Duel {
             // Clocks differ, so a later start may have a lower epoch.
             let time = (now.wallMilliseconds + UInt64(below(2_000))) << 16 + mint()
             let epoch = Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: UInt64(node + 1))))
-            let (ticket, activating) = (mint(), Activating(Self.child, under: epoch, since: .zero))
+            let (ticket, activating) = (mint(), Activating(Self.child, under: epoch))
             starts[ticket] = activating
             tell(node, .recoveryAsked(ticket, activating))
         case 3..<11: turn()

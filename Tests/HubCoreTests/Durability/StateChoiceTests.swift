@@ -59,6 +59,30 @@ struct StateChoiceTests {
         #expect(!state(5, turns: 10).covers(resolved), "a host that missed the resolution must not undo it")
     }
 
+    @Test("turns that no holder confirmed do not win a fork", arguments: [4, 5, 6] as [UInt64])
+    func unconfirmed(confirmed: UInt64) {
+        var line = Self.main
+        line.confirmed = state(2, turns: confirmed).mark
+        let cutOff = state(2, turns: 90, in: line)
+        let next = state(3, turns: 6, in: self.line(3, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(2).stamp))
+        let choice = StateChoice(among: [cutOff, next])
+        #expect(choice.winner == (confirmed <= 5 ? next : cutOff))
+        #expect(choice.losers.count == 1)
+
+        let stranger = state(9, turns: 1, in: self.line(9, from: [], silent: 0, copies: 1, era: Self.epoch(8).stamp))
+        #expect(StateChoice(among: [cutOff, stranger]).winner == cutOff)
+    }
+
+    @Test("a process that saves once in each activation does not lose a fork to a guess from an old copy")
+    func manyWakes() {
+        var last = state(2, turns: 5)
+        for wake in 3...20 as ClosedRange<UInt64> {
+            last = state(wake, turns: last.turns + 1, in: line(wake, from: [last], silent: 0))
+        }
+        let guessed = state(30, turns: 6, in: line(30, from: [state(2, turns: 5)], silent: 2))
+        #expect(StateChoice(among: [guessed, last]).winner == last)
+    }
+
     @Test("a guess that changed nothing is no fork")
     func unchanged() {
         let guessed = state(3, turns: 5, in: line(3, from: [state(2, turns: 5)], silent: 2, isChanged: false))
@@ -101,11 +125,6 @@ struct StateChoiceTests {
         let choice = StateChoice(among: [state(2, turns: 99), state(3, turns: 3, in: nil)])
         #expect(choice.winner?.turns == 99)
         #expect(choice.losers.count == 1)
-    }
-
-    @Test("without a store, states from before the start are not used")
-    func earlierStart() {
-        #expect(StateChoice(among: [state(2, turns: 5)], since: Self.epoch(3).stamp).winner == nil)
     }
 
     @Test("a state that an operator chose wins, and the current one loses")

@@ -33,6 +33,8 @@ final class HubCluster {
         var failures: [ChildID: Int] = [:]
         /// Children that its readers saw and then did not see any more.
         var forgotten: Set<ChildID> = []
+        /// Children whose states it was told to erase.
+        var erased: Set<ChildID> = []
         var activated: [InstanceID: Int] = [:]
         var notes: [HubNote] = []
         var stops: [StopOrder] = []
@@ -319,6 +321,7 @@ final class HubCluster {
         case .publish(let rows):
             for row in rows {
                 if row.content == .gone, case .desired? = node.rows[row.child] { node.forgotten.insert(row.child) }
+                if case .stopped = row.end { node.erased.insert(row.child) }
                 node.rows[row.child] = row.content
                 node.failures[row.child] = row.failures
             }

@@ -116,6 +116,14 @@ import Testing
         #expect(try StoredForm.bytes(of: roster, floor: .none) == StoredForm.bytes(of: Self.roster, floor: .none))
     }
 
+    @Test("what the holders confirmed travels with a state's line")
+    func confirmed() throws {
+        var copy = Self.copy(hasLine: true)
+        copy.state.line?.confirmed = Self.mark
+        let message = HubMessage.copy(.state("c", copy))
+        #expect(try HubMessage.decode(message.encoded) == message)
+    }
+
     @Test("a message that is cut anywhere is refused", arguments: messages.indices)
     func cut(place: Int) throws {
         let bytes = try HubMessage.copy(Self.messages[place]).encoded

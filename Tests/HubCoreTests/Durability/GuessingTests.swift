@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import HubCore
+
+@Suite("Guesses and eras")
+struct GuessingTests {
+    @Test("a node that hears from no majority does not guess before the silent members are declared dead")
+    func cutOffAgain() {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [])
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        _ = node.keepers(at: .seconds(6))
+        node.see(["a", "s"])
+        node.tell(.recoveryAsked(2, Newcomer.activating))
+        _ = node.keepers(at: .seconds(12))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+    }
+
+    @Test("with a quorum, a node makes no guess before it can know whether it has lost it")
+    func quorumLags() {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [], margin: .seconds(4))
+        node.see(["a", "s"])
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        _ = node.keepers(at: .seconds(3))
+        #expect(node.recoveries.isEmpty)
+        _ = node.keepers(at: .milliseconds(4500))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
+    }
+
+    @Test("a quorum of members that have not been heard since they returned lets no process go on with fewer copies")
+    func returnedInSilence() throws {
+        let all: [NodeName] = ["a", "b", "c", "s"]
+        let node = Newcomer(store: .none, members: all, evacuated: [], margin: .seconds(4))
+        for sender in 1...2 { node.hear(from: sender, evacuated: []) }
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        guard case .run(_, _, let fenced) = try #require(node.recoveries.first) else { throw CancellationError() }
+        node.tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: fenced)))
+        node.see(["s"])
+        node.tell(.quorumChanged(false))
+        _ = node.keepers(at: .seconds(10))
+        node.see(all)
+        node.tell(.quorumChanged(true))
+        node.call(1)
+        _ = node.keepers(at: .seconds(25))
+        #expect(node.acknowledged == [])
+        // They are still members, so they are alive and keep no copies.
+        _ = node.keepers(at: .seconds(45))
+        #expect(node.acknowledged == [1])
+    }
+
+    @Test("a running process joins the era that the members agree on, once its side has quorum")
+    func joinsEra() throws {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [])
+        for sender in 1...2 { node.hear(from: sender, evacuated: []) }
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        guard case .run(_, _, let fenced) = try #require(node.recoveries.first) else { throw CancellationError() }
+        node.tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: fenced)))
+        node.tell(.quorumChanged(false))
+        let era = Stamp(time: 1 << 20, incarnation: Incarnation(rawValue: 11))
+        node.hear(evacuated: [], era: era)
+        #expect(node.machine.flows[1]?.line?.era == fenced.line.era)
+        node.tell(.quorumChanged(true))
+        #expect(node.machine.flows[1]?.line?.era == era)
+    }
+}

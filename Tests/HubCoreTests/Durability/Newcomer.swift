@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+@testable import HubCore
+
+/// The node `s`, which hears from `a` of the keepers `a`, `b` and `c`.
+final class Newcomer {
+    private(set) var machine: DurabilityMachine
+    private var now = Instant.zero
+    private(set) var recoveries: [Recovery] = []
+    private(set) var acknowledged: [Ticket] = []
+    private var turns: UInt64 = 0
+    static let activating = Activating(
+        Child(id: "c", kind: "k"), under: Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
+    )
+
+    init(store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64], margin: Duration = .zero) {
+        var (settings, policy) = (DurabilitySettings(), CopyPolicy())
+        (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, margin)
+        (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
+        machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
+        see(members)
+        hear(evacuated: evacuated)
+    }
+
+    func see(_ names: [NodeName], as own: UInt64 = 1) {
+        let numbers: [NodeName: UInt64] = ["a": 11, "b": 12, "c": 13]
+        let members = names.map { Member(name: $0, incarnation: Incarnation(rawValue: numbers[$0] ?? own)) }
+        let version = (machine.view?.version ?? 0) + 1
+        tell(.viewChanged(MemberView(version: version, node: "s", standing: .serving, members: members)))
+    }
+
+    func hear(from sender: Int = 0, evacuated: [UInt64], era: Stamp = .zero) {
+        let all = [Keeper("a", id: 1), Keeper("b", id: 2), Keeper("c", id: 3)]
+        var news = RosterNews(own: all[sender], era: era, keepers: all, retired: [], replaced: evacuated)
+        news.evacuated = evacuated
+        tell(.received(.keeps(["k"], asks: true, roster: news), from: all[sender].name))
+    }
+
+    /// The directory is empty, and the members have no states.
+    func tell(_ event: DurabilityEvent) {
+        var effects: [DurabilityEffect] = []
+        machine.handle(event, at: now, into: &effects)
+        for effect in effects {
+            switch effect {
+            case .continueWork: tell(.workContinued)
+            case .store(let ticket, .loadStates): tell(.storeAnswered(ticket, .states([:])))
+            case .store(let ticket, _): tell(.storeAnswered(ticket, .done))
+            case .send(.fence(let questions, _), let peer):
+                let answers = questions.map { FenceAnswer(number: $0.number, .promised) }
+                tell(.received(.answers(answers, serial: 1), from: peer))
+            case .recovered(_, let recovery): recoveries.append(recovery)
+            case .release(_, let tickets, nil): acknowledged += tickets
+            case .snapshot(let flow):
+                let epoch = Self.activating.epoch
+                let state = HandedState(bytes: [1], gate: GateCopy(epoch: epoch, version: turns, since: epoch))
+                tell(.took(flow, state, changed: turns, isLast: false))
+            default: break
+            }
+        }
+    }
+
+    func call(_ flow: FlowID) {
+        turns += 1
+        tell(.changed(flow, turns))
+        tell(.replyWaits(flow, turns, changed: turns))
+    }
+
+    func keepers(at time: Duration) -> [NodeName] {
+        while let next = machine.nextTick, next <= Instant.zero.advanced(by: time) {
+            now = max(now, next)
+            tell(.timePassed)
+        }
+        return machine.roster.keepers.map(\.name).sorted()
+    }
+}
