@@ -35,7 +35,7 @@ package struct DesiredChild: Equatable, Sendable {
     package static let sleep = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
     /// The caller in the origin of a stop that takes back a failed start. That start made no state, so none is erased.
     /// The sequence is the time of the stop that the start followed, or 0.
-    package static let failedStart = Incarnation(rawValue: 2)
+    package static let failedStart = Incarnation(rawValue: .max)
     /// The origin of a start that was restored from a backup. It is in the stores before it is in the registry.
     package static let restore = RequestID(caller: Incarnation(rawValue: 1), sequence: 0)
 
