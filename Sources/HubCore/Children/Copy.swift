@@ -32,6 +32,14 @@ package struct Copy: Hashable, Sendable {
         case prepared(Epoch)
         /// A replica that holds state until it is promoted. → active, or gone
         case passive
+
+        /// Whether the child runs on the node, or is about to.
+        var hostsChild: Bool {
+            switch self {
+            case .active, .moving, .starting, .idle: true
+            case .moved, .prepared, .passive: false
+            }
+        }
     }
 
     /// The route that this copy gives callers, if `node` holds it.

@@ -12,6 +12,8 @@ package struct DesiredChild: Equatable, Sendable {
     /// a later one, recognize a retry.
     package var origin: RequestID
     package var content: Content
+    /// What a tombstone ends if no user asked for it. A requested stop has none, and ends everything.
+    package var scope: StopScope?
 
     /// - Parameter since: the stamp of the original start (for a change) or of a request that was decided late.
     ///   Defaults to `stamp`.
@@ -33,9 +35,6 @@ package struct DesiredChild: Equatable, Sendable {
 
     /// The origin of a stop that puts an idle child to sleep. Its stored state is kept, and a call wakes it.
     package static let sleep = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
-    /// The caller in the origin of a stop that takes back a failed start. That start made no state, so none is erased.
-    /// The sequence is the time of the stop that the start followed, or 0.
-    package static let failedStart = Incarnation(rawValue: .max)
     /// The origin of a start that was restored from a backup. It is in the stores before it is in the registry.
     package static let restore = RequestID(caller: Incarnation(rawValue: 1), sequence: 0)
 

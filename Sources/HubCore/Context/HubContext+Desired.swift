@@ -11,25 +11,56 @@ extension HubContext {
 
     /// Stops a child without a user's request, such as a temporary child that ended. The tombstone covers only the
     /// current start, so a later start that has not reached this node still wins.
-    mutating func stopDesiring(of slot: Slot, as origin: RequestID? = nil) {
+    mutating func stopDesiring(of slot: Slot, as origin: RequestID? = nil, scope: StopScope? = nil) {
         let origin = origin ?? RequestID(caller: incarnation, sequence: 0)
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
-        _ = registry.setDesired(.stopped, since: since, for: id, origin: origin, at: now, into: &step.actions)
+        _ = registry.setDesired(
+            .stopped, since: since, for: id, origin: origin, scope: scope, at: now, into: &step.actions)
+    }
+
+    /// Stops a child whose instance has ended by itself. A successor that this node has not heard of goes on.
+    mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
+        let slot = child.slot.slot
+        if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
+        let (since, fenced) = (registry.since(of: slot).time, child.lastFenced)
+        let states = fenced == .none ? registry.erasedUntil(slot) : max(fenced.stamp.time, since)
+        stopDesiring(of: slot, scope: StopScope(instances: max(child.epoch.stamp.time, since, 1), states: states))
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
-    mutating func takeBackStart(of slot: Slot) {
-        let sleeps = settings.registry.isRecorded && registry.child(of: slot)?.idle != nil
-        let failure = RequestID(caller: DesiredChild.failedStart, sequence: registry.lastStop(of: slot))
-        stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : failure)
+    mutating func takeBackStart(of slot: Slot, hosted child: HostedChild? = nil) {
+        let sleeps = settings.registry.isRecorded && registry.isOnDemand(slot)
+        if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
+        stopDesiring(of: slot, scope: scopeTakingBack(slot, hosted: child))
+    }
+
+    /// Ends a start, and erases the state only if that start made it.
+    func scopeTakingBack(_ slot: Slot, hosted child: HostedChild?) -> StopScope {
+        var scope = StopScope(instances: .max, states: registry.erasedUntil(slot))
+        if let child, child.beganEmpty, !isOfEarlierStart(child) {
+            scope.states = max(scope.states, child.lastFenced.stamp.time)
+        }
+        return scope
+    }
+
+    /// Erases the state of an instance whose start was taken back by a node that did not know that it had made one.
+    mutating func widenStop(after child: HostedChild) {
+        let slot = child.slot.slot
+        guard let scope = registry.scope(of: slot), scope.takesBack,
+            case let wider = scopeTakingBack(slot, hosted: child), wider != scope
+        else { return }
+        stopDesiring(of: slot, as: registry.origin(of: slot), scope: wider)
+    }
+
+    /// Whether the instance ran before the start that the registry has, which a node made without knowing of it.
+    func isOfEarlierStart(_ child: HostedChild) -> Bool {
+        (child.begun == .none ? child.epoch : child.begun).stamp < registry.since(of: child.slot.slot)
     }
 
     /// Whether a user stopped the child. If a node stopped it, because it finished or failed to start, any member that
     /// declares it may start it again.
     func isStoppedOnPurpose(_ slot: Slot) -> Bool {
-        let origin = registry.origin(of: slot)
-        return registry.desired(of: slot) == .stopped && origin.sequence != 0
-            && origin.caller != DesiredChild.failedStart
+        registry.desired(of: slot) == .stopped && registry.origin(of: slot).sequence != 0
     }
 
     /// Whether this is a declared child that a user has stopped.
@@ -53,8 +84,8 @@ extension HubContext {
             else { continue }
             let since = Stamp(time: present - Self.stampTime(lifetime / 8), incarnation: incarnation)
             _ = registry.setDesired(
-                .stopped, since: since, for: child, origin: registry.origin(of: slot), at: now, into: &step.actions
-            )
+                .stopped, since: since, for: child, origin: registry.origin(of: slot), scope: registry.scope(of: slot),
+                at: now, into: &step.actions)
         }
     }
 

@@ -6,15 +6,9 @@ extension HubContext {
     mutating func publish(_ slot: Slot) {
         let id = registry.id(of: slot)
         guard registry.desired(of: slot) == .running, let kind = registry.kind(of: slot) else {
-            guard !id.rawValue.isEmpty else { return }
+            guard !id.rawValue.isEmpty, !registry.isStopContested(slot) else { return }
             var row = ReadRow(child: id, content: .gone)
-            if registry.desired(of: slot) == .stopped {
-                switch registry.origin(of: slot) {
-                case DesiredChild.sleep: row.end = .sleeps
-                case let origin where origin.caller == DesiredChild.failedStart: row.end = .neverRan
-                default: row.end = .stopped(registry.stamp(of: slot))
-                }
-            }
+            if registry.desired(of: slot) == .stopped { row.end = end(of: slot) }
             step.publish(row)
             return
         }
@@ -25,6 +19,14 @@ extension HubContext {
         var failures = hosts.isEmpty ? failures(of: slot) : 0
         if !traps.holds.isEmpty { failures = max(failures, traps.holds.children[id]?.count ?? 0) }
         step.publish(ReadRow(child: id, content: content, isComing: isComing, failures: failures))
+    }
+
+    private func end(of slot: Slot) -> ReadRow.End {
+        if registry.isAsleep(slot) { return .sleeps }
+        let stamp = registry.stamp(of: slot)
+        guard let scope = registry.scope(of: slot) else { return .stopped(erasing: stamp, by: stamp.incarnation) }
+        let last = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
+        return .stopped(erasing: scope.states < registry.since(of: slot).time ? nil : last, by: stamp.incarnation)
     }
 
     /// The consecutive failures of a child that is not running, as reported by the member that will restart it.

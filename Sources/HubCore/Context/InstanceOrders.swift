@@ -109,6 +109,8 @@ package struct StopOrder: Equatable, Sendable {
     package var leavesState = false
     /// The child moves without a handover, so its successor needs the final state from replicas or the store.
     package var savesState = false
+    /// The stop has a ``StopScope``, which alone decides what is erased.
+    package var isScoped = false
 
     package init(instance: InstanceID, shutdown: Duration, cause: Cause) {
         self.instance = instance

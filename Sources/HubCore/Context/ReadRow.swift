@@ -25,12 +25,11 @@ package struct ReadRow: Equatable, Sendable {
     }
 
     package enum End: Equatable, Sendable {
-        /// Stopped at this stamp. Anything started later is a new child with the same id.
-        case stopped(Stamp)
+        /// That node stopped it, and its states up to the stamp are erased. Without a stamp this start left no state,
+        /// and one with its id belongs to another.
+        case stopped(erasing: Stamp?, by: Incarnation)
         /// The child was idle. The next call wakes it.
         case sleeps
-        /// Its start failed. A state with its id belongs to another start.
-        case neverRan
     }
 
     package enum Content: Equatable, Sendable {

@@ -27,6 +27,9 @@ package enum DurabilityEffect: Sendable {
 
     // MARK: To the hub's machine
 
+    /// The instance may now save under this epoch. It `isEmpty` if no state with an update was found. Comes before its
+    /// first snapshot, unless it was made from a state with updates after its fence.
+    case fenced(InstanceID, isEmpty: Bool)
     /// The instance cannot save, because this higher epoch was promised. Repeated until it ends or is renewed.
     case outranked(InstanceID, by: Epoch)
     /// The instance's state does not cover one that was found, or an operator restores one, so it must restart.

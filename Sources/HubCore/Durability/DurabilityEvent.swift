@@ -115,14 +115,18 @@ package enum StandbyReport: Equatable, Sendable {
 
 package struct StoppedChild: Equatable, Sendable {
     package var child: ChildID
+    /// Its states are erased up to here.
     package var stamp: Stamp
     /// `nil` if readers do not list the child, as when it is asleep.
     package var kind: ProcessKind?
+    /// The node that recorded the stop.
+    package var writer: Incarnation
 
-    package init(_ child: ChildID, at stamp: Stamp, kind: ProcessKind?) {
+    package init(_ child: ChildID, at stamp: Stamp, kind: ProcessKind?, by writer: Incarnation? = nil) {
         self.child = child
         self.stamp = stamp
         self.kind = kind
+        self.writer = writer ?? stamp.incarnation
     }
 }
 

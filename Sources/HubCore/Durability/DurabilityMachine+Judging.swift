@@ -101,7 +101,10 @@ extension DurabilityMachine {
         // Until the first repair, a state that was saved by a lone node has no second copy.
         let isEmpty = settings.store == .local && fence.flow == nil && fence.own == nil && fence.found.isEmpty
         let mayMissOnlyCopy = isEmpty && repair.hasOnlyCopies && !members.isEmpty
-        if silent.count < needed, !mayMissOnlyCopy, !(isEmpty && gaps.contains { $0.gap.hadOnlyCopies }) {
+        // A stop erases up to a fenced epoch, so a side that is about to lose quorum must not get one.
+        let needsMajority = settings.margin > .zero && fence.epoch != .none && fence.reach == nil && mayBeCutOff(fence)
+        if silent.count < needed, !needsMajority, !mayMissOnlyCopy, !(isEmpty && gaps.contains { $0.gap.hadOnlyCopies })
+        {
             return .decides(silent: silent.sorted())
         }
 

@@ -87,12 +87,15 @@ extension DurabilityMachine {
             return
         }
         vault.dropStrays(of: stop.child)
-        if let id = current[stop.child], lingering.contains(id), let flow = flows.removeValue(forKey: id) {
-            remove(flow)
-        }
+        endLingering(of: stop.child)
         // One node is enough for a shared store, unless a call on this node could wake the child before that write.
-        let isOwn = stop.stamp.incarnation == view?[node]?.incarnation
+        let isOwn = stop.writer == view?[node]?.incarnation
         if settings.store != .shared || hasSleepers || isOwn || isAwaited { erase(stop.child, at: stop.stamp) }
+    }
+
+    /// Gives up saving the last state of an instance that has ended.
+    private mutating func endLingering(of child: ChildID) {
+        if let id = current[child], lingering.contains(id), let flow = flows.removeValue(forKey: id) { remove(flow) }
     }
 
     mutating func erase(_ child: ChildID, at stamp: Stamp) {
@@ -106,8 +109,13 @@ extension DurabilityMachine {
         for row in rows {
             let kept = vault[row.child]
             guard case .desired(_, let metadata, let tags, _) = row.content else {
-                if row.end == .neverRan { forgetPromiseLater(row.child) }
-                guard row.end != nil, row.end != .neverRan else { continue }
+                guard let end = row.end else { continue }
+                if case .stopped(erasing: nil, _) = end, kept?.copy.hasState != false {
+                    if current[row.child].flatMap({ flows[$0] })?.latest == nil { endLingering(of: row.child) }
+                    endStandby(of: row.child, isStopped: true)
+                    forgetPromiseLater(row.child)
+                    continue
+                }
                 // The copy may belong to a later start that has not reached this node yet.
                 if let kept, kept.host != node { lacked[kept.host, default: []].append(row.child) }
                 unlisted(row.child)

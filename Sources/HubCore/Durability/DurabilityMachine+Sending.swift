@@ -52,7 +52,7 @@ extension DurabilityMachine {
         flow.source.renewed()
         guard flow.policy.hasState, flow.standing != .outdated else { return }
         close(flow.fence)
-        (flow.standing, flow.wasInDoubt, flow.lines) = (.fencing, true, 0)
+        (flow.standing, flow.wasInDoubt, flow.fencesLate, flow.lines) = (.fencing, true, true, 0)
         let activating = Activating(flow.child, under: epoch)
         flow.fence = open(Fence(.first(flow.id), activating, own: flow.latest, at: now))
     }
@@ -80,6 +80,8 @@ extension DurabilityMachine {
         if !isRepeated {
             flow.line = fenced.line
             if !flow.isLatestSafe, fenced.line.id != flow.latest?.mark.line { flow.line?.unchangedSince = nil }
+            let isEmpty = flow.line?.unchangedSince == .nothing
+            if isEmpty || flow.fencesLate { effects.append(.fenced(flow.instance, isEmpty: isEmpty)) }
         } else if isGuess, let line = flow.line {
             branch(&flow, copies: Int(line.id.copies))
         }

@@ -29,6 +29,8 @@ struct Flow: Sendable {
     var fence: UInt64?
     /// It was renewed or declared dead, so its own state is no reason not to wait for missing keepers.
     var wasInDoubt = false
+    /// It began or was renewed before its fence.
+    var fencesLate: Bool
 
     /// The line of its next snapshot. Until the first fence is decided, that of the state it began with.
     var line: StateLine?
@@ -72,6 +74,7 @@ struct Flow: Sendable {
         child = instance.activating.child
         epoch = instance.activating.epoch
         self.policy = policy
+        fencesLate = instance.fenced == nil
         (began, latestAt) = (now, now)
         // Replicas without state count no turns, however many the instance has behind it.
         source = CopySource(every: policy.interval, version: policy.hasState ? instance.turns : 0)

@@ -14,6 +14,10 @@ package struct HostedChild: Hashable, Sendable {
     /// The instance refuses calls: this side lacks quorum, or regained it and has not ruled out a takeover yet.
     package var isSuspended = false
     package var cause: ActivationCause
+    /// The instance runs under an epoch whose fence is not decided, as after a start or a renewal.
+    package var isUnfenced = false
+    /// A fence found no state with an update, so the child's state was made by this start.
+    package var beganEmpty = false
     /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []
 
@@ -46,6 +50,7 @@ package struct HostedChild: Hashable, Sendable {
         var met = Epoch.none
         var begun = Epoch.none
         var claimed = Epoch.none
+        var fenced = Epoch.none
         var failedMoves: UInt8 = 0
         var staysUntil = Instant(nanoseconds: .min)
         var turns: UInt64 = 0
@@ -132,6 +137,20 @@ extension HostedChild {
     package var begun: Epoch {
         get { known.begun }
         set { note { $0.begun = newValue } }
+    }
+
+    /// The last epoch under which the child may have saved a state here, or `.none`.
+    package var lastFenced: Epoch { isUnfenced ? known.fenced : epoch }
+
+    mutating func noteFenced(_ fenced: Epoch) {
+        if fenced == epoch { isUnfenced = false } else { note { $0.fenced = fenced } }
+    }
+
+    /// Takes an epoch whose fence is still to be decided.
+    mutating func take(unfenced epoch: Epoch) {
+        let last = lastFenced
+        note { $0.fenced = last }
+        (self.epoch, isUnfenced) = (epoch, true)
     }
 
     /// The epoch under which a hidden instance claimed ownership, else `.none`.

@@ -50,6 +50,8 @@ extension HostedChildren {
         _read { yield children[place] }
     }
 
+    subscript(slot: Slot) -> HostedChild? { place(of: slot).flatMap { self[$0] } }
+
     @inline(__always)
     package func place(of slot: Slot) -> UInt32? {
         guard Int(slot.index) < places.count else { return nil }

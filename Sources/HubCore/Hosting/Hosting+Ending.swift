@@ -31,6 +31,7 @@ extension Hosting {
         var order = StopOrder(instance: instance, shutdown: hub.registry.shutdown(of: slot), cause: cause)
         order.chain = hub.step.waitingTurns
         order.leavesState = leavesState
+        order.isScoped = hub.registry.scope(of: slot) != nil
         order.savesState = children[place]?.leaving?.stage == .ending
         hub.step.stop(order)
     }
@@ -77,12 +78,13 @@ extension Hosting {
             hub.step.announce(.deactivated(InstanceID(child: instance.child, epoch: child.epoch), reason))
             children.change(place) { $0.isActivated = false }
         }
+        hub.widenStop(after: child)
         switch child.phase {
         case .ending where reason == .normal && hub.registry.desired(of: slot) == .running:
             // The instance asked to stop during a move or a shutdown.
             abandonMove(of: place, child, &hub)
             drop(place, &hub)
-            hub.stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : nil)
+            hub.stopDesiring(after: child, sleeps: sleeps)
         case .ending:
             if child.leaving != nil { return endedForMove(place, &hub) }
             // A discarded move target has no registry copy whose removal would trigger reconciliation.
@@ -100,11 +102,15 @@ extension Hosting {
         _ place: UInt32, _ slot: Slot, _ reason: ExitReason, isMade: Bool, sleeps: Bool = false,
         _ hub: inout HubContext
     ) {
-        guard hub.registry.desired(of: slot) == .running else { return drop(place, &hub) }
+        guard hub.registry.desired(of: slot) == .running, let child = children[place] else { return drop(place, &hub) }
         switch ExitVerdict(hub.registry.restart(of: slot), after: reason) {
         case .stopDesiring:
             drop(place, &hub)
-            hub.stopDesiring(of: slot, as: sleeps ? DesiredChild.sleep : nil)
+            if isMade {
+                hub.stopDesiring(after: child, sleeps: sleeps)
+            } else {
+                hub.takeBackStart(of: slot, hosted: child)
+            }
         case .restart: supervise(place, isMade: isMade, &hub)
         }
     }

@@ -13,7 +13,7 @@ extension Hosting {
         abandonMove(of: place, child, reopens: true, &hub)
         children.change(place) { child in
             if child.begun == .none { child.begun = old.epoch }
-            child.epoch = epoch
+            child.take(unfenced: epoch)
             child.phase = .active
             child.turns = 0
             child.countedUntil = nil
@@ -26,6 +26,16 @@ extension Hosting {
         let new = InstanceID(child: old.child, epoch: epoch)
         hub.step.tell(.activated(new, .restored(version: max(child.turns, 1) - 1, age: .zero), .failover))
         if let met { hub.step.tell(.conflictResolved(old.child, kept: epoch, ended: met)) }
+    }
+
+    mutating func fenced(_ instance: InstanceID, isEmpty: Bool, _ hub: inout HubContext) {
+        guard let place = hub.registry.slot(of: instance.child).flatMap({ children.place(of: $0) }),
+            children[place]?.runs(instance.epoch) == true
+        else { return }
+        children.change(place) { child in
+            child.noteFenced(instance.epoch)
+            if isEmpty { child.beganEmpty = true }
+        }
     }
 
     /// Takes an epoch above one that was promised to an instance that no longer exists. If it does, the two meet.

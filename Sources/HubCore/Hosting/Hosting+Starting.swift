@@ -6,7 +6,9 @@ extension Hosting {
     mutating func begin(_ slot: Slot, _ cause: ActivationCause, epoch: Epoch?, _ hub: inout HubContext) {
         let own = hub.registry.mintEpoch(at: hub.now)
         let agreed = takeArrival(of: slot, under: epoch, &hub).flatMap { isAboveAllEnded($0, &hub) ? $0 : nil }
-        let child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
+        var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
+        // Any other instance is made only after its fence.
+        child.isUnfenced = cause == .start && !hub.registry.isOnDemand(slot)
         if cause == .start { withhold(slot, &hub) }
         if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
         host(child, slot, &hub)

@@ -58,6 +58,8 @@ package enum HubEvent: Equatable, Sendable {
     case instanceEnded(InstanceID, ExitReason)
     /// An idle instance ended, and its state is kept.
     case instanceSlept(InstanceID)
+    /// See ``DurabilityEffect/fenced(_:isEmpty:)``.
+    case instanceFenced(InstanceID, isEmpty: Bool)
     /// An instance cannot save, because this higher epoch was promised. Repeated until it ends or is renewed.
     case instanceOutranked(InstanceID, by: Epoch)
     /// A state was found that the instance's own does not cover. Repeated until it ends.

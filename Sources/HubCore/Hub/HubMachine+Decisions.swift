@@ -186,9 +186,7 @@ extension HubMachine {
                 return acknowledgements.say(
                     .decided(.failed(.rolledBack), stamp: hub.registry.stamp(of: slot)), place, &hub)
             }
-            let isErased =
-                item.sleptUnder != .none && !hub.registry.isAsleep(slot)
-                && hub.registry.stamp(of: slot) > item.sleptUnder.stamp
+            let isErased = item.sleptUnder != .none && hub.registry.erasedUntil(slot) >= item.sleptUnder.stamp.time
             if isErased || (request.isDeclared && hub.isStoppedOnPurpose(slot)) {
                 return acknowledgements.say(
                     .decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
@@ -304,7 +302,7 @@ extension HubMachine {
             }
             return watchStop(slot, hub.registry.stamp(of: slot), hub.registry.tellAgain(slot), place)
         }
-        if request.work.isUndo, origin != undone {
+        if request.work.isUndo, origin != undone || hosting.children[slot].map(hub.isOfEarlierStart) == true {
             return acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
         }
         if !request.work.isUndo, hub.registry.stamp(of: slot) > request.stamp {
@@ -314,11 +312,14 @@ extension HubMachine {
     }
 
     private mutating func recordStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
-        // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-        let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
-        let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
+        var (name, since, scope) = (request.operation, hub.registry.since(request.stamp, at: hub.now), StopScope?.none)
+        if request.work.isUndo, let slot = hub.registry.slot(of: child) {
+            // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
+            (name, since) = (AskedOperation.undone(by: request.operation), hub.registry.since(of: slot))
+            scope = hub.scopeTakingBack(slot, hosted: hosting.children[slot])
+        }
         let recorded = hub.registry.setDesired(
-            .stopped, since: since, for: child, origin: name, at: hub.now, into: &hub.step.actions)
+            .stopped, since: since, for: child, origin: name, scope: scope, at: hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }

@@ -60,8 +60,9 @@ extension HubMachine {
             }
         }
         guard falls else { return }
+        let child = hosting.children[slot]
         if let place = hosting.children.place(of: slot) { hosting.drop(place, &hub) }
-        hub.takeBackStart(of: slot)
+        hub.takeBackStart(of: slot, hosted: child)
     }
 
     /// An instance has applied the state of its predecessor or of a rival.

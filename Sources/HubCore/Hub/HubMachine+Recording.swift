@@ -35,7 +35,7 @@ extension HubMachine {
     mutating func endReunionIfAlive(_ slot: Slot) {
         guard !hub.formerMembers.missing.isEmpty, hub.registry.hasForeignCopy(slot),
             hub.registry.desired(of: slot) == .running,
-            hub.registry.since(of: slot) <= hub.formerMembers.lastStart || hub.registry.child(of: slot)?.idle != nil
+            hub.registry.since(of: slot) <= hub.formerMembers.lastStart || hub.registry.isOnDemand(slot)
         else { return }
         hub.formerMembers.missing = []
         beginSweep()

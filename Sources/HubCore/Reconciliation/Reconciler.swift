@@ -49,16 +49,8 @@ package enum Reconciler {
             highest = (epoch, rival.copy.version > 0)
         }
         guard let highest else { return nil }
-        let isElsewhere = child.rivals.contains { holds($0.copy) && $0.copy.epoch >= highest.epoch }
+        let isElsewhere = child.rivals.contains { $0.copy.status.hostsChild && $0.copy.epoch >= highest.epoch }
         return isElsewhere ? nil : highest
-    }
-
-    /// Whether the copy is one that runs or is about to.
-    private static func holds(_ copy: Copy) -> Bool {
-        switch copy.status {
-        case .active, .moving, .starting, .idle: true
-        case .moved, .prepared, .passive: false
-        }
     }
 
     /// A waiting child yields to a running or starting copy, and to a waiting copy with a higher epoch.
@@ -159,12 +151,12 @@ package enum Reconciler {
         let isElsewhere = child.rivals.contains { rival in
             switch rival.copy.status {
             case .moved(_, let later), .prepared(let later): later > epoch
-            default: holds(rival.copy) && rival.copy.epoch > epoch
+            default: rival.copy.status.hostsChild && rival.copy.epoch > epoch
             }
         }
         if isElsewhere { return .withdraw }
         if isSourceThere { return .nothing }
-        guard isPrepared, !child.rivals.contains(where: { holds($0.copy) }) else { return .withdraw }
+        guard isPrepared, !child.rivals.contains(where: { $0.copy.status.hostsChild }) else { return .withdraw }
         return child.takesIn && child.mayGoOn ? .activate(isRestored: true) : .nothing
     }
 

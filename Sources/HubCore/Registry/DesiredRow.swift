@@ -44,8 +44,9 @@ struct DesiredExtra: Equatable, Sendable {
     var placedOn: [NodeName] = []
     var revision = 0
     var idle: Duration?
-    /// The time of the stop that this node's start replaced, or 0. It is not replicated.
-    var lastStop: UInt64 = 0
+    /// A tombstone's scope, if `instances` is not 0. A start that this node wrote keeps in `states` how far the stop
+    /// before it erased, which is not replicated.
+    var scope = StopScope(instances: 0, states: 0)
 }
 
 /// The digest of one desired entry. Stamps are unique, so the stamp identifies the content.

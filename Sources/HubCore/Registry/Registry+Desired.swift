@@ -10,21 +10,21 @@ extension Registry {
     /// - Parameter since: the stamp of the original start for a change, or of the request for a start or stop that is
     ///   decided late. If `nil`, the entry is ordered by its own stamp.
     package mutating func setDesired(
-        _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID, at now: Instant,
-        into actions: inout [RegistryAction]
+        _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, origin: RequestID,
+        scope: StopScope? = nil, at now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
-        setDesired(content, since: since, for: id, at: find(id), origin: origin, now, into: &actions)
+        setDesired(content, since: since, for: id, at: find(id), origin: origin, scope: scope, now, into: &actions)
     }
 
     /// Writes a desired entry for a child that was just looked up.
     package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
-        _ now: Instant,
-        into actions: inout [RegistryAction]
+        scope: StopScope? = nil, _ now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         guard let slot = insert(id, found) else { return nil }
-        let desiredEntry = DesiredChild(
+        var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
+        desiredEntry.scope = scope
         guard write(desiredEntry, to: slot, mark: log.last + 1, at: now) else {
             free(slot)
             return nil
@@ -86,14 +86,25 @@ extension Registry {
         var isOfAnother = false
         if tombstone.origin == DesiredChild.sleep {
             isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
-        } else if tombstone.origin.caller == DesiredChild.failedStart, copy.status != .passive {
-            // An instance from before a stop that this node missed must end.
-            let isAfterStop = min(own.since.time, copy.epoch.stamp.time) > tombstone.origin.sequence
-            isOfAnother = isAfterStop && (own.since != tombstone.since || copy.epoch.stamp < tombstone.since)
+        } else if let scope = tombstone.scope, copy.status.hostsChild {
+            isOfAnother = scope.spares(copy.epoch, since: tombstone.since, isOfOtherStart: own.since != tombstone.since)
         }
         return isOfAnother
             && setDesired(own.content, since: tombstone.since, for: own.id, origin: own.origin, at: now, into: &actions)
                 != nil
+    }
+
+    /// Whether a tombstone spares an instance that another node has reported, which will therefore override it.
+    func isStopContested(_ slot: Slot) -> Bool {
+        guard let scope = scope(of: slot) else { return false }
+        var walk = walk(slot)
+        while let known = next(&walk) {
+            if known.node != node, known.copy.status.hostsChild, scope.spares(known.copy.epoch, since: since(of: slot))
+            {
+                return true
+            }
+        }
+        return false
     }
 
     /// Drops an entry that a collected tombstone covers, unless it has changed. Early exchanges spread the drop.
@@ -208,7 +219,7 @@ extension Registry {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
-        let (shutdown, lastStop) = (shutdown(of: slot), mark == 0 ? 0 : lastStop(of: slot))
+        let (shutdown, erased) = (shutdown(of: slot), mark == 0 ? 0 : erasedUntil(slot))
         erase(slot)
         work.count()
         desiredEntries[slot.index].stamp = desiredEntry.stamp
@@ -219,7 +230,8 @@ extension Registry {
         case .stopped:
             desiredEntries[slot.index].state = .stopped
             // Keep the shutdown timeout for the instance that must now stop.
-            let extra = DesiredExtra(since: since, shutdown: shutdown)
+            var extra = DesiredExtra(since: since, shutdown: shutdown)
+            if let scope = desiredEntry.scope { extra.scope = scope }
             if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
             if isAsleep(slot) {
@@ -230,7 +242,7 @@ extension Registry {
             tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
-            fill(slot, child, placedOn, since: since, lastStop: lastStop)
+            fill(slot, child, placedOn, since: since, erased: erased)
             counts.running += 1
         }
         account(slot, bucketCount: 1)
@@ -238,13 +250,14 @@ extension Registry {
         return true
     }
 
-    private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, lastStop: UInt64) {
+    private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, erased: UInt64) {
         desiredEntries[slot.index].state = .running
         desiredEntries[slot.index].arguments = SmallBytes(child.arguments)
         desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
-            placedOn: placedOn, revision: child.revision, idle: child.idle, lastStop: lastStop)
+            placedOn: placedOn, revision: child.revision, idle: child.idle,
+            scope: StopScope(instances: 0, states: erased))
         if !placedOn.isEmpty { counts.placed += 1 }
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }

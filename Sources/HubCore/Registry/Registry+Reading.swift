@@ -60,12 +60,22 @@ extension Registry {
         return extras[extra].since
     }
 
-    /// The time of the child's last real stop, as far as this node can tell; otherwise 0.
-    func lastStop(of slot: Slot) -> UInt64 {
+    /// Whether the child has an idle time.
+    func isOnDemand(_ slot: Slot) -> Bool {
+        desiredEntries[slot.index].extra != .none && extras[desiredEntries[slot.index].extra].idle != nil
+    }
+
+    /// A tombstone's scope, if it has one.
+    func scope(of slot: Slot) -> StopScope? {
+        let extra = desiredEntries[slot.index].extra
+        return extra == .none || extras[extra].scope.instances == 0 ? nil : extras[extra].scope
+    }
+
+    /// The time up to which the child's last stop erased states, as far as this node can tell; otherwise 0.
+    func erasedUntil(_ slot: Slot) -> UInt64 {
         let row = desiredEntries[slot.index]
-        guard row.state == .stopped else { return row.extra == .none ? 0 : extras[row.extra].lastStop }
-        if row.origin.caller == DesiredChild.failedStart { return row.origin.sequence }
-        return isAsleep(slot) ? 0 : row.stamp.time
+        if row.state == .stopped, scope(of: slot) == nil { return isAsleep(slot) ? 0 : row.stamp.time }
+        return row.extra == .none ? 0 : extras[row.extra].scope.states
     }
 
     /// The `since` for a start or stop decided now: the request's stamp if the decision is late, otherwise `nil`.
@@ -156,8 +166,10 @@ extension Registry {
         switch row.state {
         case .none: return nil
         case .stopped:
-            return DesiredChild(
+            var tombstone = DesiredChild(
                 id: id(of: slot), stamp: row.stamp, since: since(of: slot), origin: row.origin, content: .stopped)
+            tombstone.scope = scope(of: slot)
+            return tombstone
         case .running:
             guard let child = child(of: slot) else { return nil }
             return DesiredChild(

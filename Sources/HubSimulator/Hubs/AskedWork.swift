@@ -88,7 +88,7 @@ extension HostedHub {
         let count = 1 + chance.index(below: conditions.batch)
         if conditions.isEachIDUsedOnce { return requestOnce(count, conditions, deadline) }
         let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: conditions.children))") }
-        if world.plan.profile == .splits, chance.below(3) == 0 { return startSteady([world.newChild()], deadline) }
+        if world.plan.profile == .splits, chance.below(3) == 0 { return startNew(deadline) }
         if conditions.areChildrenKept { return requestMove(of: ids, deadline) }
         switch chance.below(100) {
         case ..<55: start(ids.map { draw($0) }, drawOptions(deadline))
@@ -105,6 +105,16 @@ extension HostedHub {
             return move(ids[0], to: Seats.name(chance.index(below: world.plan.nodes)), deadline: deadline)
         }
         startSteady(ids, deadline)
+    }
+
+    /// Starts a child that the other side of a split may start too, at times with one whose failure rolls it back.
+    private func startNew(_ deadline: Duration) {
+        guard chance.below(3) == 0 else { return startSteady([world.newChild()], deadline) }
+        var child = Child(id: world.newChild(), kind: Behaviour.ok.kind, arguments: SimulatedInstance.doomed)
+        child.idle = world.plan.conditions.hubs.idle
+        let other = Child(
+            id: ChildID("f\(runNumber)-\(lastOperation)"), kind: chance.pick([Behaviour.fail, .hang]).kind)
+        start([child, other], StartOptions(deadline: deadline, onFailure: .rollBack))
     }
 
     private func startSteady(_ ids: [ChildID], _ deadline: Duration) {
@@ -159,7 +169,7 @@ extension HostedHub {
         let mayBeKept = options.existing == .keep
         operations[number]?.isFleeting = Set(
             children.filter {
-                $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit
+                $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit || world.isNew($0.id)
                     || (mayBeKept && !Behaviour($0.kind).isSteady)
             }.map(\.id))
         post(.startAsked(OperationID(number), children, options))

@@ -28,6 +28,8 @@ struct CallBook {
         let before: State
         /// The states that were merged into `before`.
         var merged: [State] = []
+        /// Its history began in an instance whose start is rolled back.
+        var isDoomed = false
     }
 
     private struct Record {
@@ -75,7 +77,9 @@ struct CallBook {
             hub.complain(.outcome, "call \(number) to \(child) is executed, and was said never to be (S7)")
         }
         goesOn(child, with: state, on: hub)
-        increments.append(Increment(call: number, before: state))
+        let instance = state > 0 ? nil : hub.open[child].flatMap { hub.instances[$0] }
+        let isDoomed = increments[state].isDoomed || instance?.order.child.arguments == SimulatedInstance.doomed
+        increments.append(Increment(call: number, before: state, isDoomed: isDoomed))
         let increment = last
         calls[number].increment = increment
         records[HubChild(hub: hub.id, child: child)]?.state = increment
@@ -108,6 +112,7 @@ struct CallBook {
         var reached = state
         while reached > 0, increments[reached].call != number { reached = increments[reached].before }
         let key = calls[number].key
+        if increments[reached].isDoomed { return }
         if hub.world.mayFork {
             if reached > 0 { acknowledged[key, default: []].insert(reached) }
             return
@@ -117,6 +122,12 @@ struct CallBook {
             hub.complain(.lost, "\(key.child) answers from state \(reached), and did from \(last) of another line (S4)")
         }
         answered[key] = max(last, reached)
+    }
+
+    /// An instance has stopped itself. It may discard the answered calls only if it had them all.
+    mutating func givesUp(_ state: State, of child: ChildID, on hub: HostedHub) {
+        let key = HubChild(hub: hub.id, child: child)
+        if let last = answered[key], contains(state, last) { answered[key] = nil }
     }
 
     /// In a lossless world, checks that the surviving state includes every answered call.

@@ -108,6 +108,7 @@ extension HostedHub {
                 merged = try? RecordWriter.merge([mine] + theirs, as: (1, CallBook.bytes(of: state)), with: mine.gate)
             }
             later(.durability(.merged(number, merged)), after: storeChance.within(0...(.milliseconds(2))))
+        case .fenced(let instance, let isEmpty): post(.instanceFenced(instance, isEmpty: isEmpty))
         case .outranked(let instance, let epoch): post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance): post(.instanceOutdated(instance))
         case .wake(let child): lookUp(child)
@@ -148,11 +149,9 @@ extension HostedHub {
     /// Call this before the rows are published.
     func showDurability(_ changed: [ReadRow]) {
         let stops = changed.compactMap { row -> StoppedChild? in
-            guard case .stopped(let stamp)? = row.end else { return nil }
-            guard case .desired(let kind, _, _, _)? = rows[row.child] else {
-                return StoppedChild(row.child, at: stamp, kind: nil)
-            }
-            return StoppedChild(row.child, at: stamp, kind: kind)
+            guard case .stopped(let stamp?, let writer)? = row.end else { return nil }
+            let kind: ProcessKind? = if case .desired(let kind, _, _, _)? = rows[row.child] { kind } else { nil }
+            return StoppedChild(row.child, at: stamp, kind: kind, by: writer)
         }
         if !stops.isEmpty { tell(.stopped(stops, isAwaited: !operations.isEmpty)) }
         tell(.published(changed))
@@ -295,7 +294,7 @@ extension HostedHub {
 
     func endFlow(_ number: UInt64) {
         guard let instance = instances[number], let flow = instance.flow else { return }
-        let isStopped = instance.end?.cause == .stopped
+        let isStopped = instance.end?.cause == .stopped && instance.end?.isScoped == false
         for held in flow.answers { release(held.ticket, of: number, isStopped ? nil : .ended) }
         tell(.ended(number, isStopped ? .stopped : .other))
     }

@@ -135,6 +135,9 @@ extension HostedHub {
         begin(instances[number]?.gate.open() ?? [], number)
         routeChanged(of: child)
         live(number, instance.behaviour)
+        if world.isNew(child), !world.isClosing, chance.below(3) == 0 {
+            later(.ends(number, .normal), after: chance.within(0...(chance.below(4) == 0 ? 1_000_000 : .seconds(12))))
+        }
     }
 
     /// Checks that no member in the view already runs the child, once both had time to synchronize.
@@ -239,6 +242,10 @@ extension HostedHub {
         if instance.gate.runningCount > 0 { return later(.ended(number, reason), after: .milliseconds(20)) }
         if savesLastState(number, reason) { return }
         endFlow(number)
+        if reason == .normal, !instance.sleeps, world.isNew(instance.id.child) {
+            world.calls.givesUp(instance.state, of: instance.id.child, on: self)
+            world.desiredEntries.slept(instance.id.child, on: self)
+        }
         remove(number)
         guard instance.isReported else { return }
         world.marks.reach(.exit(reason.kind))

@@ -170,6 +170,9 @@ final class HubWorld {
     /// An id that changes every few seconds, so that both sides of a split may start the same new child.
     func newChild(back: Time = 0) -> ChildID { ChildID("n\(max(0, now / .seconds(4) - back))") }
 
+    /// Whether the id is from ``newChild(back:)``. Such a child may stop itself.
+    func isNew(_ child: ChildID) -> Bool { plan.profile == .splits && child.rawValue.utf8.first == UInt8(ascii: "n") }
+
     func isDroppedAnywhere(_ child: ChildID, _ id: HubID) -> Bool {
         forgetsSoon && hubs(of: id).contains { $0.hooks.dropped.contains(child) }
     }

@@ -5,6 +5,9 @@ internal import HubWire
 
 /// One instance of a simulated process: from its order until it has ended.
 struct SimulatedInstance {
+    /// The arguments of a start that will be rolled back.
+    static let doomed: [UInt8] = [0, 0]
+
     var id: InstanceID
     let order: StartOrder
     let behaviour: Behaviour

@@ -53,6 +53,7 @@ extension DurabilityEffect {
         case .snapshot: .snapshot
         case .release(_, _, let loss): loss == nil ? .release : .loss
         case .merge: .merge
+        case .fenced: nil
         case .outranked: .outranked
         case .outdated: .outdated
         case .wake: .wake

@@ -13,7 +13,7 @@ extension HubEvent {
             instancesStarted, instancesMade, instanceFailed, instanceWaits, instanceSealed, instanceNotSealed,
             stateTaken,
             turnsCounted, instanceEnded, authorityAnswered, placed, recalled, instanceSlept, instanceOutranked,
-            instanceOutdated
+            instanceOutdated, instanceFenced
     }
 
     package var kind: Kind {
@@ -43,6 +43,7 @@ extension HubEvent {
         case .instanceSlept: .instanceSlept
         case .instanceOutranked: .instanceOutranked
         case .instanceOutdated: .instanceOutdated
+        case .instanceFenced: .instanceFenced
         case .authorityAnswered: .authorityAnswered
         case .placed, .loadMeasured: .placed
         }

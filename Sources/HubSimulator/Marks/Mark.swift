@@ -112,6 +112,7 @@ extension Mark: CaseIterable {
     package static let stateCases: [Mark] =
         CopyMessage.Kind.allCases.map(Mark.copyMessage) + DurabilityEffect.Kind.allCases.map(Mark.durability)
         + [.storeFault, .hubEvent(.instanceSlept), .hubEvent(.instanceOutranked), .hubEvent(.instanceOutdated)]
+        + [.hubEvent(.instanceFenced)]
 
     private static let hubCases: [Mark] =
         HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases

@@ -52,7 +52,8 @@ extension TraceBytes {
         case .instancesStarted(let instances), .instancesMade(let instances):
             for instance in instances { traced(instance) }
         case .instanceWaits(let instance), .instanceLetGo(let instance), .stateTaken(let instance),
-            .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance):
+            .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance),
+            .instanceFenced(let instance, _):
             traced(instance)
         case .instanceSealed(let instance, let state):
             traced(instance)

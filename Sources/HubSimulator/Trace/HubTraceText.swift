@@ -35,6 +35,7 @@ extension HubEvent {
         case .instanceFailed(let instance, let fault): "failed: \(instance.words), \(fault.kind)"
         case .instanceEnded(let instance, let reason): "ended: \(instance.words), \(reason.kind)"
         case .instanceOutranked(let instance, let epoch): "outranked: \(instance.words), by \(epoch)"
+        case .instanceFenced(let instance, let isEmpty): "fenced: \(instance.words)\(isEmpty ? ", empty" : "")"
         case .instanceOutdated(let instance): "outdated: \(instance.words)"
         case .instanceSlept(let instance): "sleeps: \(instance.words)"
         case .authorityAnswered(let answer): "authority: \(answer.words)"
@@ -146,7 +147,9 @@ extension DesiredKey {
 }
 
 extension DesiredChild {
-    fileprivate var words: String { "\(id)=\(isRunning ? "running" : "stopped")@\(stamp)" }
+    fileprivate var words: String {
+        "\(id)=\(isRunning ? "running" : "stopped")@\(stamp)" + (scope.map { "(\($0.instances),\($0.states))" } ?? "")
+    }
 }
 
 extension SliceRange {

@@ -22,7 +22,19 @@ extension ByteWriter {
             try writer.stamps(of: desiredEntries) { $0.hasSince ? $0.since : nil }
             if desiredEntries.contains(where: \.isRevised) { writer.revisions(of: desiredEntries.compactMap(\.child)) }
             writer.idleTimes(of: desiredEntries.compactMap(\.child))
+            writer.scopes(of: desiredEntries)
         }
+    }
+
+    /// Writes the scopes of the tombstones as the last extension field, unless none has one.
+    private mutating func scopes(of desiredEntries: [DesiredChild]) {
+        guard desiredEntries.contains(where: { $0.scope != nil }) else { return }
+        var field = ByteWriter()
+        for tombstone in desiredEntries where !tombstone.isRunning {
+            field.varint(tombstone.scope?.instances ?? 0)
+            if let scope = tombstone.scope { field.varint(scope.states) }
+        }
+        extensionField(ByteReader.scopesField, field.bytes)
     }
 
     /// Writes revisions as an extension field, which callers omit if no child has one.
@@ -70,6 +82,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
+    fileprivate static let scopesField: UInt64 = 23
+
     mutating func desiredEntries() throws(WireFault) -> [DesiredChild] {
         var fields = try fields()
         let count = try fields.rowCount()
@@ -83,6 +97,7 @@ extension ByteReader {
         var starts = StampColumn(try fields.fields())
         var revisions = try RevisionColumn(from: &fields)
         var idleTimes = try IdleColumn(from: &fields)
+        var scopes = try fields.extensionField(Self.scopesField)
         try fields.skipExtensionFields()
         var desiredEntries: [DesiredChild] = []
         desiredEntries.reserveCapacity(min(count, traits.remaining))
@@ -98,6 +113,8 @@ extension ByteReader {
                 if let idle = try idleTimes?.next() { child.idle = idle }
                 desiredEntry.content = .running(
                     child, placedOn: trait.contains(.hasPlacement) ? try placements.placement() : [])
+            } else if let instances = try scopes?.varint(), instances > 0, let states = try scopes?.varint() {
+                desiredEntry.scope = StopScope(instances: instances, states: states)
             }
             if trait.contains(.hasSince) { desiredEntry.since = try starts.nextStart(of: stamp) }
             desiredEntries.append(desiredEntry)

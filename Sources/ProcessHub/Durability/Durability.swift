@@ -117,8 +117,9 @@ extension Durability {
     func willPublish(_ rows: [ReadRow], isAwaited: @autoclosure () -> Bool) {
         guard isInUse.load(ordering: .relaxed) else { return }
         let stops = rows.compactMap { row -> StoppedChild? in
-            guard case .stopped(let stamp)? = row.end else { return nil }
-            return StoppedChild(row.child, at: stamp, kind: calls.table[ProcessID(hub: hub, child: row.child)]?.kind)
+            guard case .stopped(let stamp?, let writer)? = row.end else { return nil }
+            let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind
+            return StoppedChild(row.child, at: stamp, kind: kind, by: writer)
         }
         if !stops.isEmpty { post(.stopped(stops, isAwaited: isAwaited())) }
     }
@@ -292,6 +293,7 @@ extension Durability {
         case .giveStandby(let standby, let state): standbys.give(state, to: standby)
         case .endStandby(let standby, let isStopped): standbys.stop(standby, isStopped ? .stopped : .superseded(nil))
         case .promoted(let ticket, let standby): answer(ticket, .promoted(standby))
+        case .fenced(let instance, let isEmpty): outlets.post(.instanceFenced(instance, isEmpty: isEmpty))
         case .outranked(let instance, let epoch): outlets.post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance): outlets.post(.instanceOutdated(instance))
         case .wake(let child): state.withLock { $0.wake }?(child)

@@ -13,6 +13,7 @@ extension Instances.End {
         exit = .stopped
         leavesState = order.leavesState
         savesState = order.savesState
+        isScoped = order.isScoped
         switch order.cause {
         case .stopped: (reason, closing) = (.stopped, .stopped)
         case .shutdown: (reason, closing) = (.shutdown, .ended)
@@ -174,7 +175,7 @@ extension Instances {
         forget(instance)
         leaveState(ofHusk: instance)
         let exit = instance.info.isStopAsked ? .normal : end.exit
-        instance.owner.copies?.ended(instance, end.closing == .stopped ? .stopped : .other)
+        instance.owner.copies?.ended(instance, end.closing == .stopped && !end.isScoped ? .stopped : .other)
         endRecord(of: instance, end, isReported)
         if end.sleeps, !instance.info.isStopAsked { instance.copies?.isAsleep.store(true, ordering: .relaxed) }
         if instance.hasEnded(exit), isReported { reportEnd(of: instance, exit) }

@@ -44,6 +44,8 @@ final class Instances: Sendable {
         var leavesState = false
         /// The process moves without a handover.
         var savesState = false
+        /// See ``StopOrder/isScoped``.
+        var isScoped = false
         /// The instance was idle. The next call starts a new one with its state.
         var sleeps = false
     }

@@ -28,6 +28,17 @@ struct GuessingTests {
         #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
     }
 
+    @Test("with a quorum, no epoch is fenced before a majority has answered", arguments: [Duration.zero, .seconds(4)])
+    func minority(margin: Duration) {
+        let node = Newcomer(store: .none, members: ["a", "b", "c", "s"], evacuated: [], margin: margin, copies: 4)
+        node.tell(.recoveryAsked(1, Newcomer.activating))
+        _ = node.keepers(at: .seconds(2))
+        #expect(node.recoveries.isEmpty == (margin > .zero))
+        node.hear(from: 1, evacuated: [])
+        _ = node.keepers(at: .seconds(4))
+        #expect(node.recoveries.map { if case .run = $0 { true } else { false } } == [true])
+    }
+
     @Test("a quorum of members that have not been heard since they returned lets no process go on with fewer copies")
     func returnedInSilence() throws {
         let all: [NodeName] = ["a", "b", "c", "s"]

@@ -13,10 +13,13 @@ final class Newcomer {
         Child(id: "c", kind: "k"), under: Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
     )
 
-    init(store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64], margin: Duration = .zero) {
+    init(
+        store: DurabilitySettings.Store, members: [NodeName], evacuated: [UInt64], margin: Duration = .zero,
+        copies: Int = 2
+    ) {
         var (settings, policy) = (DurabilitySettings(), CopyPolicy())
         (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, margin)
-        (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
+        (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(copies), store)
         machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
         see(members)
         hear(evacuated: evacuated)

@@ -33,8 +33,8 @@ final class HubCluster {
         var failures: [ChildID: Int] = [:]
         /// Children that its readers saw and then did not see any more.
         var forgotten: Set<ChildID> = []
-        /// Children whose states it was told to erase.
-        var erased: Set<ChildID> = []
+        /// Up to where it was told to erase the states of children.
+        var erased: [ChildID: Stamp] = [:]
         var activated: [InstanceID: Int] = [:]
         var notes: [HubNote] = []
         var stops: [StopOrder] = []
@@ -321,7 +321,7 @@ final class HubCluster {
         case .publish(let rows):
             for row in rows {
                 if row.content == .gone, case .desired? = node.rows[row.child] { node.forgotten.insert(row.child) }
-                if case .stopped = row.end { node.erased.insert(row.child) }
+                if case .stopped(let stamp?, _) = row.end { node.erased[row.child] = stamp }
                 node.rows[row.child] = row.content
                 node.failures[row.child] = row.failures
             }

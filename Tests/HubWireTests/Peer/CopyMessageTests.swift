@@ -122,6 +122,8 @@ import Testing
         copy.state.line?.confirmed = Self.mark
         let message = HubMessage.copy(.state("c", copy))
         #expect(try HubMessage.decode(message.encoded) == message)
+        let mark = "000000000000000200000000000000090103010000000000000003000000000000000904"
+        #expect(try message.encoded.hex.hasSuffix(mark + mark))
     }
 
     @Test("a message that is cut anywhere is refused", arguments: messages.indices)

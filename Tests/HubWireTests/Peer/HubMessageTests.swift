@@ -202,6 +202,24 @@ import Testing
         #expect(throws: WireFault.self) { try ByteReaderTests.read(deep) { try $0.metadata() } }
     }
 
+    @Test("the scope of a stop is a last field, which is all that an earlier release skips")
+    func stopScope() throws {
+        var tombstone = DesiredChild(
+            id: "c", stamp: HubMessageSamples.stamp(1), origin: DesiredChild.restore, content: .stopped)
+        let plain = tombstone
+        tombstone.scope = StopScope(instances: 300, states: 5)
+        #expect(try StoredForm.bytes(of: tombstone).suffix(5) == [23, 3, 0xAC, 2, 5])
+        #expect(try StoredForm.bytes(of: tombstone).count == StoredForm.bytes(of: plain).count + 5)
+        #expect(try StoredForm.desiredEntry(from: StoredForm.bytes(of: tombstone)) == tombstone)
+
+        var running = plain
+        running.content = .running(Child(id: "c", kind: "k"), placedOn: [])
+        let entries = [plain, running, tombstone, plain, tombstone]
+        var writer = ByteWriter()
+        try writer.desiredEntries(entries)
+        #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == entries)
+    }
+
     @Test("a thousand desired entries of one kind take few bytes each")
     func compact() throws {
         let desiredEntries = (0..<1_000).map { number in

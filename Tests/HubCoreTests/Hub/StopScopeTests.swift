@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import TestSupport
+import Testing
+
+@Suite("HubMachine, stops that no user asked for", .computing)
+struct StopScopeTests {
+    enum Failure: CaseIterable {
+        case initializer, rollback, ownStop, temporary
+    }
+
+    private let children = HubClusterTests().children(20, kind: "client")
+
+    private func split(_ cluster: HubCluster) {
+        for name: NodeName in ["a", "b"] { cluster.cut("c", name) }
+        cluster.view(of: ["a", "b"])
+        cluster.view(of: ["c"])
+        cluster.run(.seconds(5))
+    }
+
+    private func heal(_ cluster: HubCluster) {
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"], idle: ["c"])
+        cluster.run(.seconds(20))
+    }
+
+    private func start(on node: NodeName, _ cluster: HubCluster) {
+        let start = cluster.start(children, on: node)
+        #expect(cluster.run(.seconds(5)) { cluster.finished[start] == false })
+        #expect(children.allSatisfy { HubCluster.started(cluster.answers[start]?[$0.id]) })
+    }
+
+    private func post(on nodes: [NodeName], _ cluster: HubCluster, _ event: (InstanceID) -> HubEvent) {
+        for name in nodes {
+            for instance in cluster[name].instances.keys.sorted(by: { $0.epoch < $1.epoch }) {
+                cluster.post(event(instance), to: name)
+            }
+        }
+        cluster.run(.milliseconds(100))
+    }
+
+    /// Starts the children on `c`, in a way that ends with their stop.
+    private func fail(by failure: Failure, _ cluster: HubCluster) {
+        switch failure {
+        case .initializer:
+            cluster.isOutage = true
+            cluster.start(children, on: "c")
+        case .rollback:
+            let options = StartOptions(deadline: .seconds(1), onFailure: .rollBack)
+            cluster.start(children + [Child(id: "other", kind: "hang")], on: "c", options)
+        case .ownStop:
+            start(on: "c", cluster)
+            post(on: ["c"], cluster) { .instanceEnded($0, .normal) }
+        case .temporary:
+            // The initializers fail after their start has given up.
+            let temporary = children.map { Child(id: $0.id, kind: "hang", arguments: [], restart: .temporary) }
+            cluster.start(temporary, on: "c", StartOptions(deadline: .milliseconds(100)))
+        }
+        cluster.run(.seconds(60))
+        cluster.isOutage = false
+        #expect(cluster["c"].instances.isEmpty)
+    }
+
+    @Test(
+        "a start that ends on one side of a split leaves the other side's instance alone",
+        arguments: Failure.allCases, [true, false])
+    func otherSide(failure: Failure, failsLast: Bool) {
+        let cluster = HubClusterTests().cluster(3)
+        split(cluster)
+        if failsLast { start(on: "a", cluster) }
+        cluster.run(.milliseconds(100))
+        fail(by: failure, cluster)
+        if !failsLast { start(on: "a", cluster) }
+        heal(cluster)
+        #expect(cluster.runsOnceEverywhere(children.map(\.id)))
+        #expect(cluster.live.allSatisfy { $0.erased.isEmpty })
+        #expect([cluster["a"], cluster["b"]].allSatisfy { $0.stops.isEmpty && $0.forgotten.isEmpty })
+        #expect(cluster.faults == [])
+
+        let stop = cluster.stop(children.map(\.id), on: "c")
+        #expect(cluster.run(.seconds(5)) { cluster.finished[stop] == false && cluster.areGone(children.map(\.id)) })
+        #expect(cluster.live.allSatisfy { $0.erased.count == children.count })
+    }
+
+    @Test("an instance that stops itself ends its predecessor, and not its successor", arguments: [true, false])
+    func successor(isSuccessorStopped: Bool) throws {
+        let cluster = HubClusterTests().cluster(3)
+        cluster.view(of: ["a", "b", "c"], idle: ["a", "b"])
+        start(on: "a", cluster)
+        post(on: ["c"], cluster) { .instanceFenced($0, isEmpty: true) }
+        let first = Array(cluster["c"].instances.keys)
+        split(cluster)
+        let second = Array(cluster["a"].instances.keys) + cluster["b"].instances.keys
+        try #require(first.count == children.count && second.count == children.count)
+        post(on: isSuccessorStopped ? ["a", "b"] : ["c"], cluster) { .instanceEnded($0, .normal) }
+        heal(cluster)
+        if isSuccessorStopped {
+            #expect(cluster.areGone(children.map(\.id)))
+            #expect(cluster.live.allSatisfy { node in second.allSatisfy { isErased($0, on: node) } })
+        } else {
+            #expect(cluster.runsOnceEverywhere(children.map(\.id)))
+            #expect(first.allSatisfy { isErased($0, on: cluster["c"]) })
+            #expect(!cluster.live.contains { node in second.contains { isErased($0, on: node) } })
+            #expect([cluster["a"], cluster["b"]].allSatisfy { $0.stops.isEmpty && $0.forgotten.isEmpty })
+        }
+    }
+
+    @Test("a rollback erases a state only if its start made it", arguments: [true, false], [true, false])
+    func rollback(isEmpty: Bool, isFencedLate: Bool) throws {
+        let cluster = HubClusterTests().cluster(3)
+        let options = StartOptions(deadline: .seconds(1), onFailure: .rollBack)
+        let start = cluster.start(children + [Child(id: "other", kind: "hang")], on: "a", options)
+        cluster.run(.milliseconds(100))
+        var unfenced = cluster.live.flatMap { node in node.instances.keys.map { (node: node, instance: $0) } }
+        unfenced.removeAll { $0.instance.child == "other" }
+        let instances = unfenced.map(\.instance)
+        try #require(instances.count == children.count)
+        cluster.run(.seconds(20)) {
+            for (node, instance) in unfenced where !isFencedLate || node.instances[instance] == .ending {
+                cluster.post(.instanceFenced(instance, isEmpty: isEmpty), to: node.name)
+                unfenced.removeAll { $0.instance == instance }
+            }
+            return false
+        }
+        #expect(cluster.finished[start] == true && cluster.areGone(children.map(\.id)))
+        #expect(cluster.live.allSatisfy { node in instances.allSatisfy { isErased($0, on: node) == isEmpty } })
+    }
+
+    @Test("an instance that stops itself erases nothing under an epoch whose fence is not decided")
+    func renewed() throws {
+        let cluster = HubClusterTests().cluster(1)
+        start(on: "a", cluster)
+        post(on: ["a"], cluster) { .instanceFenced($0, isEmpty: true) }
+        let first = Array(cluster["a"].instances.keys)
+        let rival = Epoch(Stamp(time: cluster["a"].machine.clock.highest + 1, incarnation: Incarnation(rawValue: 9)))
+        post(on: ["a"], cluster) { .instanceOutranked($0, by: rival) }
+        try #require(cluster["a"].instances.keys.allSatisfy { $0.epoch > rival })
+        post(on: ["a"], cluster) { .instanceEnded($0, .normal) }
+        #expect(cluster.areGone(children.map(\.id)))
+        #expect(first.allSatisfy { isErased($0, on: cluster["a"]) })
+        #expect(cluster["a"].erased.values.allSatisfy { $0 < rival.stamp })
+    }
+
+    private func isErased(_ instance: InstanceID, on node: HubCluster.Node) -> Bool {
+        instance.epoch.stamp <= node.erased[instance.child] ?? .zero
+    }
+
+    @Test("a host that missed a stop ends its instance although a start has failed since")
+    func missedStop() {
+        let cluster = HubClusterTests().cluster(3)
+        start(on: "a", cluster)
+        for name: NodeName in ["a", "b"] { cluster.cut("c", name) }
+        cluster.view(of: ["a", "b"])
+        cluster.run(.seconds(5))
+        let stop = cluster.stop(children.map(\.id), on: "a")
+        #expect(cluster.run(.seconds(5)) { cluster.finished[stop] == false })
+        cluster.isOutage = true
+        for _ in 0..<2 {
+            let start = cluster.start(children, on: "a")
+            #expect(cluster.run(.seconds(5)) { cluster.finished[start] == false })
+        }
+        cluster.isOutage = false
+        #expect(!cluster["c"].running.isEmpty)
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(20))
+        #expect(cluster.areGone(children.map(\.id)))
+    }
+}
