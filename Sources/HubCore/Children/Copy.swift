@@ -66,6 +66,11 @@ package struct KnownCopy: Equatable, Sendable {
 }
 
 extension Copy {
+    /// The epoch under which the child runs on this node, is about to, or was given to another.
+    var livingEpoch: Epoch? {
+        if case .moved(_, let next) = status { next } else { status.hostsChild ? epoch : nil }
+    }
+
     /// Whether the activation with this epoch has ended here and has no successor here.
     package func hasEnded(_ epoch: Epoch) -> Bool { self.epoch == epoch && status == .idle }
 }

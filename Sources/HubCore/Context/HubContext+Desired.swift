@@ -22,39 +22,35 @@ extension HubContext {
     mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
         let slot = child.slot.slot
         if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
-        let (since, fenced) = (registry.since(of: slot).time, child.lastFenced)
-        let states = fenced == .none ? registry.erasedUntil(slot) : max(fenced.stamp.time, since)
-        stopDesiring(of: slot, scope: StopScope(instances: max(child.epoch.stamp.time, since, 1), states: states))
+        // A target that has been given the child ends with it.
+        let given = child.leaving.flatMap { $0.isCommitted ? $0.epoch : nil } ?? .none
+        let first = min(child.firstEpoch.stamp, registry.since(of: slot)).time
+        let states = max(max(child.lastFenced, given).stamp.time, registry.erasedUntil(slot))
+        stopDesiring(of: slot, scope: StopScope(instances: first...max(child.epoch, given).stamp.time, states: states))
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
-    mutating func takeBackStart(of slot: Slot, hosted child: HostedChild? = nil) {
+    ///
+    /// - Parameter child: the record of the instance that could not be made.
+    mutating func takeBackStart(of slot: Slot, after child: HostedChild? = nil) {
         let sleeps = settings.registry.isRecorded && registry.isOnDemand(slot)
+        if let child { return stopDesiring(after: child, sleeps: sleeps) }
         if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
-        stopDesiring(of: slot, scope: scopeTakingBack(slot, hosted: child))
+        stopDesiring(of: slot, scope: scopeTakingBack(slot, askedAt: registry.since(of: slot)))
     }
 
-    /// Ends a start, and erases the state only if that start made it.
-    func scopeTakingBack(_ slot: Slot, hosted child: HostedChild?) -> StopScope {
-        var scope = StopScope(instances: .max, states: registry.erasedUntil(slot))
-        if let child, child.beganEmpty, !isOfEarlierStart(child) {
-            scope.states = max(scope.states, child.lastFenced.stamp.time)
-        }
-        return scope
+    /// Ends a start. Two owners may each have decided it, but both after the request.
+    func scopeTakingBack(_ slot: Slot, askedAt request: Stamp) -> StopScope {
+        StopScope(
+            instances: min(request, registry.since(of: slot)).time...UInt64.max, states: registry.erasedUntil(slot))
     }
 
     /// Erases the state of an instance whose start was taken back by a node that did not know that it had made one.
     mutating func widenStop(after child: HostedChild) {
         let slot = child.slot.slot
-        guard let scope = registry.scope(of: slot), scope.takesBack,
-            case let wider = scopeTakingBack(slot, hosted: child), wider != scope
-        else { return }
-        stopDesiring(of: slot, as: registry.origin(of: slot), scope: wider)
-    }
-
-    /// Whether the instance ran before the start that the registry has, which a node made without knowing of it.
-    func isOfEarlierStart(_ child: HostedChild) -> Bool {
-        (child.begun == .none ? child.epoch : child.begun).stamp < registry.since(of: child.slot.slot)
+        guard var scope = registry.scope(of: slot), scope.takesBack else { return }
+        scope.add(stateOf: child)
+        if scope != registry.scope(of: slot) { stopDesiring(of: slot, as: registry.origin(of: slot), scope: scope) }
     }
 
     /// Whether a user stopped the child. If a node stopped it, because it finished or failed to start, any member that

@@ -23,10 +23,12 @@ extension HubContext {
 
     private func end(of slot: Slot) -> ReadRow.End {
         if registry.isAsleep(slot) { return .sleeps }
-        let stamp = registry.stamp(of: slot)
-        guard let scope = registry.scope(of: slot) else { return .stopped(erasing: stamp, by: stamp.incarnation) }
-        let last = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
-        return .stopped(erasing: scope.states < registry.since(of: slot).time ? nil : last, by: stamp.incarnation)
+        var stop = StoppedChild(registry.id(of: slot), at: registry.stamp(of: slot), kind: nil)
+        guard let scope = registry.scope(of: slot) else { return .stopped(stop) }
+        if !scope.erases { return .stopped(nil) }
+        stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
+        stop.kind = registry.kind(of: slot)  // Readers have forgotten it if the scope was widened.
+        return .stopped(stop)
     }
 
     /// The consecutive failures of a child that is not running, as reported by the member that will restart it.

@@ -25,9 +25,8 @@ package struct ReadRow: Equatable, Sendable {
     }
 
     package enum End: Equatable, Sendable {
-        /// That node stopped it, and its states up to the stamp are erased. Without a stamp this start left no state,
-        /// and one with its id belongs to another.
-        case stopped(erasing: Stamp?, by: Incarnation)
+        /// Its states are erased, unless this start left none. A state with its id then belongs to another start.
+        case stopped(StoppedChild?)
         /// The child was idle. The next call wakes it.
         case sleeps
     }

@@ -120,13 +120,13 @@ package struct StoppedChild: Equatable, Sendable {
     /// `nil` if readers do not list the child, as when it is asleep.
     package var kind: ProcessKind?
     /// The node that recorded the stop.
-    package var writer: Incarnation
+    package let writer: Incarnation
 
-    package init(_ child: ChildID, at stamp: Stamp, kind: ProcessKind?, by writer: Incarnation? = nil) {
+    package init(_ child: ChildID, at stamp: Stamp, kind: ProcessKind?) {
         self.child = child
         self.stamp = stamp
         self.kind = kind
-        self.writer = writer ?? stamp.incarnation
+        writer = stamp.incarnation
     }
 }
 

@@ -110,7 +110,7 @@ extension DurabilityMachine {
             let kept = vault[row.child]
             guard case .desired(_, let metadata, let tags, _) = row.content else {
                 guard let end = row.end else { continue }
-                if case .stopped(erasing: nil, _) = end, kept?.copy.hasState != false {
+                if case .stopped(nil) = end, kept?.copy.hasState != false {
                     if current[row.child].flatMap({ flows[$0] })?.latest == nil { endLingering(of: row.child) }
                     endStandby(of: row.child, isStopped: true)
                     forgetPromiseLater(row.child)

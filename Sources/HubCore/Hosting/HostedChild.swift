@@ -14,10 +14,10 @@ package struct HostedChild: Hashable, Sendable {
     /// The instance refuses calls: this side lacks quorum, or regained it and has not ruled out a takeover yet.
     package var isSuspended = false
     package var cause: ActivationCause
-    /// The instance runs under an epoch whose fence is not decided, as after a start or a renewal.
+    /// The fence of its epoch is not known to be decided.
     package var isUnfenced = false
-    /// A fence found no state with an update, so the child's state was made by this start.
-    package var beganEmpty = false
+    /// The child's state belongs to its start: it came from an earlier host, or a fence found none with an update.
+    package var ownsState: Bool
     /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []
 
@@ -71,6 +71,7 @@ package struct HostedChild: Hashable, Sendable {
         self.slot = slot
         self.epoch = epoch
         self.cause = cause
+        ownsState = cause != .start
     }
 
     private var known: Rare { rare.isEmpty ? .none : rare[0] }
@@ -138,6 +139,8 @@ extension HostedChild {
         get { known.begun }
         set { note { $0.begun = newValue } }
     }
+
+    var firstEpoch: Epoch { begun == .none ? epoch : begun }
 
     /// The last epoch under which the child may have saved a state here, or `.none`.
     package var lastFenced: Epoch { isUnfenced ? known.fenced : epoch }

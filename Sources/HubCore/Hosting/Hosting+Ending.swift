@@ -109,7 +109,7 @@ extension Hosting {
             if isMade {
                 hub.stopDesiring(after: child, sleeps: sleeps)
             } else {
-                hub.takeBackStart(of: slot, hosted: child)
+                hub.takeBackStart(of: slot, after: child)
             }
         case .restart: supervise(place, isMade: isMade, &hub)
         }

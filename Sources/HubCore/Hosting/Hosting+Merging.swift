@@ -34,7 +34,7 @@ extension Hosting {
         else { return }
         children.change(place) { child in
             child.noteFenced(instance.epoch)
-            if isEmpty { child.beganEmpty = true }
+            if isEmpty { child.ownsState = true }
         }
     }
 

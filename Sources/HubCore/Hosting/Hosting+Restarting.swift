@@ -21,7 +21,7 @@ extension Hosting {
         if isHeldBack(place, &hub) { return }
         let epoch = hub.registry.mintEpoch(at: hub.now)
         children.change(place) { child in
-            (child.epoch, child.isUnfenced) = (epoch, false)
+            child.take(unfenced: epoch)
             // A takeover that only waited for its authority is still one.
             let isTakeover = child.cause == .failover && child.waitsForOwnership
             if !isTakeover { child.cause = cause }

@@ -7,8 +7,7 @@ extension Hosting {
         let own = hub.registry.mintEpoch(at: hub.now)
         let agreed = takeArrival(of: slot, under: epoch, &hub).flatMap { isAboveAllEnded($0, &hub) ? $0 : nil }
         var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
-        // Any other instance is made only after its fence.
-        child.isUnfenced = cause == .start && !hub.registry.isOnDemand(slot)
+        child.isUnfenced = true
         if cause == .start { withhold(slot, &hub) }
         if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
         host(child, slot, &hub)
@@ -112,6 +111,9 @@ extension Hosting {
             // The instance has no record, so nothing else would stop it.
             return hub.step.stop(StopOrder(instance: instance, shutdown: Limits.childShutdown, cause: .superseded(nil)))
         }
+        // Any other instance is made only after its fence.
+        let isFencedLater = child.cause == .start && !hub.registry.isOnDemand(child.slot.slot)
+        if child.isUnfenced, !isFencedLater { children.change(place) { $0.noteFenced(instance.epoch) } }
         switch child.phase {
         case .starting, .opening:
             becameActive(place, child, &hub)

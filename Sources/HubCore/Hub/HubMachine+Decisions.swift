@@ -302,22 +302,31 @@ extension HubMachine {
             }
             return watchStop(slot, hub.registry.stamp(of: slot), hub.registry.tellAgain(slot), place)
         }
-        if request.work.isUndo, origin != undone || hosting.children[slot].map(hub.isOfEarlierStart) == true {
-            return acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
-        }
-        if !request.work.isUndo, hub.registry.stamp(of: slot) > request.stamp {
+        if request.work.isUndo { return undoStart(of: slot, request, place) }
+        if hub.registry.stamp(of: slot) > request.stamp {
             return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
         recordStop(of: item.child, request, place)
     }
 
-    private mutating func recordStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
-        var (name, since, scope) = (request.operation, hub.registry.since(request.stamp, at: hub.now), StopScope?.none)
-        if request.work.isUndo, let slot = hub.registry.slot(of: child) {
-            // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-            (name, since) = (AskedOperation.undone(by: request.operation), hub.registry.since(of: slot))
-            scope = hub.scopeTakingBack(slot, hosted: hosting.children[slot])
+    /// Stops the child if the operation that is rolled back has started it.
+    private mutating func undoStart(of slot: Slot, _ request: OperationRequest, _ place: ItemPlace) {
+        var scope = hub.scopeTakingBack(slot, askedAt: request.stamp)
+        let child = hosting.children[slot]
+        let ranBefore = child.map { $0.phase == .active && scope.spares($0.firstEpoch) } ?? false
+        guard hub.registry.starter(of: slot) == AskedOperation.undone(by: request.operation), !ranBefore else {
+            return acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
         }
+        if let child { scope.add(stateOf: child) }
+        recordStop(of: hub.registry.id(of: slot), request, place, scope: scope)
+    }
+
+    private mutating func recordStop(
+        of child: ChildID, _ request: OperationRequest, _ place: ItemPlace, scope: StopScope? = nil
+    ) {
+        // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
+        let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
+        let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
         let recorded = hub.registry.setDesired(
             .stopped, since: since, for: child, origin: name, scope: scope, at: hub.now, into: &hub.step.actions)
         guard let recorded else {

@@ -62,7 +62,7 @@ extension HubMachine {
         guard falls else { return }
         let child = hosting.children[slot]
         if let place = hosting.children.place(of: slot) { hosting.drop(place, &hub) }
-        hub.takeBackStart(of: slot, hosted: child)
+        hub.takeBackStart(of: slot, after: child)
     }
 
     /// An instance has applied the state of its predecessor or of a rival.

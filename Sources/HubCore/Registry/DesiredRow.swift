@@ -44,9 +44,17 @@ struct DesiredExtra: Equatable, Sendable {
     var placedOn: [NodeName] = []
     var revision = 0
     var idle: Duration?
-    /// A tombstone's scope, if `instances` is not 0. A start that this node wrote keeps in `states` how far the stop
-    /// before it erased, which is not replicated.
-    var scope = StopScope(instances: 0, states: 0)
+    /// At most one element.
+    var history: [History] = []
+
+    /// How the entry relates to earlier ones. Only a tombstone's scope is replicated.
+    enum History: Equatable, Sendable {
+        case scope(StopScope)
+        /// This node wrote the start, over a stop that had erased states up to this time.
+        case restarted(erased: UInt64)
+        /// The entry changes the start of this operation.
+        case changed(starter: RequestID, erased: UInt64)
+    }
 }
 
 /// The digest of one desired entry. Stamps are unique, so the stamp identifies the content.

@@ -86,8 +86,9 @@ extension Registry {
         var isOfAnother = false
         if tombstone.origin == DesiredChild.sleep {
             isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
-        } else if let scope = tombstone.scope, copy.status.hostsChild {
-            isOfAnother = scope.spares(copy.epoch, since: tombstone.since, isOfOtherStart: own.since != tombstone.since)
+        } else if let scope = tombstone.scope, let epoch = copy.livingEpoch {
+            let isOfOtherStart = own.since != tombstone.since && starter(of: slot) != tombstone.origin
+            isOfAnother = scope.spares(epoch, isOfOtherStart: isOfOtherStart)
         }
         return isOfAnother
             && setDesired(own.content, since: tombstone.since, for: own.id, origin: own.origin, at: now, into: &actions)
@@ -99,10 +100,8 @@ extension Registry {
         guard let scope = scope(of: slot) else { return false }
         var walk = walk(slot)
         while let known = next(&walk) {
-            if known.node != node, known.copy.status.hostsChild, scope.spares(known.copy.epoch, since: since(of: slot))
-            {
-                return true
-            }
+            guard known.node != node, let epoch = known.copy.livingEpoch else { continue }
+            if scope.spares(epoch) { return true }
         }
         return false
     }
@@ -219,7 +218,7 @@ extension Registry {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
-        let (shutdown, erased) = (shutdown(of: slot), mark == 0 ? 0 : erasedUntil(slot))
+        let (shutdown, history) = (shutdown(of: slot), history(after: slot, for: desiredEntry, isOwn: mark != 0))
         erase(slot)
         work.count()
         desiredEntries[slot.index].stamp = desiredEntry.stamp
@@ -230,8 +229,7 @@ extension Registry {
         case .stopped:
             desiredEntries[slot.index].state = .stopped
             // Keep the shutdown timeout for the instance that must now stop.
-            var extra = DesiredExtra(since: since, shutdown: shutdown)
-            if let scope = desiredEntry.scope { extra.scope = scope }
+            let extra = DesiredExtra(since: since, shutdown: shutdown, history: history)
             if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
             if isAsleep(slot) {
@@ -242,7 +240,7 @@ extension Registry {
             tombstones.append(Tombstone(slot: slot.index, stamp: desiredEntry.stamp, due: due, mark: mark))
             if tombstones.count > settings.tombstones { isCollecting = true }
         case .running(let child, let placedOn):
-            fill(slot, child, placedOn, since: since, erased: erased)
+            fill(slot, child, placedOn, since: since, history: history)
             counts.running += 1
         }
         account(slot, bucketCount: 1)
@@ -250,14 +248,25 @@ extension Registry {
         return true
     }
 
-    private mutating func fill(_ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, erased: UInt64) {
+    /// What an entry keeps of the one that it replaces.
+    private func history(after slot: Slot, for new: DesiredChild, isOwn: Bool) -> [DesiredExtra.History] {
+        guard new.isRunning else { return new.scope.map { [.scope($0)] } ?? [] }
+        let erased = erasedUntil(slot)
+        if desired(of: slot) == .running, since(of: slot) == new.since {
+            return [.changed(starter: starter(of: slot), erased: erased)]
+        }
+        return isOwn && erased > 0 ? [.restarted(erased: erased)] : []
+    }
+
+    private mutating func fill(
+        _ slot: Slot, _ child: Child, _ placedOn: [NodeName], since: Stamp, history: [DesiredExtra.History]
+    ) {
         desiredEntries[slot.index].state = .running
         desiredEntries[slot.index].arguments = SmallBytes(child.arguments)
         desiredEntries[slot.index].restart = child.restart
         let extra = DesiredExtra(
             since: since, metadata: child.metadata, tags: tags.add(slot, child.tags), shutdown: child.shutdown,
-            placedOn: placedOn, revision: child.revision, idle: child.idle,
-            scope: StopScope(instances: 0, states: erased))
+            placedOn: placedOn, revision: child.revision, idle: child.idle, history: history)
         if !placedOn.isEmpty { counts.placed += 1 }
         if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
     }

@@ -65,17 +65,26 @@ extension Registry {
         desiredEntries[slot.index].extra != .none && extras[desiredEntries[slot.index].extra].idle != nil
     }
 
-    /// A tombstone's scope, if it has one.
-    func scope(of slot: Slot) -> StopScope? {
+    private func history(of slot: Slot) -> DesiredExtra.History? {
         let extra = desiredEntries[slot.index].extra
-        return extra == .none || extras[extra].scope.instances == 0 ? nil : extras[extra].scope
+        return extra == .none ? nil : extras[extra].history.first
+    }
+
+    /// A tombstone's scope, if it has one.
+    func scope(of slot: Slot) -> StopScope? { if case .scope(let scope) = history(of: slot) { scope } else { nil } }
+
+    /// The operation that started a running child, as far as this node can tell.
+    func starter(of slot: Slot) -> RequestID {
+        if case .changed(let starter, _) = history(of: slot) { starter } else { origin(of: slot) }
     }
 
     /// The time up to which the child's last stop erased states, as far as this node can tell; otherwise 0.
     func erasedUntil(_ slot: Slot) -> UInt64 {
-        let row = desiredEntries[slot.index]
-        if row.state == .stopped, scope(of: slot) == nil { return isAsleep(slot) ? 0 : row.stamp.time }
-        return row.extra == .none ? 0 : extras[row.extra].scope.states
+        switch history(of: slot) {
+        case .scope(let scope): scope.states
+        case .restarted(let erased), .changed(_, let erased): erased
+        case nil: desired(of: slot) == .stopped && !isAsleep(slot) ? stamp(of: slot).time : 0
+        }
     }
 
     /// The `since` for a start or stop decided now: the request's stamp if the decision is late, otherwise `nil`.

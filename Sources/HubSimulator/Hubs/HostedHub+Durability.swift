@@ -149,9 +149,9 @@ extension HostedHub {
     /// Call this before the rows are published.
     func showDurability(_ changed: [ReadRow]) {
         let stops = changed.compactMap { row -> StoppedChild? in
-            guard case .stopped(let stamp?, let writer)? = row.end else { return nil }
-            let kind: ProcessKind? = if case .desired(let kind, _, _, _)? = rows[row.child] { kind } else { nil }
-            return StoppedChild(row.child, at: stamp, kind: kind, by: writer)
+            guard case .stopped(var stop?)? = row.end else { return nil }
+            if stop.kind == nil, case .desired(let kind, _, _, _)? = rows[row.child] { stop.kind = kind }
+            return stop
         }
         if !stops.isEmpty { tell(.stopped(stops, isAwaited: !operations.isEmpty)) }
         tell(.published(changed))

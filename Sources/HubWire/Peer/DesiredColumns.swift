@@ -31,8 +31,9 @@ extension ByteWriter {
         guard desiredEntries.contains(where: { $0.scope != nil }) else { return }
         var field = ByteWriter()
         for tombstone in desiredEntries where !tombstone.isRunning {
-            field.varint(tombstone.scope?.instances ?? 0)
-            if let scope = tombstone.scope { field.varint(scope.states) }
+            field.u8(tombstone.scope == nil ? 0 : 1)
+            guard let scope = tombstone.scope else { continue }
+            for time in [scope.instances.lowerBound, scope.instances.upperBound, scope.states] { field.varint(time) }
         }
         extensionField(ByteReader.scopesField, field.bytes)
     }
@@ -113,8 +114,8 @@ extension ByteReader {
                 if let idle = try idleTimes?.next() { child.idle = idle }
                 desiredEntry.content = .running(
                     child, placedOn: trait.contains(.hasPlacement) ? try placements.placement() : [])
-            } else if let instances = try scopes?.varint(), instances > 0, let states = try scopes?.varint() {
-                desiredEntry.scope = StopScope(instances: instances, states: states)
+            } else {
+                desiredEntry.scope = try scopes?.scope()
             }
             if trait.contains(.hasSince) { desiredEntry.since = try starts.nextStart(of: stamp) }
             desiredEntries.append(desiredEntry)
@@ -127,6 +128,13 @@ extension ByteReader {
         try placements.skipExtensionFields()
         try starts.reader.skipExtensionFields()
         return desiredEntries
+    }
+
+    private mutating func scope() throws(WireFault) -> StopScope? {
+        guard try u8() != 0 else { return nil }
+        let (start, first, last) = (offset, try varint(), try varint())
+        guard first <= last else { throw WireFault(.invalidField, at: start) }
+        return StopScope(instances: first...last, states: try varint())
     }
 
     /// The children of these ids, in their order.

@@ -117,9 +117,9 @@ extension Durability {
     func willPublish(_ rows: [ReadRow], isAwaited: @autoclosure () -> Bool) {
         guard isInUse.load(ordering: .relaxed) else { return }
         let stops = rows.compactMap { row -> StoppedChild? in
-            guard case .stopped(let stamp?, let writer)? = row.end else { return nil }
-            let kind = calls.table[ProcessID(hub: hub, child: row.child)]?.kind
-            return StoppedChild(row.child, at: stamp, kind: kind, by: writer)
+            guard case .stopped(var stop?)? = row.end else { return nil }
+            stop.kind = stop.kind ?? calls.table[ProcessID(hub: hub, child: row.child)]?.kind
+            return stop
         }
         if !stops.isEmpty { post(.stopped(stops, isAwaited: isAwaited())) }
     }

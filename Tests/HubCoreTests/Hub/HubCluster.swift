@@ -321,7 +321,7 @@ final class HubCluster {
         case .publish(let rows):
             for row in rows {
                 if row.content == .gone, case .desired? = node.rows[row.child] { node.forgotten.insert(row.child) }
-                if case .stopped(let stamp?, _) = row.end { node.erased[row.child] = stamp }
+                if case .stopped(let stop?) = row.end { node.erased[row.child] = stop.stamp }
                 node.rows[row.child] = row.content
                 node.failures[row.child] = row.failures
             }

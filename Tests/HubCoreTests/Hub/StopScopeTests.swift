@@ -127,6 +127,20 @@ struct StopScopeTests {
         #expect(cluster.live.allSatisfy { node in instances.allSatisfy { isErased($0, on: node) == isEmpty } })
     }
 
+    @Test("a start is rolled back while the instance of the start before it is still ending")
+    func stillEnding() {
+        let cluster = HubClusterTests().cluster(1)
+        let slow = [Child(id: "slow", kind: "slow")]
+        cluster.start(slow, on: "a")
+        cluster.run(.milliseconds(10))
+        cluster.stop(["slow"], on: "a")
+        cluster.run(.milliseconds(10))
+        let start = cluster.start(
+            slow + [Child(id: "other", kind: "fail")], on: "a", StartOptions(onFailure: .rollBack))
+        cluster.run(.seconds(20))
+        #expect(cluster.finished[start] == true && cluster.areGone(["slow"]))
+    }
+
     @Test("an instance that stops itself erases nothing under an epoch whose fence is not decided")
     func renewed() throws {
         let cluster = HubClusterTests().cluster(1)

@@ -207,9 +207,9 @@ import Testing
         var tombstone = DesiredChild(
             id: "c", stamp: HubMessageSamples.stamp(1), origin: DesiredChild.restore, content: .stopped)
         let plain = tombstone
-        tombstone.scope = StopScope(instances: 300, states: 5)
-        #expect(try StoredForm.bytes(of: tombstone).suffix(5) == [23, 3, 0xAC, 2, 5])
-        #expect(try StoredForm.bytes(of: tombstone).count == StoredForm.bytes(of: plain).count + 5)
+        tombstone.scope = StopScope(instances: 4...300, states: 5)
+        #expect(try StoredForm.bytes(of: tombstone).suffix(7) == [23, 5, 1, 4, 0xAC, 2, 5])
+        #expect(try StoredForm.bytes(of: tombstone).count == StoredForm.bytes(of: plain).count + 7)
         #expect(try StoredForm.desiredEntry(from: StoredForm.bytes(of: tombstone)) == tombstone)
 
         var running = plain

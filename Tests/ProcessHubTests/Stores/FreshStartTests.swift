@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import TestSupport
+import Testing
+
+@testable import ProcessHub
+
+@Suite("A start after a stop that no user asked for", .live)
+struct FreshStartTests {
+    enum Keeping: CaseIterable {
+        case replicas, directories, sharedStore
+    }
+
+    private func withHubs(_ keeping: Keeping, _ body: @escaping @Sendable ([Hub]) async throws -> Void) async throws {
+        let shared = Disk(isShared: true)
+        let hubs = try (["a", "b", "c"] as [NodeName]).map { name in
+            try Hub("h", on: testNode(name)) {
+                $0.processes = [Purse.self, Unborn.self]
+                switch keeping {
+                case .replicas: $0.redundancy = .replicated(2)
+                case .directories: $0.store = Disk(isShared: false)
+                case .sharedStore: $0.store = shared
+                }
+            }
+        }
+        try await running(hubs[0].node, hubs[1].node, hubs[2].node) {
+            for hub in hubs.dropFirst() { try hub.node.connect(to: try await hubs[0].node.whenListening()) }
+            try await eventually { hubs.allSatisfy { $0.members.count == hubs.count } }
+            try await body(hubs)
+        }
+    }
+
+    @Test("a process that stopped itself begins empty, also after a move", arguments: Keeping.allCases)
+    func ownStop(keeping: Keeping) async throws {
+        try await withHubs(keeping) { hubs in
+            for round in 0..<9 {
+                let hub = hubs[round % 3]
+                let purse = try await hub.start(Purse.self, id: "p")
+                #expect(try await purse.add(1) == 1)
+                if round >= 3 { try await hub.move("p", to: hubs[round / 3].node.name) }
+                #expect(try await purse.add(1) == 2)
+                try await purse.close()
+                try await eventually { hubs.allSatisfy { $0.lookup("p") == nil } }
+            }
+        }
+    }
+
+    @Test("a process that was rolled back begins empty, also after a move", arguments: Keeping.allCases)
+    func rollback(keeping: Keeping) async throws {
+        try await withHubs(keeping) { hubs in
+            for round in 0..<9 {
+                let hub = hubs[round % 3]
+                let id = ChildID("\(keeping)-\(round)")
+                let start = hub.start(
+                    [Child(Purse.self, id: id), Child(Unborn.self, id: ChildID("after-\(id)"))],
+                    options: StartOptions(deadline: .seconds(60), onFailure: .rollBack))
+                try await eventually { hub.lookup(id)?.host != nil }
+                #expect(try await hub.process(id, as: Purse.self).add(1) == 1)
+                if round >= 3 { try await hub.move(id, to: hubs[round / 3].node.name) }
+                Unborn.failing.note("after-\(id)")
+                #expect(try await start.result.rolledBack.contains(id))
+                try await eventually { hubs.allSatisfy { $0.lookup(id) == nil } }
+                #expect(try await hub.start(Purse.self, id: id).add(1) == 1)
+            }
+        }
+    }
+}
+
+distributed actor Purse: Replicated {
+    private var coins = 0
+
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    static var replication: CopyPace { .synchronous }
+    static var saving: CopyPace { .synchronous }
+
+    distributed func add(_ more: Int) -> Int {
+        coins += more
+        return coins
+    }
+
+    distributed func close() { context.stop() }
+
+    func prepareHandoverState() -> Int { coins }
+    func alterHandoverState(_ received: Int) { coins = received }
+}
+
+/// Its initializer fails once its id is in `failing`.
+distributed actor Unborn: HubProcess {
+    static let failing = Journal()
+
+    init(_: NoArguments, actorSystem: HubActorSystem) async throws {
+        self.actorSystem = actorSystem
+        let id = context.id.child.rawValue
+        try await eventually { Self.failing.entries.contains(id) }
+        throw CancellationError()
+    }
+}
