@@ -8,13 +8,14 @@ package struct Copy: Hashable, Sendable {
     /// The finished turns in the state. While the child is starting or waiting to restart, the number of consecutive
     /// failures instead.
     package var version: UInt64
-    package var isComplete: Bool
+    /// `false` if the instance is ending, and none follows it on this node.
+    package var goesOn: Bool
 
-    package init(epoch: Epoch, status: Status, version: UInt64 = 0, isComplete: Bool = true) {
+    package init(epoch: Epoch, status: Status, version: UInt64 = 0, goesOn: Bool = true) {
         self.epoch = epoch
         self.status = status
         self.version = version
-        self.isComplete = isComplete
+        self.goesOn = goesOn
     }
 
     package enum Status: Hashable, Sendable {
@@ -68,7 +69,7 @@ package struct KnownCopy: Equatable, Sendable {
 extension Copy {
     /// The epoch under which the child runs on this node, is about to, or was given to another.
     var livingEpoch: Epoch? {
-        if case .moved(_, let next) = status { next } else { status.hostsChild ? epoch : nil }
+        if case .moved(_, let next) = status { next } else { status.hostsChild && goesOn ? epoch : nil }
     }
 
     /// Whether the activation with this epoch has ended here and has no successor here.

@@ -24,9 +24,12 @@ extension HubContext {
         if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
         // A target that has been given the child ends with it.
         let given = child.leaving.flatMap { $0.isCommitted ? $0.epoch : nil } ?? .none
-        let first = min(child.firstEpoch.stamp, registry.since(of: slot)).time
-        let states = max(max(child.lastFenced, given).stamp.time, registry.erasedUntil(slot))
-        stopDesiring(of: slot, scope: StopScope(instances: first...max(child.epoch, given).stamp.time, states: states))
+        // The first instance has no predecessor. An earlier one is that of another owner, which decided the same start.
+        let first =
+            child.cause == .start ? child.firstEpoch.stamp : min(child.firstEpoch.stamp, registry.since(of: slot))
+        let (fenced, erased) = (max(child.lastFenced, given), registry.erasedUntil(slot))
+        let instances = first.time...max(child.firstEpoch, fenced).stamp.time
+        stopDesiring(of: slot, scope: StopScope(instances: instances, states: max(fenced.stamp.time, erased)))
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.

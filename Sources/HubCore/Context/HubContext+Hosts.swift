@@ -27,7 +27,8 @@ extension HubContext {
         guard let scope = registry.scope(of: slot) else { return .stopped(stop) }
         if !scope.erases { return .stopped(nil) }
         stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
-        stop.kind = registry.kind(of: slot)  // Readers have forgotten it if the scope was widened.
+        // Readers have forgotten the kind if the scope was widened.
+        if scope.takesBack { stop.kind = registry.kind(of: slot) }
         return .stopped(stop)
     }
 

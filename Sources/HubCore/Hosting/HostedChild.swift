@@ -16,8 +16,8 @@ package struct HostedChild: Hashable, Sendable {
     package var cause: ActivationCause
     /// The fence of its epoch is not known to be decided.
     package var isUnfenced = false
-    /// The child's state belongs to its start: it came from an earlier host, or a fence found none with an update.
-    package var ownsState: Bool
+    /// The child's state is taken to belong to its start, so a rollback erases it.
+    package var ownsState = false
     /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []
 
@@ -71,7 +71,6 @@ package struct HostedChild: Hashable, Sendable {
         self.slot = slot
         self.epoch = epoch
         self.cause = cause
-        ownsState = cause != .start
     }
 
     private var known: Rare { rare.isEmpty ? .none : rare[0] }
@@ -277,7 +276,7 @@ extension HostedChild {
             return Copy(epoch: epoch, status: .starting, version: failures)
         case .active: return Copy(epoch: epoch, status: .active, version: rare.isEmpty ? 0 : rare[0].turns)
         case .waiting: return Copy(epoch: epoch, status: .idle, version: failures)
-        case .ending, .given: return Copy(epoch: epoch, status: .idle)
+        case .ending, .given: return Copy(epoch: epoch, status: .idle, goesOn: isToRestart || move != nil)
         }
     }
 

@@ -7,7 +7,7 @@ extension Hosting {
         let own = hub.registry.mintEpoch(at: hub.now)
         let agreed = takeArrival(of: slot, under: epoch, &hub).flatMap { isAboveAllEnded($0, &hub) ? $0 : nil }
         var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
-        child.isUnfenced = true
+        child.isUnfenced = cause != .move
         if cause == .start { withhold(slot, &hub) }
         if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
         host(child, slot, &hub)
@@ -15,6 +15,9 @@ extension Hosting {
 
     /// Adds a child's record and queues its start.
     mutating func host(_ child: HostedChild, _ slot: Slot, _ hub: inout HubContext) {
+        var child = child
+        // A first instance learns this from its fence. The state of an on-demand child may be older than its start.
+        child.ownsState = child.cause != .start && !hub.registry.isOnDemand(slot)
         let place = children.insert(child, slots: hub.registry.slotCapacity)
         hub.registry.pin(slot)
         queue(place, &hub)

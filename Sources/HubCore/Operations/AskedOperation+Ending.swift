@@ -20,7 +20,7 @@ extension AskedOperation {
         for index in asked.indices where options.sleepers[asked[index].id] != nil {
             spared[index] = .failed(.rolledBack)
         }
-        return AskedOperation(key: key, work: .undo(asked, failed: spared), stamp: stamp, deadline: deadline)
+        return AskedOperation(key: key, work: .undo(asked, failed: spared), stamp: firstStamp, deadline: deadline)
     }
 
     /// Marks the sequence number of a rollback. Callers' numbers never have this bit.

@@ -10,7 +10,9 @@ package struct AskedOperation: Hashable, Sendable {
     package let work: Work
     package let deadline: Instant
     /// Sent with every request; renewed when an owner says that it is outdated.
-    package var stamp: Stamp
+    package var stamp: Stamp { didSet { if firstStamp == .zero { firstStamp = stamp } } }
+    /// The stamp of the first request. A rollback's requests bear that of the start.
+    private(set) var firstStamp: Stamp
     /// The turns that wait for the operation.
     package var chain: [TurnID] = []
     package internal(set) var phase = Phase.asking
@@ -59,6 +61,7 @@ package struct AskedOperation: Hashable, Sendable {
         self.key = key
         self.work = work
         self.stamp = stamp
+        firstStamp = stamp
         self.deadline = deadline
         index = BatchIndex(count: work.count)
         kept = work.rollsBack ? Array(repeating: nil, count: work.count) : []

@@ -14,7 +14,7 @@ struct CopyRow: Equatable, Sendable {
     var target = UInt32.none
     var slice: UInt16 = 0
     var status = Status.active
-    /// Bits: `isComplete`, `isMarked` (a cursor may point here) and `isLoose`.
+    /// Bits: `goesOn`, `isMarked` (a cursor may point here) and `isLoose`.
     var flags: UInt8 = 0
 
     /// The raw values are used on the wire.
@@ -28,7 +28,7 @@ struct CopyRow: Equatable, Sendable {
         case idle = 6
     }
 
-    var isComplete: Bool {
+    var goesOn: Bool {
         get { flags & 1 != 0 }
         set { flags = newValue ? flags | 1 : flags & ~1 }
     }

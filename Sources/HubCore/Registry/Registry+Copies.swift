@@ -43,7 +43,7 @@ extension Registry {
         }
         copies[place].number = number
         copies[place].epoch = copy.epoch.stamp
-        copies[place].isComplete = copy.isComplete
+        copies[place].goesOn = copy.goesOn
         copies[place].isLoose = isLoose
         setStatus(copy.status, version: copy.version, of: place)
         link(place)

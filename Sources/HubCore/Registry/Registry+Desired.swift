@@ -228,6 +228,7 @@ extension Registry {
         switch desiredEntry.content {
         case .stopped:
             desiredEntries[slot.index].state = .stopped
+            desiredEntries[slot.index].isVacated = false
             // Keep the shutdown timeout for the instance that must now stop.
             let extra = DesiredExtra(since: since, shutdown: shutdown, history: history)
             if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
@@ -284,7 +285,7 @@ extension Registry {
             tags.remove(chain: extra.tags)
         }
         desiredEntries[slot.index] = DesiredRow(
-            firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty)
+            firstCopy: row.firstCopy, kind: row.kind, pins: row.pins, isDirty: row.isDirty, isVacated: row.isVacated)
     }
 
     /// Adds the entry to the digests or removes it. With XOR, both are the same operation.

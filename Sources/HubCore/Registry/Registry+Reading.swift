@@ -311,7 +311,7 @@ extension Registry {
         let row = copies[place]
         let target = row.target == .none ? CopyTarget() : targets[row.target]
         return Copy(
-            epoch: Epoch(row.epoch), status: status(row, target), version: target.version, isComplete: row.isComplete)
+            epoch: Epoch(row.epoch), status: status(row, target), version: target.version, goesOn: row.goesOn)
     }
 
     @inline(__always)

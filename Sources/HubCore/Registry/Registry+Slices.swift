@@ -119,10 +119,7 @@ extension Registry {
         guard let copy = row.copy else {
             remember(Slice.Removal(number: row.number, child: row.child), in: slice)
             guard let known, let place, copies[place].number <= row.number else { return }
-            erase(copyAt: place)
-            noteVacancy(known, in: slice, at: now)
-            touch(known)
-            return
+            return vacate(copyAt: place, of: known, at: now)
         }
         if let place, copies[place].number > row.number { return }
         guard observe(copy, from: sender, at: now, into: &actions),
@@ -177,10 +174,7 @@ extension Registry {
     /// Incrementally removes the stale rows after a resync.
     mutating func close(_ slice: Int, budget: inout Int, at now: Instant, into actions: inout [RegistryAction]) {
         while budget > 0, let place = stale(in: slice) {
-            let child = Slot(copies[place].child)
-            erase(copyAt: place)
-            noteVacancy(child, in: slice, at: now)
-            touch(child)
+            vacate(copyAt: place, of: Slot(copies[place].child), at: now)
             budget -= 1
         }
         if stale(in: slice) == nil { slices[slice].resync = nil }

@@ -6,6 +6,8 @@ internal import DequeModule
 struct Vacancy: Equatable, Sendable {
     var child: SlotReference
     var host: Incarnation
+    /// Whether the child was given to `host`, which then runs it unless it says otherwise.
+    var isGiven: Bool
     /// Only a locally started exchange with a higher number resolves the vacancy.
     var after: UInt64
     var since: Instant
@@ -18,15 +20,28 @@ struct Vacancy: Equatable, Sendable {
 // exchange with that member, unless the tombstone arrives shortly.
 
 extension Registry {
-    /// A member took its copy out of its slice.
-    mutating func noteVacancy(_ slot: Slot, in slice: Int, at now: Instant) {
-        let host = slices[slice].hubRun.incarnation
-        guard desiredEntries[slot.index].state == .running, desiredEntries[slot.index].firstCopy == .none,
-            peers.contains(where: { $0.isMember && $0.incarnation == host })
-        else { return }
+    /// Takes a copy out of a member's slice. If the member had moved the child, the target is its last host.
+    mutating func vacate(copyAt place: UInt32, of slot: Slot, at now: Instant) {
+        let last = held(place)
+        erase(copyAt: place)
+        touch(slot)
+        guard desiredEntries[slot.index].state == .running, desiredEntries[slot.index].firstCopy == .none else {
+            return
+        }
+        var target: NodeName?
+        if case .moved(let node, _) = last.copy.status { target = node }
+        let given = peers.first { $0.isMember && $0.name == target }
+        guard let host = given ?? peers.first(where: { $0.isMember && $0.incarnation == last.incarnation }) else {
+            return
+        }
+        note(slot, host: host.incarnation, isGiven: given != nil, at: now)
+    }
+
+    private mutating func note(_ slot: Slot, host: Incarnation, isGiven: Bool, at now: Instant) {
         if vacancies.count >= Limits.vacancies { forgetVacancy() }
         desiredEntries[slot.index].isVacated = true
-        vacancies.append(Vacancy(child: reference(to: slot), host: host, after: nextNumber(), since: now))
+        vacancies.append(
+            Vacancy(child: reference(to: slot), host: host, isGiven: isGiven, after: nextNumber(), since: now))
     }
 
     /// Schedules an exchange with the child's last host, if the child has an unresolved vacancy.
@@ -77,7 +92,14 @@ extension Registry {
     }
 
     mutating func workOnVacancies(at now: Instant) {
-        while let first = vacancies.first, first.since.advanced(by: Limits.vacancyTime) <= now { forgetVacancy() }
+        while let first = vacancies.first, first.since.advanced(by: Limits.vacancyTime) <= now {
+            forgetVacancy()
+            // A target that only this node cannot hear still runs the child.
+            guard first.isGiven, let slot = slot(of: first.child), desired(of: slot) == .running,
+                desiredEntries[slot.index].firstCopy == .none
+            else { continue }
+            note(slot, host: first.host, isGiven: true, at: now)
+        }
         askHosts(at: now)
     }
 

@@ -126,7 +126,8 @@ extension Requests {
         if !unplaced.isEmpty { placeElsewhere(unplaced, chunk, of: &operation, &hub) }
         for (owner, places) in places {
             var request = OperationRequest(
-                operation: operation.key, chunk: chunk, asker: hub.node, stamp: operation.stamp,
+                operation: operation.key, chunk: chunk, asker: hub.node,
+                stamp: operation.work.isUndo ? operation.firstStamp : operation.stamp,
                 remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
             request.isDeclared = operation.work.isDeclared
             request.chain = operation.chain

@@ -87,12 +87,15 @@ struct DesiredBook {
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
         case .started(_, let holders):
-            guard isUntouched, let held = Holding(of: answer.child, by: hub, registries) else { break }
+            guard let held = Holding(of: answer.child, by: hub, registries) else { break }
             guard held.isPermanent else {
                 // This start supersedes an earlier one that its owner had not seen, and may end by itself.
-                if let running = record.running, held.version > running.version { record.running = nil }
+                if let running = record.running, held.isRunning || isUntouched, held.version > running.version {
+                    record.running = nil
+                }
                 break
             }
+            guard isUntouched else { break }
             // If another node kept the child, the holders refer to its record, not this node's earlier one.
             let isKept = work.keeps && held.count < holders && held.keepers >= holders
             if isUnchanged, !isKept { held.check(holders, hub, answer) }

@@ -27,7 +27,7 @@ extension ByteWriter {
             try writer.column(rows) { writer, row in writer.u8(row.copy.map { $0.status.code } ?? SliceRow.gone) }
             try writer.stamps(of: rows) { $0.copy?.epoch.stamp }
             try writer.column(rows) { writer, row in
-                if let copy = row.copy { writer.varint(copy.version << 1 | (copy.isComplete ? 1 : 0)) }
+                if let copy = row.copy { writer.varint(copy.version << 1 | (copy.goesOn ? 1 : 0)) }
             }
             try writer.column(rows) { writer, row throws(WireFault) in
                 switch row.copy?.status {
@@ -88,7 +88,7 @@ extension ByteReader {
                 let (epoch, version) = (Epoch(try epochs.next()), try versions.varint())
                 row.copy = Copy(
                     epoch: epoch, status: try targets.status(code), version: version >> 1,
-                    isComplete: version & 1 == 1)
+                    goesOn: version & 1 == 1)
             }
             rows.append(row)
         }

@@ -69,6 +69,25 @@ struct AskedTwiceTests {
         #expect(cluster.faults == [])
     }
 
+    @Test("a start that two owners decided in turn is rolled back, whichever instance went on")
+    func rolledBackAfterBoth() {
+        let cluster = HubClusterTests().cluster(3)
+        let children = HubClusterTests().children(30, kind: "slow")
+        cluster.view(of: ["a", "b", "c"], idle: ["a", "c"])
+        cluster.run(.seconds(1))
+        let options = StartOptions(deadline: .seconds(4), onFailure: .rollBack)
+        let start = cluster.start(children + [Child(id: "other", kind: "hang")], on: "a", options)
+        cluster.run(.milliseconds(2))
+        for name: NodeName in ["a", "c"] { cluster.cut("b", name) }
+        cluster.view(of: ["a", "b", "c"], for: ["a", "c"], idle: ["a", "b"])
+        cluster.run(.seconds(1))
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"], idle: ["a", "c"])
+        cluster.run(.seconds(30))
+        #expect(cluster.finished[start] == true)
+        #expect(cluster.areGone(children.map(\.id)))
+    }
+
     @Test("a start that is rolled back while its former owner stalls leaves nothing running")
     func rolledBackMeanwhile() {
         let cluster = HubClusterTests().cluster(3)

@@ -127,13 +127,14 @@ struct StopScopeTests {
         #expect(cluster.live.allSatisfy { node in instances.allSatisfy { isErased($0, on: node) == isEmpty } })
     }
 
-    @Test("a start is rolled back while the instance of the start before it is still ending")
-    func stillEnding() {
-        let cluster = HubClusterTests().cluster(1)
+    @Test("a start is rolled back while the instance of the start before it is still ending", arguments: ["a", "b"])
+    func stillEnding(owner: NodeName) {
+        let cluster = HubClusterTests().cluster(2)
+        cluster.view(of: ["a", "b"], idle: ["b"])
         let slow = [Child(id: "slow", kind: "slow")]
-        cluster.start(slow, on: "a")
+        cluster.start(slow + [Child(id: "first", kind: "fail")], on: "a", StartOptions(onFailure: .rollBack))
         cluster.run(.milliseconds(10))
-        cluster.stop(["slow"], on: "a")
+        cluster.view(of: ["a", "b"], idle: [owner == "a" ? "b" : "a"])
         cluster.run(.milliseconds(10))
         let start = cluster.start(
             slow + [Child(id: "other", kind: "fail")], on: "a", StartOptions(onFailure: .rollBack))

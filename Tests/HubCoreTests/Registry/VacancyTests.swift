@@ -85,6 +85,31 @@ struct VacancyTests {
         #expect(!waits("b", in: &world))
     }
 
+    @Test("a child that was moved to a member is awaited for as long as that member cannot be heard")
+    func moved() {
+        var world = RegistryWorld(3, settings: RegistrySettings())
+        world.meet()
+        world.run(for: .seconds(2))
+        world.start("a", on: 0)
+        world.run(for: .seconds(2))
+        world.cuts = [[1, 2]]
+        let target = world.nodes[2].node
+        world.act(0) { registry, now, _ in
+            guard let slot = registry.slot(of: "a") else { return }
+            let epoch = registry.mintEpoch(at: now)
+            registry.set(HubCore.Copy(epoch: epoch, status: .moved(to: target, registry.mintEpoch(at: now))), of: slot)
+        }
+        world.run(for: .seconds(1))
+        letGo("a", in: &world)
+        for _ in 0..<3 {
+            world.run(for: Limits.vacancyTime)
+            #expect(waits("a", in: &world))
+        }
+        let view = world.view([0, 1], of: 1, version: 2)
+        world.act(1) { $0.viewChanged(view, at: $1, into: &$2) }
+        #expect(!waits("a", in: &world))
+    }
+
     @Test("the number of vacancies is bounded (S16)")
     func bounded() {
         let children = (0..<(Limits.vacancies + 100)).map { ChildID("c\($0)") }

@@ -52,7 +52,7 @@ enum HubMessageSamples {
                 child: ChildID(rawValue: "child-\(place)"), number: UInt64(100 + place * place),
                 copy: HubCore.Copy(
                     epoch: Epoch(stamp(UInt64(place))), status: status, version: UInt64(place) * 70,
-                    isComplete: place % 2 == 0))
+                    goesOn: place % 2 == 0))
         }
         return live + [SliceRow(child: "dead", number: 500, copy: nil)]
     }()
