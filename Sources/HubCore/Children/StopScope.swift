@@ -26,10 +26,4 @@ package struct StopScope: Equatable, Sendable {
     func spares(_ epoch: Epoch, isOfOtherStart: Bool = false) -> Bool {
         epoch.stamp.time > states && (isOfOtherStart || !instances.contains(epoch.stamp.time))
     }
-
-    /// Also erases the state of a hosted child, if this start made it.
-    mutating func add(stateOf child: HostedChild) {
-        guard child.ownsState, instances.contains(child.firstEpoch.stamp.time) else { return }
-        states = max(states, child.lastFenced.stamp.time)
-    }
 }

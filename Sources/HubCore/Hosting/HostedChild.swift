@@ -306,3 +306,11 @@ extension HostedChild {
         }
     }
 }
+
+extension StopScope {
+    /// Also erases the state of a hosted child, if this start made it.
+    mutating func add(stateOf child: HostedChild) {
+        guard child.ownsState, instances.contains(child.firstEpoch.stamp.time) else { return }
+        states = max(states, child.lastFenced.stamp.time)
+    }
+}
