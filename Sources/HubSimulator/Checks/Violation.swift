@@ -44,6 +44,10 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case wire
         /// S3: acknowledged calls survive moves; only a crash may lose them.
         case lost
+        /// In a recommended setup, no history forks.
+        case fork
+        /// After faults end, every instance can commit.
+        case stalled
         /// No call fails because a process moved.
         case unserved
         /// S6: no call is applied twice.

@@ -19,6 +19,8 @@ struct OngoingCall {
     var machine: OutgoingCall?
     var oldestOpen: UInt64 = 0
     var purpose: OncePurpose?
+    /// Whether the caller says how to start the child.
+    var mayStart = false
 }
 
 /// An attempt that awaits its answer.
@@ -41,7 +43,9 @@ extension HostedHub {
         for _ in 0..<world.plan.conditions.callers {
             guard let child = world.someChild(of: id, &callChance) else { continue }
             if world.plan.conditions.hubs.hasRecords { subscribe(to: child) }
-            if world.plan.conditions.hubs.idle != nil, rows[child] == nil {
+            if world.plan.profile == .overlaps, rows[child] == nil {
+                call(child, mayStart: true)
+            } else if world.plan.conditions.hubs.idle != nil, rows[child] == nil {
                 lookUp(child)
             } else if world.plan.conditions.hubs.hasRecords, callChance.below(3) == 0 {
                 call(child, world.calls.begin(child, of: self), for: .key(attempts: 3))
@@ -59,13 +63,14 @@ extension HostedHub {
         goOut(key)
     }
 
-    private func call(_ child: ChildID) {
+    private func call(_ child: ChildID, mayStart: Bool = false) {
+        if mayStart { lookUp(child) }
         let key = resident.mint()
         let time = Duration.milliseconds(callChance.pick([200, 1_000, 5_000, 5_000]))
         let deadline = now.advanced(by: time)
         calls[key] = OngoingCall(
             child: child, number: world.calls.begin(child, of: self), deadline: deadline,
-            isPatient: time >= Limits.callDeadline, earlierTurns: turnTime(of: child))
+            isPatient: time >= Limits.callDeadline, earlierTurns: turnTime(of: child), mayStart: mayStart)
         later(.wakes(key), after: Time(now.duration(to: deadline)))
         guard open[child] != nil else { return goOut(key) }
         let stream = resident.mint()
@@ -83,10 +88,12 @@ extension HostedHub {
         calls[key]?.oldestOpen = openRequests.open(request.sequence, to: process)
         calls[key]?.machine = OutgoingCall(
             request: request, deadline: call.deadline, seen: routes[call.child]?.route?.epoch ?? .none)
-        tell(key) { $0.begin(routing(of: call.child), at: now) }
+        tell(key) { $0.begin(routing(of: call.child, for: key), at: now) }
     }
 
-    private func routing(of child: ChildID) -> Routing { routes[child] ?? (isInformed ? .unknownProcess : .noHost) }
+    private func routing(of child: ChildID, for key: UInt64) -> Routing {
+        routes[child] ?? (isInformed && calls[key]?.mayStart != true ? .unknownProcess : .noHost)
+    }
 
     private func tell(_ key: UInt64, _ body: (inout OutgoingCall) -> CallAction) {
         perform(ask(key, body), of: key)
@@ -107,10 +114,10 @@ extension HostedHub {
             case .send(let node, let mode, let sending): action = transmit(key, to: node, mode, sending)
             case .waitForRoute:
                 rearm(key)
-                action = ask(key) { $0.routeChanged(routing(of: child), at: now) }
+                action = ask(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
             case .waitForLink(let node):
                 rearm(key)
-                action = ask(key) { $0.routeChanged(routing(of: child), at: now) }
+                action = ask(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
                 guard action == .none, node == name || resident.connection(to: node) != nil else { continue }
                 action = ask(key) { $0.linkUp(node, at: now) }
             case .deliver: return end(key, .answered)
@@ -278,7 +285,7 @@ extension HostedHub {
 
     func routeChanged(of child: ChildID) {
         for key in calls.keys.sorted() where calls[key]?.child == child {
-            tell(key) { $0.routeChanged(routing(of: child), at: now) }
+            tell(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
         }
     }
 
@@ -289,7 +296,7 @@ extension HostedHub {
         guard isInformed else { return }
         for key in calls.keys.sorted() {
             guard let child = calls[key]?.child else { continue }
-            tell(key) { $0.routeChanged(routing(of: child), at: now) }
+            tell(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
         }
     }
 

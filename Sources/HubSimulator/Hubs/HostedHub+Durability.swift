@@ -119,6 +119,8 @@ extension HostedHub {
             }
         case .finished(let ticket, _):
             if case .evacuation? = questions.removeValue(forKey: ticket) { hasDrained = true }
+        case .tell(.setAside(let entry)) where world.plan.profile == .overlaps:
+            complain(.fork, "a state of \(entry.child) is set aside")
         case .tell: break
         }
     }

@@ -60,6 +60,8 @@ extension HostedHub {
 
     private func perform(_ effect: WakeEffect<String>) {
         switch effect {
+        case .lookUp(let children) where world.plan.conditions.hubs.store == .none:
+            wakeInbox += children.map { .lookedUp($0, nil) }
         case .lookUp(let children): for child in children { ask(.lookup(child)) { .lookupAsked($0, child) } }
         case .start(let number, let children, let options): wake(children, options, as: number)
         case .ended: break

@@ -162,6 +162,9 @@ final class HubWorld {
             return ChildID(chance.pick(request.children))
         }
         if plan.profile == .splits, chance.below(3) == 0 { return newChild(back: Time(chance.below(6))) }
+        if plan.profile == .overlaps, chance.below(2) == 0 {
+            return ChildID("o\(now / .milliseconds(700) - Time(chance.below(3)))")
+        }
         guard conditions.isEachIDUsedOnce else { return ChildID("c\(chance.index(below: conditions.children))") }
         let living = sessions[id] ?? []
         return living.isEmpty ? nil : chance.pick(living)

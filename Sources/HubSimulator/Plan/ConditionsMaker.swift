@@ -39,7 +39,8 @@ enum ConditionsMaker {
         }
         var copies = Chance.copies.stream(of: seed)
         let hasReplicasOnly =
-            profile == .copies || (profile == .records && seed % 3 == 0) || (profile == .splits && seed % 3 != 0)
+            profile == .copies || (profile == .records && seed % 3 == 0)
+            || ([.splits, .overlaps].contains(profile) && seed % 3 != 0)
         conditions.hubs.hasRecords = profile == .records
         if hasReplicasOnly || (profile == nil && copies.below(4) == 0) {
             conditions.hubs.copies = copies.pick([2, 2, 3])
@@ -49,7 +50,20 @@ enum ConditionsMaker {
         if profile != .forks { conditions.hubs.settings.partition = .majority(initialSize: nodes) }
         if !hasReplicasOnly { drawStores(&conditions.hubs, forks: profile == .forks, &copies) }
         if profile == .splits, copies.below(2) == 0 { conditions.hubs.copies = 3 }
+        if profile == .overlaps { recommend(&conditions.hubs, hasRecords: seed % 4 == 0) }
         return conditions
+    }
+
+    /// Two replicas, or directories that wait for missing members.
+    private static func recommend(_ conditions: inout HubConditions, hasRecords: Bool) {
+        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
+        (conditions.hasRecords, conditions.merges, conditions.areStoresFaulty) = (hasRecords, false, false)
+        conditions.children = min(conditions.children, 16)
+        conditions.settings.reunion = Limits.reunion
+        conditions.settings.registry.isRecorded = conditions.store != .none
+        conditions.copies = conditions.store == .none ? 2 : 1
+        if conditions.store == .none { return }
+        (conditions.store, conditions.neverGuesses, conditions.losesDisks) = (.local, true, true)
     }
 
     private static func drawStores(_ conditions: inout HubConditions, forks: Bool, _ chance: inout SeededGenerator) {

@@ -33,6 +33,7 @@ package struct HubConditions: Hashable, Sendable {
     /// Where states are stored. The registry is recorded if ``settings`` say so.
     package var store = DurabilitySettings.Store.none
     package var areStoresFaulty = false
+    package var neverGuesses = false
     /// Whether a node that vanishes comes back with an empty directory.
     package var losesDisks = false
     /// The idle time of all children; `nil` if none sleeps.
@@ -63,6 +64,7 @@ package struct HubConditions: Hashable, Sendable {
             settings.kinds[kind] = policy
         }
         settings.store = store
+        settings.neverGuesses = neverGuesses
         if copies > 1 { settings.redundancy = .replicated(copies) }
         settings.distribution = hub.distribution
         settings.margin = hub.takeoverMargin

@@ -61,6 +61,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
+            case .overlaps: []
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
             case .moves: [.leave, .leave, .drain, .drain, .crash, .vanish, .pause, .hiccups, .cut, .sever, .loss]
@@ -75,6 +76,7 @@ package struct PlanMaker {
     // MARK: - Storms
 
     private mutating func draw() {
+        if plan.profile == .overlaps { return plan.faults = OverlapMaker.faults(of: plan, chance) }
         if plan.profile?.keepsState == true { return drawOneAtATime() }
         if plan.nodes > 2, chance.below(4) == 0 { plan.absent = [chance.index(below: plan.nodes)] }
         for seat in plan.absent { plan.faults.append(Planned(within(2...10), .start(seat))) }

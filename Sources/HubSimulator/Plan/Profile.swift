@@ -35,9 +35,12 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// As `copies` or `stores`, but only the network fails: in two groups, one way, on one link, or again just as it has
     /// healed.
     case splits
+    /// The setups that the manual recommends, with a second fault during the first, cuts that heal as nodes are declared
+    /// dead, restarts within milliseconds, and calls that start new children. No state may be set aside.
+    case overlaps
 
-    /// Whether its children have synchronous copies, are never stopped, and meet one fault at a time.
-    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits].contains(self) }
+    /// Whether its children have synchronous copies, are never stopped, and recover between their troubles.
+    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps].contains(self) }
 }
 
 /// All inputs of a run.

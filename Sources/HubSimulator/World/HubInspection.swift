@@ -207,6 +207,11 @@ struct HubInspection {
         }
         // A real authority ends an instance once its child is granted elsewhere; the simulated one does not.
         if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
+        if world.plan.profile == .overlaps, hubs.isClosing, instance.record == nil,
+            host.durability?.isSaved(number, changed: 0) == false
+        {
+            host.complain(.stalled, "\(child) cannot commit")
+        }
         let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
         let holders = all.count { $0 !== host && $0.durability?.replica(of: child)?.epoch == instance.id.epoch }
         if holders < min(able.count, world.plan.conditions.hubs.copies - 1) {
