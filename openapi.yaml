@@ -99,7 +99,7 @@ paths:
                   nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
                   dead: {type: array, items: {$ref: "#/components/schemas/DeadNode"}}
                   failing:
-                    description: Up to 20 processes that are quarantined, are down after a failure, or failed in the last minute
+                    description: Up to 20 processes that are quarantined or stalled, are down after a failure, or failed in the last minute
                     type: array
                     items: {$ref: "#/components/schemas/Process"}
                   failingCount: {type: integer}
@@ -373,6 +373,7 @@ paths:
                   placement: {type: string, description: "`why` without the last failure"}
                   failure: {$ref: "#/components/schemas/Failure"}
                   held: {type: string}
+                  stalled: {type: string}
         default: {$ref: "#/components/responses/Fault"}
 
   /v1/processes/{id}/history:
@@ -938,6 +939,7 @@ components:
         failure: {$ref: "#/components/schemas/Failure"}
         held: {type: string, description: "Why a trap keeps it from running. Listings leave out `failure`, this and what follows"}
         isQuarantined: {type: boolean}
+        stalled: {type: string, description: "What it waits for, if it has been unable to start or to commit for ten seconds"}
         pendingFault: {type: string, description: "Why `pending` is missing"}
         pending:
           description: Its first 100 timers and its first 100 sends that are not confirmed

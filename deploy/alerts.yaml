@@ -30,3 +30,10 @@ groups:
         annotations:
           summary: "{{ $value }} processes are in a crash loop"
           description: "`phub top` shows their errors. Fix the cause, then deploy or run `phub restart`."
+      - alert: ProcessHubProcessesStalled
+        expr: process_hub_stalled_processes > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} processes on {{ $labels.instance }} cannot start or commit"
+          description: "`phub top` names them, and `phub why` says what each waits for."

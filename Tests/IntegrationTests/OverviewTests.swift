@@ -54,6 +54,22 @@ struct OverviewTests {
         try await ask(until: { !$0.output.contains("DEAD") }) { try await phub("top", "--via", "b") }
     }
 
+    @Test("a process that cannot start is shown with what it waits for, until it runs")
+    func stalled() async throws {
+        try await AdminCluster.run(["a", "b"]) { cluster in
+            let hub = cluster.hubs[0]
+            _ = try await hub.start(Counter.self, id: "c", .init())
+            try await hub.move("c", to: "b")
+            _ = try await hub.node.drain()
+            cluster.hubs[1].node.leave()
+            let sick = try await ask(until: { $0.failingCount == 1 }) { try await overview(cluster) }
+            #expect(sick.failing.first?.stalled?.hasSuffix("it waits for a member that can run its kind.") == true)
+            #expect(try await cluster.phub("why", "c").output.contains("unable to start on a"))
+            hub.node.uncordon()
+            try await ask(until: { $0.failing.isEmpty }) { try await overview(cluster) }
+        }
+    }
+
     @Test("a dead node is shown until it returns")
     func returning() async throws {
         try await AdminCluster.run { cluster in

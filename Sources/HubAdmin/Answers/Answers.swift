@@ -72,6 +72,8 @@ package struct ShownProcess: Codable, Hashable, Sendable {
     /// Why a trap keeps it from running, and whether that is a quarantine.
     package var held: String?
     package var isQuarantined: Bool?
+    /// What it waits for, if it has long been unable to start or to commit.
+    package var stalled: String?
     package var replicas: [ShownReplica]?
     /// Its timers and sends, or why they are not known.
     package var pending: ShownPending?

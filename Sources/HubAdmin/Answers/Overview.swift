@@ -13,7 +13,7 @@ package struct OverviewAnswer: Codable, Sendable {
     package var access: String?
     package var nodes: [ShownNode]
     package var dead: [ShownDeadNode]
-    /// The first of the processes that are down after a failure or failed a moment ago, and the number of all.
+    /// The first of the processes that are stalled, are down after a failure or have just failed, and the number of all.
     package var failing: [ShownProcess]
     package var failingCount: Int
     package var quarantines: [ShownQuarantine]
@@ -124,6 +124,11 @@ extension ShownFailure {
 extension ShownProcess {
     /// Its trouble in plain words; `nil` if it has none.
     package func trouble(at now: String? = nil) -> String? {
+        let parts = [stalled, failureText(at: now)].compactMap(\.self)
+        return parts.isEmpty ? nil : parts.joined(separator: " ")
+    }
+
+    private func failureText(at now: String?) -> String? {
         let hold = held.map { "\(isQuarantined == true ? "It is quarantined" : "It is held back"): \($0)." }
         guard let failure else { return hold }
         let count = failure.count == 1 ? "once" : "\(failure.count) times in a row, last"

@@ -158,7 +158,7 @@ function showVerdict(overview) {
     ];
     if (failing.length > 0) {
         const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : " fails"];
-        const why = process.held ?? process.failure?.error;
+        const why = process.held ?? process.failure?.error ?? process.stalled?.slice(0, -1);
         lines.push({ tone: "bad", process, text: `${more}${why ? `: ${why}` : ""}.` });
     }
     const process = hottest(overview);
@@ -223,13 +223,13 @@ function showKinds(nodes) {
 }
 
 /** Its last failure and what comes next. */
-function failureOf({ failure, failures, held, isQuarantined, state }) {
+function failureOf({ failure, failures, held, isQuarantined, stalled, state }) {
     const hold = held && `${isQuarantined ? "Quarantined" : "Held back"}: ${held}.`;
-    if (!failure) return { error: hold ?? (failures > 0 ? `${plural(failures, "failure")} in a row.` : ""), text: "" };
+    if (!failure) return { error: hold ?? stalled ?? (failures > 0 ? `${plural(failures, "failure")} in a row.` : ""), text: "" };
     const next = failure.retry ? `Next try ${distance(failure.retry, Math.min(now(), Date.parse(failure.retry) - 1))}.`
         : state === "running" ? "It runs again." : "";
     const count = failure.count === 1 ? "Once," : `${plural(failure.count, "time")} in a row, last`;
-    return { error: failure.error, text: `${count} ${distance(failure.time, now())} on ${failure.node}. ${hold ?? next}` };
+    return { error: failure.error, text: `${count} ${distance(failure.time, now())} on ${failure.node}. ${hold ?? `${stalled ?? ""} ${next}`.trim()}` };
 }
 
 function showFailing({ failing, failingCount }) {

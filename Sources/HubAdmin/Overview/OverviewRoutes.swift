@@ -35,7 +35,7 @@ struct OverviewRoutes: Sendable {
         let reports = await node.reports()
         let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), node.childCounts)
         let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
-        let failing = failing(all.flatMap(\.failing))
+        let failing = failing(all.flatMap(\.failing), all.flatMap { $0.stalled ?? [] })
         return OverviewAnswer(
             cluster: node.clusterName.rawValue, time: ShownTime.now, access: access?.rawValue,
             nodes: living.map { $0.with(reports[NodeName($0.name)]) }, dead: dead, failing: failing,
@@ -51,20 +51,24 @@ struct OverviewRoutes: Sendable {
             events: all.flatMap(\.events).shown)
     }
 
-    /// The processes whose failures the members report, and those that are down or quarantined without a report.
-    private func failing(_ reported: [ProcessFailure]) -> [ShownProcess] {
+    /// The processes whose troubles the members report, and those that are down or quarantined without a report.
+    private func failing(_ reported: [ProcessFailure], _ stalled: [ProcessStall]) -> [ShownProcess] {
         let failing = node.hubs.flatMap { hub in
             let own = reported.filter { $0.hub == hub.id.rawValue }.map { (ChildID($0.id), $0) }
             let last = Dictionary(own) { $0.time > $1.time ? $0 : $1 }
             let down = hub.failingChildren(atMost: ObservationLimits.shownFailures).map(\.id)
             // A quarantined process may have an instance, which only keeps its state.
             let held = hub.quarantines.compactMap(\.child).suffix(ObservationLimits.shownFailures)
-            return Set(last.keys).union(down + held).compactMap(hub.lookup).map { entry in
-                ShownProcess(entry, in: hub.id).with(last[entry.id], in: hub)
+            let stalls = Dictionary(grouping: stalled.filter { $0.hub == hub.id.rawValue }) { ChildID($0.id) }
+            return Set(last.keys).union(down + held).union(stalls.keys).compactMap(hub.lookup).map { entry in
+                ShownProcess(entry, in: hub.id).with(last[entry.id], stalls[entry.id]?.first, in: hub)
             }
         }
         func rank(_ process: ShownProcess) -> (Int, Int, String) {
-            (process.failure == nil && process.held == nil ? 1 : 0, -(process.failure?.count ?? 0), process.id)
+            (
+                process.failure == nil && (process.held ?? process.stalled) == nil ? 1 : 0,
+                -(process.failure?.count ?? 0), process.id
+            )
         }
         return Array(failing.sorted { rank($0) < rank($1) }.prefix(ObservationLimits.shownFailures))
     }
@@ -104,19 +108,24 @@ extension ShownNode {
 }
 
 extension ShownProcess {
-    /// Adds the last failure, and the hold after a trap.
-    func with(_ failure: ProcessFailure?, in hub: Hub) -> ShownProcess {
+    /// Adds the last failure, the stall, and the hold after a trap.
+    func with(_ failure: ProcessFailure?, _ stall: ProcessStall?, in hub: Hub) -> ShownProcess {
         var process = self
         process.failure = failure.map(ShownFailure.init)
         if let hold = hub.hold(of: ChildID(id), ProcessKind(kind)) {
             (process.held, process.isQuarantined) = (hold.reason, hold.isQuarantine)
             process.failure?.retry = nil
+        } else {
+            process.stalled = stall?.text
         }
         return process
     }
 
     /// Adds the failure that its host knows of.
-    func troubled(in hub: Hub) async -> ShownProcess { with(await hub.lastFailure(of: ChildID(id)), in: hub) }
+    func troubled(in hub: Hub) async -> ShownProcess {
+        let (failure, stall) = await hub.trouble(of: ChildID(id))
+        return with(failure, stall, in: hub)
+    }
 
     /// Adds all that a listing leaves out.
     func detailed(in hub: Hub) async -> ShownProcess {

@@ -18,8 +18,10 @@ struct KnownHubs: Sendable {
     }
 
     /// Finds a child and its hub.
-    func find(_ id: ChildID, in name: HubID?) throws -> (Hub, ShownProcess) {
-        let found = try named(name).compactMap { hub in hub.lookup(id).map { (hub, ShownProcess($0, in: hub.id)) } }
+    func find(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
+        let hubs = try named(name)
+        for hub in hubs where hubs.allSatisfy({ $0.lookup(id) == nil }) { try await hub.search(id) }
+        let found = hubs.compactMap { hub in hub.lookup(id).map { (hub, ShownProcess($0, in: hub.id)) } }
         guard found.count < 2 else {
             let names = found.map { $0.0.id.rawValue }.joined(separator: ", ")
             throw AdminFault(.conflict, "severalHubs", "several hubs run \(id): set ?hub= to one of \(names)")
@@ -36,7 +38,7 @@ struct KnownHubs: Sendable {
         if hubs.allSatisfy({ $0.lookup(id) == nil }) {
             for hub in hubs { if let kind = try await hub.kind(of: id) { return (hub, kind) } }
         }
-        let (hub, process) = try find(id, in: name)
+        let (hub, process) = try await find(id, in: name)
         return (hub, ProcessKind(process.kind))
     }
 
@@ -46,7 +48,7 @@ struct KnownHubs: Sendable {
         if hubs.allSatisfy({ $0.lookup(id) == nil }) {
             for hub in hubs where try await hub.isAsleep(id) { return hub }
         }
-        return try find(id, in: name).0
+        return try await find(id, in: name).0
     }
 
     /// Finds the hub that runs a kind, falling back to a case-insensitive match of the kind's name.

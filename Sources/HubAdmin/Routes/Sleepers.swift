@@ -8,7 +8,7 @@ internal import ProcessHub
 extension KnownHubs {
     func findAwakeOrAsleep(_ id: ChildID, in name: HubID?) async throws -> (Hub, ShownProcess) {
         let hubs = try named(name)
-        guard hubs.allSatisfy({ $0.lookup(id) == nil }) else { return try find(id, in: name) }
+        guard hubs.allSatisfy({ $0.lookup(id) == nil }) else { return try await find(id, in: name) }
         var found: [(Hub, ShownProcess)] = []
         for hub in hubs where hub.hasStore {
             if let sleeper = try await hub.sleeper(id) { found.append((hub, ShownProcess(sleeper, in: hub.id))) }
@@ -17,7 +17,8 @@ extension KnownHubs {
             let names = found.map(\.1.hub).joined(separator: ", ")
             throw AdminFault(.conflict, "severalHubs", "several hubs store \(id): set ?hub= to one of \(names)")
         }
-        return try found.first ?? find(id, in: name)
+        if let first = found.first { return first }
+        return try await find(id, in: name)
     }
 }
 

@@ -21,6 +21,7 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     /// As in ``ShownProcess``.
     package var failure: ShownFailure?
     package var held: String?
+    package var stalled: String?
 
     package enum Reason: String, Codable, Hashable, Sendable, CaseIterable {
         /// The node was chosen by hashing the id over the members that accept processes.
@@ -53,7 +54,7 @@ extension Whereabouts {
         self.init(
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
-        (placement, failure, held) = (facts.why, process.failure, process.held)
+        (placement, failure, held, stalled) = (facts.why, process.failure, process.held, process.stalled)
         guard let trouble = process.trouble() else { return }
         why = reason == .failing ? "\(process.id) is not running. \(trouble)" : "\(why) \(trouble)"
     }

@@ -3,14 +3,16 @@
 // Finds a child's hosts in the registry and publishes them to readers.
 
 extension HubContext {
-    mutating func publish(_ slot: Slot) {
+    /// - Returns: whether the child should run, and does not.
+    @discardableResult
+    mutating func publish(_ slot: Slot) -> Bool {
         let id = registry.id(of: slot)
         guard registry.desired(of: slot) == .running, let kind = registry.kind(of: slot) else {
-            guard !id.rawValue.isEmpty, !registry.isStopContested(slot) else { return }
+            guard !id.rawValue.isEmpty, !registry.isStopContested(slot) else { return false }
             var row = ReadRow(child: id, content: .gone)
             if registry.desired(of: slot) == .stopped { row.end = end(of: slot) }
             step.publish(row)
-            return
+            return false
         }
         let (hosts, isComing) = whereabouts(of: slot)
         let content = ReadRow.Content.desired(
@@ -19,6 +21,7 @@ extension HubContext {
         var failures = hosts.isEmpty ? failures(of: slot) : 0
         if !traps.holds.isEmpty { failures = max(failures, traps.holds.children[id]?.count ?? 0) }
         step.publish(ReadRow(child: id, content: content, isComing: isComing, failures: failures))
+        return hosts.isEmpty || isComing
     }
 
     private func end(of slot: Slot) -> ReadRow.End {

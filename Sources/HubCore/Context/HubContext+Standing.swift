@@ -20,11 +20,27 @@ extension HubContext {
         mutating get { acts && !isHalted && !(drain?.isStopping ?? false) }
     }
 
-    /// Whether children without a known host may start: all members have reported their copies, or timed out.
+    /// A step that can make a second instance if the view is stale.
+    enum Risk {
+        /// An instance that was suspended, or whose node was declared dead, goes on.
+        case resuming
+        /// A child without a known host starts.
+        case takingOver
+    }
+
+    /// Why the step must wait; `nil` if it need not.
     @inline(__always)
-    mutating func mayStart() -> Bool {
-        serves && isConfirmed() && isPastMargin() && now >= failoverFrom && formerMembers.areBack(at: now)
-            && !awaitsFirstReports()
+    mutating func doubt(about risk: Risk) -> ViewDoubt? {
+        guard acts else { return view?.standing == .unsure ? .paused : .joining }
+        if isPartitioned { return .noQuorum }
+        if isAuthorityLost { return .noAuthority }
+        if !isConfirmed() { return .unreported }
+        if !isPastMargin() { return .silent }
+        if risk == .resuming { return nil }
+        if drain != nil || view?.standing == .leaving { return .leaving }
+        if now < failoverFrom { return .changed }
+        if !formerMembers.areBack(at: now) { return .formerMembers }
+        return awaitsFirstReports() ? (registry.isViewPartial ? .partial : .unreported) : nil
     }
 
     /// Whether this node has just met the cluster, and has not heard what all of it runs. A sweep follows the wait.
@@ -38,12 +54,6 @@ extension HubContext {
             due.add(.firstReports, at: until)
         }
         return true
-    }
-
-    /// Whether instances of this node's dead incarnation may resume if no other node took them over.
-    @inline(__always)
-    mutating func mayGoOn() -> Bool {
-        acts && !isHalted && isConfirmed() && isPastMargin()
     }
 
     @inline(__always)

@@ -73,6 +73,7 @@ struct Intake: Equatable, Sendable {
         case .registry(let message): message.rows
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
+        case .sought(_, let children), .listed(_, let children): children.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
             .unknown:
             1
@@ -84,6 +85,7 @@ struct Intake: Equatable, Sendable {
 enum Due: Equatable, Sendable {
     case child(SlotReference)
     case operation(UInt64)
+    case search(UInt64)
     case arrivals
     case confirmation
     case firstReports

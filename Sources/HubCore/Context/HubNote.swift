@@ -34,6 +34,10 @@ package enum HubNote: Equatable, Sendable {
     case locked(Bool)
     /// This side of the cluster gained or lost quorum. Carries the present and the expected number of members.
     case quorumChanged(Bool, members: Int, of: Int)
+    /// The size of the cluster, under ``MajorityQuorum``. The first comes before any instance starts.
+    case sizeChanged(Int)
+    /// The answer to ``HubEvent/searchAsked(_:_:)``.
+    case searched(UInt64, SearchResult)
     /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
     /// A member's load from 0 to 1, and its previous value.

@@ -82,9 +82,11 @@ package struct CopyPlacement: Sendable {
         unconfirmed[member].map { now < $0 } ?? false
     }
 
-    /// Whether `hasQuorum` may be about to change, because members have just come or fallen silent.
-    package func isQuorumUncertain(at now: Instant) -> Bool {
-        unconfirmed.values.contains { now < $0 } || silent.values.contains { now < $0 }
+    /// Why this side has no quorum, or may be about to lose it.
+    package func doubt(at now: Instant) -> ViewDoubt? {
+        if !hasQuorum { return .noQuorum }
+        if unconfirmed.values.contains(where: { now < $0 }) { return .unreported }
+        return silent.values.contains { now < $0 } ? .silent : nil
     }
 
     /// The desired number of instances, including the host's.
@@ -105,9 +107,14 @@ package struct CopyPlacement: Sendable {
 
     /// Another member that drains, if this node does too.
     package func leavingWith(_ child: Child, at now: Instant) -> [NodeName] {
-        let leaving = members.filter { $0.service == .draining }.map(PlacementView.Candidate.init)
-        guard leaving.contains(where: { $0.name == node }) else { return [] }
-        return choose(1, of: leaving, for: child, besides: node, at: now)
+        guard members.contains(where: { $0.name == node && $0.service == .draining }) else { return [] }
+        return draining(1, for: child, without: [], at: now)
+    }
+
+    /// Up to `count` other members that drain, and can hold a copy.
+    func draining(_ count: Int, for child: Child, without unfit: Set<NodeName>, at now: Instant) -> [NodeName] {
+        let leaving = members.filter { $0.service == .draining && !unfit.contains($0.name) }
+        return choose(count, of: leaving.map(PlacementView.Candidate.init), for: child, besides: node, at: now)
     }
 
     /// Whether a node may have an instance of a child. A guided child has none outside its list.

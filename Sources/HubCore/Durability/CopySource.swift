@@ -72,6 +72,9 @@ package struct CopySource: Equatable, Sendable {
     /// The nodes that replies wait for.
     package var wanted: [NodeName] { holders.filter(\.isWanted).map(\.node) }
 
+    /// The wanted holders that have not acknowledged the last snapshot.
+    var lagging: [NodeName] { holders.filter { $0.isWanted && $0.held?.number != taken?.number }.map(\.node) }
+
     /// Whether every wanted holder has acknowledged this snapshot.
     package func holds(_ number: UInt64) -> Bool { holders.allSatisfy { !$0.isWanted || $0.held?.number == number } }
 

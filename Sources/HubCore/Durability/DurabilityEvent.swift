@@ -14,6 +14,8 @@ package enum DurabilityEvent: Sendable {
     indirect case recalled(StoredDurability)
     case viewChanged(MemberView)
     case quorumChanged(Bool)
+    /// See ``HubNote/sizeChanged(_:)``.
+    case sizeChanged(Int)
     case linkUp(NodeName)
     /// It may be lost, duplicated, delayed or reordered.
     case received(CopyMessage, from: NodeName)

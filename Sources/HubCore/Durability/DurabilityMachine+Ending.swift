@@ -96,6 +96,7 @@ extension DurabilityMachine {
 
     mutating func remove(_ flow: Flow) {
         close(flow.fence)
+        if !stalled.isEmpty { stalled[flow.id] = nil }
         if current[flow.child.id] == flow.id { current[flow.child.id] = nil }
         // Its successor may have sent a state while it ended.
         updateStandby(of: flow.child.id)

@@ -9,6 +9,8 @@ extension DurabilityMachine {
         case blocked(String)
         /// Decide, with these keepers silent.
         case decides(silent: [NodeName])
+        /// Enough members have answered, but they can vouch only for a new epoch.
+        case needsEpoch
     }
 
     mutating func judge(_ number: UInt64) {
@@ -33,6 +35,9 @@ extension DurabilityMachine {
         var wake = fence.askAgainAt
         switch progress(of: fence) {
         case .decides(let silent): return decide(number, fence, silent: silent)
+        case .needsEpoch:
+            close(number)
+            return change(fence.flow) { ($1.fence, $1.standing, $1.remindAt) = (nil, .outranked($1.epoch), now) }
         case .waits(let until): wake = min(wake, until)
         case .blocked(let why):
             if settings.store == .local, fences.open[number]?.retriesFailed(at: now) == true {
@@ -75,7 +80,21 @@ extension DurabilityMachine {
         if settings.store == .shared { return progressInSharedStore(of: fence) }
         // This node's memory is always asked, because the instance relies on its own promise.
         if unheard.contains(node) { return .waits(until: .distantFuture) }
+        guard isMajority(fence.answered.count + fence.failed.count) else {
+            let end = fence.began.advanced(by: Limits.copySearch)
+            return now < end && placement.hasQuorum
+                ? .waits(until: end) : .blocked("it waits for \(awaited(by: fence))")
+        }
         return progressAmongKeepers(of: fence)
+    }
+
+    /// What an undecided fence waits for.
+    func awaited(by fence: Fence) -> String {
+        if let fault = fence.fault { return "the store: \(fault)" }
+        if settings.store == .shared || !fence.answered.contains(node) { return "the store" }
+        if let doubt = doubt(about: fence) { return doubt.awaited }
+        let (members, gaps) = silence(in: fence)
+        return "members that may have its state: " + Self.list(members.union(gaps.map(\.name)))
     }
 
     private func progressInSharedStore(of fence: Fence) -> Progress {
@@ -95,6 +114,7 @@ extension DurabilityMachine {
     private func progressAmongKeepers(of fence: Fence) -> Progress {
         let (members, gaps) = silence(in: fence)
         var silent = members.union(gaps.map(\.name))
+        let unheard = silent.count
         // A forgotten promise matters only if the host that it was made to may be among the silent.
         if !silent.isEmpty { silent.formUnion(fence.unsure) }
         let needed = wantedCopies(of: fence.activating.child)
@@ -102,7 +122,8 @@ extension DurabilityMachine {
         let isEmpty = settings.store == .local && fence.flow == nil && fence.own == nil && fence.found.isEmpty
         let mayMissOnlyCopy = isEmpty && repair.hasOnlyCopies && !members.isEmpty
         // A stop erases up to a fenced epoch, so a side that is about to lose quorum must not get one.
-        let needsMajority = settings.margin > .zero && fence.epoch != .none && fence.reach == nil && mayBeCutOff(fence)
+        let needsMajority =
+            settings.margin > .zero && fence.epoch != .none && fence.reach == nil && doubt(about: fence) != nil
         if silent.count < needed, !needsMajority, !mayMissOnlyCopy, !(isEmpty && gaps.contains { $0.gap.hadOnlyCopies })
         {
             return .decides(silent: silent.sorted())
@@ -116,7 +137,9 @@ extension DurabilityMachine {
         }
         if now < end, isArriving || !members.isSubset(of: fence.failed) { return .waits(until: end) }
         guard placement.hasQuorum else { return .blocked(why) }
-        if mayBeCutOff(fence) { return now < end ? .waits(until: end) : .blocked(why) }
+        if doubt(about: fence) != nil { return now < end ? .waits(until: end) : .blocked(why) }
+        // To wait would close a circle: the missing keeper is retired only once this flow has its copies.
+        if fence.reach != nil, unheard < needed, settings.neverGuesses || !hurries(fence) { return .needsEpoch }
         // Members come into view one by one when this node joins, or a partition heals.
         let quiet = view?.isPartial == true ? end : min(end, self.members.changedAt.advanced(by: Limits.copyStranger))
         let mayAppear = now < quiet && gaps.contains { $0.gap.way == .silent }
@@ -124,7 +147,11 @@ extension DurabilityMachine {
         if hurries(fence) { return .decides(silent: silent.sorted()) }
         // Without a store, a member that has ended took its copies with it.
         guard settings.store == .local else {
-            return mayAppear ? .waits(until: quiet) : .decides(silent: silent.sorted())
+            if mayAppear { return .waits(until: quiet) }
+            let hasCopy = fence.flow == nil && fence.found.contains(where: \.hasState)
+            let isSynchronous = settings.kinds[fence.activating.child.kind]?.isSynchronous == true
+            let waits = isSynchronous && !hasCopy && gaps.contains { mayReturn(after: $0.gap) }
+            return waits ? .blocked(why) : .decides(silent: silent.sorted())
         }
         let awaited = gaps.filter {
             !$0.gap.isEvacuated && $0.gap.way != .left && $0.gap.since.duration(to: now) < settings.formerMembersTime
@@ -136,14 +163,17 @@ extension DurabilityMachine {
         return mayAppear ? .waits(until: quiet) : .blocked(why)
     }
 
-    /// Whether no majority of the keepers has answered, while the view or the quorum may be out of date. Silent members
-    /// will answer, or be declared dead.
-    private func mayBeCutOff(_ fence: Fence) -> Bool {
+    /// Why this node may be the one that is cut off: no majority has answered, and the view or the quorum may be out of
+    /// date. Silent members will answer, or be declared dead.
+    private func doubt(about fence: Fence) -> ViewDoubt? {
         let heard = fence.answered.union(fence.failed)
+        guard isMajority(heard.count) else { return .noMajority }
         let keepers = Set(roster.keepers.filter { roster.gaps[$0.id]?.isEvacuated != true }.map(\.name))
-        guard keepers.count(where: heard.contains) * 2 <= keepers.count else { return false }
-        return placement.isQuorumUncertain(at: now)
-            || audience.contains { !heard.contains($0) && (keepers.contains($0) || roster.reports[$0] != nil) }
+        guard keepers.count(where: heard.contains) * 2 <= keepers.count else { return nil }
+        let awaitsMember = audience.contains {
+            !heard.contains($0) && (keepers.contains($0) || roster.reports[$0] != nil)
+        }
+        return placement.doubt(at: now) ?? (awaitsMember ? .noMajority : nil)
     }
 
     /// The members that have not answered, and the keepers that are not members.

@@ -46,6 +46,10 @@ extension DurabilityMachine {
     private func isAwaited(_ child: ChildID) -> Bool {
         guard let listed = listing(child) else { return false }
         if let host = listed.route?.node, placement.present.contains(host) {
+            // Such a host has the state, and dismisses this copy only when it sees the leave.
+            if vault[child]?.host == host, view?[host]?.service != .draining, needsDrainingHolder(of: listed.kind) {
+                return false
+            }
             return host != node && !roster.isEarlierRelease(host)
         }
         // Unless its host has just been lost, no member may be able to run it.

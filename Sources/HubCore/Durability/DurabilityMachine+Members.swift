@@ -14,6 +14,8 @@ struct Members: Equatable, Sendable {
     var corrected: [NodeName: Correction] = [:]
     /// When members of a release without fences were lost with their directories. They are on no roster.
     var lostEarlier: [NodeName: Instant] = [:]
+    /// What the members could hold that still count for the cluster's size, although they are lost.
+    var lostKinds: [NodeName: Set<ProcessKind>] = [:]
     /// Until then, the keepers that a node outside the view has named may be on their way into it.
     var expectedUntil = Instant(nanoseconds: .min)
     var areGapsWatched = false
@@ -38,6 +40,7 @@ extension DurabilityMachine {
     }
 
     mutating func see(_ new: MemberView) {
+        noteLostKinds(in: new)
         let old = view
         view = new
         members.names = [node] + new.members.map(\.name).filter { $0 != node }
@@ -219,6 +222,11 @@ extension DurabilityMachine {
     private func isReplaced(_ keeper: Keeper) -> Bool {
         guard let gap = roster.gaps[keeper.id], placement.hasQuorum, unchosen.isEmpty else { return false }
         if keeper == roster.own { return flows.isEmpty && (settings.store != .local || repair.isEvacuated) }
+        if gap.way == nil, view?[keeper.name]?.service == .draining,
+            settings.kinds.keys.contains(where: needsDrainingHolder)
+        {
+            return false
+        }
         if settings.store == .local, !gap.isEvacuated, !gap.isRepaired { return false }
         if gap.way != nil, vault.hasState(from: keeper.name, before: gap.since) { return false }
         return flows.allSatisfy { !$0.policy.hasState || $0.began > gap.since || isSettled($0) }
@@ -226,10 +234,10 @@ extension DurabilityMachine {
 
     /// Takes the keepers off the roster that no member needs.
     private mutating func retire() {
-        guard !roster.replaced.isEmpty, placement.hasQuorum else { return }
+        guard !roster.replaced.isEmpty, placement.hasQuorum, isMajority(placement.present.count) else { return }
         let peers = placement.present.filter { $0 != node && !roster.isEarlierRelease($0) }
         let others = peers.filter { peer in roster.keepers.contains { $0.name == peer } }
-        if others.isEmpty, now < members.expectedUntil || placement.isQuorumUncertain(at: now) { return }
+        if others.isEmpty, now < members.expectedUntil || placement.doubt(at: now) != nil { return }
         retire(
             roster.replaced.filter { id in others.allSatisfy { roster.reports[$0]?.replaced.contains(id) ?? false } })
     }
@@ -241,13 +249,10 @@ extension DurabilityMachine {
     }
 
     private mutating func retire(_ ids: [UInt64]) {
-        let lost = roster.keepers.filter { roster.gaps[$0.id].map { $0.way != nil && !$0.isEvacuated } ?? false }
+        let (lost, mayLoseStates) = (lostKeepers, mayLoseStates)
         let names = Set(lost.map(\.name))
-        let mayLoseStates = settings.store != .shared && names.count >= min(leastCopies, roster.mostCopies())
-        let ids = ids.filter { id in
-            roster.gaps[id] != nil
-                && !(mayLoseStates && settings.neverGuesses && !members.isGivingUp && lost.contains { $0.id == id })
-        }
+        let waits = awaitsLostKeepers && !members.isGivingUp
+        let ids = ids.filter { id in roster.gaps[id] != nil && !(waits && lost.contains { $0.id == id }) }
         guard !ids.isEmpty else { return }
         let isLoss = lost.contains { ids.contains($0.id) }
         roster.merge(retired: ids)
@@ -261,6 +266,21 @@ extension DurabilityMachine {
         membersChanged()
     }
 
+    /// The keepers that went without handing over their states, and have not been replaced.
+    var lostKeepers: [Keeper] {
+        roster.keepers.filter { roster.gaps[$0.id].map { $0.way != nil && !$0.isEvacuated } ?? false }
+    }
+
+    /// Whether they may have had all copies of a state.
+    private var mayLoseStates: Bool {
+        settings.store != .shared && Set(missingKeepers).count >= min(leastCopies, roster.mostCopies())
+    }
+
+    /// Whether they must not be given up yet.
+    var awaitsLostKeepers: Bool {
+        mayLoseStates && (settings.neverGuesses || roster.gaps.values.contains(where: mayReturn))
+    }
+
     /// The fewest copies that a child with copies is configured to have.
-    private var leastCopies: Int { max(2, (settings.redundancy as? ReplicatedInstances)?.copies ?? 2) }
+    var leastCopies: Int { max(2, (settings.redundancy as? ReplicatedInstances)?.copies ?? 2) }
 }

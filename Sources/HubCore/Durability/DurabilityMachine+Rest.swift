@@ -5,7 +5,7 @@ extension DurabilityMachine {
     /// With a directory, that waits for a repair, and so for much longer. A last keeper waits for another.
     package var isReplacingKeepers: Bool {
         settings.hasReplicas && settings.store == .none && !settings.neverGuesses && placement.hasQuorum
-            && !missingKeepers.isEmpty && roster.keepers.count - missingKeepers.count > 1
+            && !missingKeepers.isEmpty && roster.keepers.count - missingKeepers.count > 1 && !awaitsLostKeepers
     }
 
     /// Whether the copies have the instance's last snapshot, which `run()` may have changed without a turn.

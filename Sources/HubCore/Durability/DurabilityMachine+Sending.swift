@@ -122,9 +122,12 @@ extension DurabilityMachine {
         var nodes = placement.nodes(of: child, besides: node, atLeast: least, at: now)
         // When all nodes shut down together, their directories still count.
         if hasState, nodes.isEmpty, settings.store == .local { nodes = placement.leavingWith(child, at: now) }
-        if unfit.isEmpty || unfit.isDisjoint(with: nodes) { return nodes }
-        let more = placement.nodes(of: child, besides: node, atLeast: nodes.count + unfit.count + 1, at: now)
-        return Array(more.filter { !unfit.contains($0) }.prefix(nodes.count))
+        if !unfit.isEmpty, !unfit.isDisjoint(with: nodes) {
+            let more = placement.nodes(of: child, besides: node, atLeast: nodes.count + unfit.count + 1, at: now)
+            nodes = Array(more.filter { !unfit.contains($0) }.prefix(nodes.count))
+        }
+        guard case let lacking = requiredCopies(of: child) - 1 - nodes.count, lacking > 0 else { return nodes }
+        return nodes + placement.draining(lacking, for: child, without: unfit.union(nodes), at: now)
     }
 
     /// How many copies a line can count on with these holders beside the host.
@@ -167,7 +170,8 @@ extension DurabilityMachine {
         flow.unstored.formIntersection(flow.source.wanted)
         let copies = copies(of: flow.child, on: flow.source.wanted.filter { $0 != node && !flow.unstored.contains($0) })
         let isGuess = copies < wantedCopies(of: flow.child) && (!missingKeepers.isEmpty || !flow.unstored.isEmpty)
-        flow.isShort = (isGuess && settings.neverGuesses) || (copies < line.id.copies && !trustsQuorum)
+        let isTooFew = flow.source.wanted.count { $0 != node } + 1 < requiredCopies(of: flow.child)
+        flow.isShort = isTooFew || (isGuess && settings.neverGuesses) || (copies < line.id.copies && !trustsQuorum)
         // A successor would take unanswered turns in another era for a fork. Nodes that start together each begin one.
         let isOfOtherEra = settings.store != .shared && line.era != roster.era
         let joinsEra = isOfOtherEra && flow.fence == nil && trustsQuorum
@@ -195,7 +199,12 @@ extension DurabilityMachine {
 
     mutating func held(_ number: UInt64, under epoch: Epoch, by peer: NodeName, isStored: Bool, _ flow: inout Flow) {
         guard flow.epoch == epoch, flow.latest?.epoch == epoch else { return }
-        flow.source.held(number, by: peer)
+        // Otherwise only the next call would show that the holder's directory works again.
+        if !isStored, settings.neverGuesses {
+            flow.source.resend(to: peer, at: now)
+        } else {
+            flow.source.held(number, by: peer)
+        }
         guard isStored == flow.unstored.contains(peer) else { return }
         if isStored { flow.unstored.remove(peer) } else { flow.unstored.insert(peer) }
         chooseHolders(&flow)
@@ -293,6 +302,7 @@ extension DurabilityMachine {
 
     /// Takes, sends and releases what is due.
     private mutating func advance(_ flow: inout Flow) {
+        watchCommit(&flow)
         let expects = flow.policy.isSynchronous && flow.standing == .serving && flow.source.hasHolders
         if expects != flow.expectsSnapshots { effects.append(.expectSnapshots(flow.id, expects)) }
         flow.expectsSnapshots = expects

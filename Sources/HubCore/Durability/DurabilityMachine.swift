@@ -29,6 +29,8 @@ package struct DurabilityMachine: Machine {
     var view: MemberView?
     var roster: KeeperRoster
     var members = Members()
+    /// Set if the rule in `DurabilityMachine+Majority.swift` applies.
+    var clusterSize: Int?
 
     // This node as a host.
     var flows = Slab<Flow>()
@@ -41,6 +43,8 @@ package struct DurabilityMachine: Machine {
     var lingering: Set<FlowID> = []
     var flushes: [Ticket] = []
     var fences = Fences()
+    /// The flows that have been unable to commit, and since when.
+    var stalled: [FlowID: Instant] = [:]
 
     // This node as a keeper.
     var promises = Promises()
@@ -59,6 +63,8 @@ package struct DurabilityMachine: Machine {
     enum Timer: Equatable, Sendable {
         case flow(FlowID)
         case sealing(FlowID, Ticket)
+        /// Whether the flow has committed the turns that it had at that time.
+        case commit(FlowID, turns: UInt64, since: Instant)
         case fence(UInt64)
         case reading(UInt64)
         case slowDisk
@@ -106,6 +112,9 @@ package struct DurabilityMachine: Machine {
         case .viewChanged(let view): see(view)
         case .quorumChanged(let hasQuorum):
             placement.hasQuorum = hasQuorum
+            membersChanged()
+        case .sizeChanged(let size):
+            if settings.sendsCopies, settings.store != .shared { clusterSize = size }
             membersChanged()
         case .linkUp(let peer): linked(peer)
         case .received(let message, let peer): receive(message, from: peer)
@@ -207,6 +216,7 @@ package struct DurabilityMachine: Machine {
             case nil: return
             case .flow(let id): change(id) { [now] in if let wake = $1.wake, wake <= now { $1.wake = nil } }
             case .sealing(let id, let ticket): change(id) { if $1.sealing?.ticket == ticket { $0.endSealing(&$1) } }
+            case .commit(let id, let turns, let since): change(id) { $0.checkCommit(of: turns, since: since, &$1) }
             case .fence(let number): fenceIsDue(number)
             case .reading(let number): readingIsLate(number)
             case .slowDisk: answerForSlowDisk()
@@ -278,10 +288,7 @@ extension DurabilityMachine {
     /// Whether a member knows nothing of strays, and so needs the state of a losing instance sent as a rival.
     package var hasEarlierReleases: Bool { placement.present.contains(where: roster.isEarlierRelease) }
 
-    /// The keepers that went without handing over their states, and have not been replaced.
-    var missingKeepers: [NodeName] {
-        roster.keepers.filter { roster.gaps[$0.id].map { $0.way != nil && !$0.isEvacuated } ?? false }.map(\.name)
-    }
+    var missingKeepers: [NodeName] { lostKeepers.map(\.name) }
 
     package var statesSetAside: [AsideEntry] { asides.entries.values.sorted { ($0.child, $0.id) < ($1.child, $1.id) } }
 }

@@ -57,6 +57,8 @@ struct Flow: Sendable {
     /// Too few holders are left, and the flow may not go on with fewer.
     var isShort = false
     var expectsSnapshots = false
+    /// A timer will check that it has committed.
+    var isWatched = false
     var wake: Instant?
     /// When the hub's machine is next reminded that the instance is outranked or outdated.
     var remindAt = Instant(nanoseconds: .min)

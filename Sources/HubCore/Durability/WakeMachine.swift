@@ -6,12 +6,16 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     /// The copy is `nil` if the stores have none.
     case lookedUp(ChildID, FoundCopy?)
     case lookupFailed(ChildID, Fault)
+    /// The answer to the search that began at this time.
+    case searched(ChildID, since: Instant, SearchResult)
     /// The start of this number is decided for the child. It may be reported more than once.
     case started(UInt64, ChildID, Fault?)
     case timePassed
 }
 
 package enum WakeEffect<Fault: Sendable>: Sendable {
+    /// Ask the members whether the child runs.
+    case search(ChildID, since: Instant)
     case lookUp([ChildID])
     case start(UInt64, [Child], StartOptions)
     /// The child's calls may look for it again. Follows every `called`.
@@ -26,23 +30,29 @@ package enum WakeEffect<Fault: Sendable>: Sendable {
 package struct WakeMachine<Fault: Sendable>: Machine {
     /// Why a child's last wake did not start it.
     package enum Failure: Sendable {
-        /// It is not asleep, and the caller did not say how to start it.
+        /// No member runs it, it is not asleep, and the caller did not say how to start it.
         case unknown
+        /// The members could not be asked whether it runs.
+        case unsure(ViewDoubt)
         case fault(Fault)
     }
 
     private enum Wake: Sendable {
-        /// → starting, failed, or gone
-        case lookingUp(origin: Child?)
+        /// Also after a search, during which the child may have fallen asleep. → searching, starting, failed, or gone
+        case lookingUp(origin: Child?, searchedAt: Instant? = nil)
+        /// → lookingUp, or gone
+        case searching(since: Instant)
         /// The number is 0 until a round begins. → failed, or gone
         case starting(UInt64, hadOrigin: Bool)
         /// → lookingUp, or gone
-        case failed(Failure, hadOrigin: Bool, until: Instant)
+        case failed(Fault, hadOrigin: Bool, until: Instant)
     }
 
     /// Reads the table that the hub's machine publishes.
     private let isListed: @Sendable (ChildID) -> Bool
     private var wakes: [ChildID: Wake] = [:]
+    /// What the last search for each child found, and when. That says nothing to a call that began later.
+    private var misses: [ChildID: (failure: Failure, at: Instant, until: Instant)] = [:]
     private var unlooked: [ChildID] = []
     private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
     /// The children that the current round waits for, and until when.
@@ -63,9 +73,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty) }
 
     /// A failure stands for a while, but a caller with an origin may follow an attempt that had none.
-    package func failure(of child: ChildID, hasOrigin: Bool) -> Failure? {
-        guard case .failed(let failure, let hadOrigin, _)? = wakes[child], hadOrigin || !hasOrigin else { return nil }
-        return failure
+    package func failure(of child: ChildID, hasOrigin: Bool, calledAt: Instant) -> Failure? {
+        if !hasOrigin, let miss = misses[child], calledAt <= miss.at { return miss.failure }
+        guard case .failed(let fault, let hadOrigin, _)? = wakes[child], hadOrigin || !hasOrigin else { return nil }
+        return .fault(fault)
     }
 
     /// The options for starting children that slept under these epochs.
@@ -83,12 +94,22 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case .called(let child, let origin): called(child, origin, &effects)
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
         case .lookupFailed(let child, let fault):
-            if case .lookingUp? = wakes[child] { end(child, .fault(fault), at: now, &effects) }
+            if case .lookingUp? = wakes[child] { end(child, fault, at: now, &effects) }
+        case .searched(let child, let since, let answer):
+            guard case .searching(since)? = wakes[child] else { break }
+            switch answer {
+            case .listed: end(child, nil, at: now, &effects)
+            case .unsure(let doubt): miss(child, .unsure(doubt), asOf: now, at: now, &effects)
+            case .absent:
+                wakes[child] = .lookingUp(origin: nil, searchedAt: since)
+                unlooked.append(child)
+            }
         case .started(let number, let child, let fault):
-            if case .starting(number, _)? = wakes[child] { end(child, fault.map(Failure.fault), at: now, &effects) }
+            if case .starting(number, _)? = wakes[child] { end(child, fault, at: now, &effects) }
         case .timePassed:
             while let child = failures.popDue(at: now) {
                 if case .failed(_, _, let until)? = wakes[child], until <= now { wakes[child] = nil }
+                if let miss = misses[child], miss.until <= now { misses[child] = nil }
             }
         }
         if hasWork, !expectsMore, round.left.isEmpty || round.end <= now { beginRound(at: now, &effects) }
@@ -96,9 +117,11 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
         switch wakes[child] {
+        case .lookingUp(nil, _) where origin != nil: wakes[child] = .lookingUp(origin: origin)
         case .lookingUp, .starting: break
-        case .failed where failure(of: child, hasOrigin: origin != nil) != nil: effects.append(.ended(child, nil))
-        case .failed, nil:
+        case .searching where origin == nil: break
+        case .failed(_, let hadOrigin, _) where hadOrigin || origin == nil: effects.append(.ended(child, nil))
+        case .searching, .failed, nil:
             wakes[child] = .lookingUp(origin: origin)
             unlooked.append(child)
         }
@@ -107,13 +130,27 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private mutating func lookedUp(
         _ child: ChildID, _ copy: FoundCopy?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
     ) {
-        guard case .lookingUp(let origin)? = wakes[child] else { return }
+        guard case .lookingUp(let origin, let searchedAt)? = wakes[child] else { return }
         if copy?.child == nil, isListed(child) { return end(child, nil, at: now, &effects) }
         // The stored specification takes precedence over the caller's.
-        guard let found = copy?.child ?? origin else { return end(child, .unknown, at: now, &effects) }
+        guard let found = copy?.child ?? origin else {
+            if let searchedAt { return miss(child, .unknown, asOf: searchedAt, at: now, &effects) }
+            wakes[child] = .searching(since: now)
+            round.left.remove(child)
+            return effects.append(.search(child, since: now))
+        }
         wakes[child] = .starting(0, hadOrigin: origin != nil)
         unstarted.append((found, copy?.child == nil ? nil : copy?.epoch))
         round.left.remove(child)
+    }
+
+    private mutating func miss(
+        _ child: ChildID, _ failure: Failure, asOf time: Instant, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+    ) {
+        let until = now.advanced(by: Limits.wakingPause)
+        misses[child] = (failure, time, until)
+        failures.add(child, at: until)
+        end(child, nil, at: now, &effects)
     }
 
     private mutating func beginRound(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
@@ -135,24 +172,20 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     }
 
     private mutating func end(
-        _ child: ChildID, _ failure: Failure?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+        _ child: ChildID, _ fault: Fault?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
     ) {
         round.left.remove(child)
         let hadOrigin =
             switch wakes.removeValue(forKey: child) {
-            case .lookingUp(let origin): origin != nil
+            case .lookingUp(let origin, _): origin != nil
             case .starting(_, let hadOrigin): hadOrigin
-            case .failed, nil: false
+            case .searching, .failed, nil: false
             }
-        if let failure {
+        if let fault {
             let until = now.advanced(by: Limits.wakingPause)
-            wakes[child] = .failed(failure, hadOrigin: hadOrigin, until: until)
+            wakes[child] = .failed(fault, hadOrigin: hadOrigin, until: until)
             failures.add(child, at: until)
         }
-        if case .fault(let fault)? = failure {
-            effects.append(.ended(child, fault))
-        } else {
-            effects.append(.ended(child, nil))
-        }
+        effects.append(.ended(child, fault))
     }
 }

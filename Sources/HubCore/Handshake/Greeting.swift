@@ -13,4 +13,6 @@ package struct Greeting: Hashable, Sendable {
     package var generation: UInt64
     /// The port on which the peer can be dialed, 0 if it does not listen.
     package var port: UInt16
+    /// The node that the peer asks to be connected to, instead of this one.
+    package var onward: NodeName?
 }

@@ -90,7 +90,8 @@ package struct Handshake: Equatable, Sendable {
             node: hello.node, incarnation: hello.incarnation, lane: lane(of: hello),
             features: identity.features.intersection(hello.features),
             protocolVersion: min(identity.highestProtocol, hello.highestProtocol),
-            generation: side == .listener && hello.destination == nil ? 0 : hello.generation, port: hello.port)
+            generation: side == .listener && hello.destination == nil ? 0 : hello.generation, port: hello.port,
+            onward: side == .listener && hello.features.contains(.asksForRelay) ? hello.destination : nil)
         state = .offered(greeting)
         return .offer(greeting)
     }
@@ -144,7 +145,8 @@ package struct Handshake: Equatable, Sendable {
     private func isMeant(_ hello: Hello) -> Bool {
         switch side {
         case .dialer(_, let expected): expected == nil || expected == hello.node
-        case .listener: hello.destination == nil || hello.destination == identity.node
+        case .listener:
+            hello.destination == nil || hello.destination == identity.node || hello.features.contains(.asksForRelay)
         }
     }
 }

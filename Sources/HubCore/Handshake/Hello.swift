@@ -58,6 +58,10 @@ package struct NodeIdentity: Equatable, Sendable {
 package struct Features: OptionSet, Hashable, Sendable {
     package let rawValue: UInt64
     package init(rawValue: UInt64) { self.rawValue = rawValue }
+
+    /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination. A release without
+    /// relays refuses that as a wrong destination.
+    package static let asksForRelay = Features(rawValue: 1 << 62)
 }
 
 /// What a connection is for.

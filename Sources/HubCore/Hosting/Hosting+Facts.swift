@@ -50,7 +50,7 @@ extension Hosting {
         var facts = ChildFacts(
             node: hub.node, desiredEntry: hub.desiredFact(slot), owner: owner, own: own, rivals: rivals,
             isOnStranger: isOnStranger, serves: hub.serves && hub.drain == nil, takesIn: hub.takesIn,
-            mayStart: hub.drain == nil && hub.mayStart(), mayGoOn: hub.mayGoOn(),
+            mayStart: hub.doubt(about: .takingOver) == nil, mayGoOn: hub.doubt(about: .resuming) == nil,
             movesToOwner: hub.acts && (!isAtHome || isPlaced)
         )
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false

@@ -42,7 +42,8 @@ extension Hosting {
     mutating func outranked(_ instance: InstanceID, by epoch: Epoch, _ hub: inout HubContext) {
         guard hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions),
             let (place, slot) = find(instance, &hub), let child = children[place], child.phase == .active,
-            child.leaving?.isCommitted != true, hub.mayGoOn(), hub.rival(of: slot, against: child.epoch) == nil
+            child.leaving?.isCommitted != true, hub.doubt(about: .resuming) == nil,
+            hub.rival(of: slot, against: child.epoch) == nil
         else { return }
         // An authority grants an epoch only to a new instance.
         if hub.settings.authority == .asked { endToRestart(slot, &hub) } else { renew(slot, met: nil, &hub) }
@@ -72,7 +73,7 @@ extension Hosting {
     /// count arrived here, its epoch still has to be fenced.
     mutating func endMeeting(_ slot: Slot, _ hub: inout HubContext) {
         guard let place = children.place(of: slot), children[place]?.countedUntil != nil, let child = children[place],
-            child.phase == .active, hub.rival(of: slot, against: child.epoch) == nil, hub.mayGoOn()
+            child.phase == .active, hub.rival(of: slot, against: child.epoch) == nil, hub.doubt(about: .resuming) == nil
         else { return }
         if child.rival > child.epoch { return renew(slot, met: child.rival, &hub) }
         children.change(place) { ($0.countedUntil, $0.turns) = (nil, 0) }
@@ -138,7 +139,7 @@ extension Hosting {
             if rival.epoch > child.epoch, hub.settings.authority == .local,
                 hub.registry.observe(rival.epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
             {
-                guard hub.mayGoOn() else { return false }
+                guard hub.doubt(about: .resuming) == nil else { return false }
                 renew(slot, met: rival.epoch, &hub)
             }
             guard let instance = instance(place, &hub) else { return false }

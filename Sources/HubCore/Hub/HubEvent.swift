@@ -34,6 +34,8 @@ package enum HubEvent: Equatable, Sendable {
     case changeAsked(OperationID, ChildID, metadata: [String: MetadataValue]?, tags: Set<String>?, deadline: Duration)
     /// Restart the child now, whether it is running or in backoff.
     case restartAsked(OperationID, ChildID, deadline: Duration)
+    /// Ask the members for a child that readers do not know. Answered by ``HubNote/searched(_:_:)`` with this number.
+    case searchAsked(UInt64, ChildID)
 
     // MARK: From instances; each order is answered once
 

@@ -286,9 +286,7 @@ extension HubMachine {
         guard let slot, let desired else {
             if item.isAsleep { return recordStop(of: item.child, request, place) }
             if item.known > .zero { return }  // the record has not arrived yet; the requester retries
-            let outcome: ChildOutcome =
-                request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)
-            return acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
+            return miss(item.child, request, place)
         }
         let origin = hub.registry.origin(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
@@ -296,9 +294,7 @@ extension HubMachine {
         let isAsleep = origin == DesiredChild.sleep || (item.isAsleep && origin != request.operation)
         if desired == .stopped, !isAsleep || request.work.isUndo {
             guard origin == request.operation || (request.work.isUndo && origin == undone) else {
-                let outcome: ChildOutcome =
-                    request.work.isUndo ? .stopped(hosts: [], holders: 1) : .failed(.unknown)
-                return acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
+                return miss(item.child, request, place)
             }
             return watchStop(slot, hub.registry.stamp(of: slot), hub.registry.tellAgain(slot), place)
         }
@@ -307,6 +303,23 @@ extension HubMachine {
             return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
         }
         recordStop(of: item.child, request, place)
+    }
+
+    /// Handles an operation on a child that does not run, as far as this node knows.
+    private mutating func miss(_ child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
+        guard request.work.isUndo else { return searches.add(child, for: .operation(place)) }
+        acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
+    }
+
+    mutating func tell(_ search: Searches.Search) {
+        switch search.asker {
+        case .caller(let number): hub.step.tell(.searched(number, search.result))
+        case .operation(let place):
+            // The requester retries, and a retry may have found the child meanwhile.
+            guard search.result != .listed, hub.decided.state(of: place) == nil else { return }
+            let outcome = ChildOutcome.failed(search.result == .absent ? .unknown : .partitioned)
+            acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
+        }
     }
 
     /// Stops the child if the operation that is rolled back has started it.
@@ -351,7 +364,7 @@ extension HubMachine {
             case .running(var child, let placedOn) = desiredEntry.content
         else {
             if item.known > .zero, slot.map({ hub.registry.desired(of: $0) == nil }) ?? true { return }
-            return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub)
+            return miss(item.child, request, place)
         }
         if item.known > desiredEntry.stamp { return }
         if item.isRestart || item.host != nil, refusesStart(place) { return }

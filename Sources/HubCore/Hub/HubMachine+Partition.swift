@@ -25,7 +25,9 @@ extension HubMachine {
     mutating func heard(_ news: ClusterNews, from peer: NodeName) {
         guard hub.registry.observe(news.reset, from: peer, at: hub.now, into: &hub.step.actions) else { return }
         // Ignore late messages from a node that has left, because its information is stale.
-        guard hub.view?.contains(peer) == true || !hub.quorum.hasBegun else { return }
+        // A node that is a majority by itself must not make a newcomer one too.
+        let isForNewcomer = !hub.quorum.hasBegun && (news.size > 1 || hub.quorum.majoritySize == nil)
+        guard hub.view?.contains(peer) == true || isForNewcomer else { return }
         hub.quorum.hear(news, in: hub.view, hub.settings.partition, at: hub.now)
         tellQuorum()
     }
@@ -33,12 +35,17 @@ extension HubMachine {
     /// Treats the current members as the whole cluster, at an operator's request.
     mutating func resetClusterSize() {
         guard let view = hub.view else { return }
+        searches.forgetSilent()
         hub.quorum.resetSize(under: hub.registry.mint(at: hub.now), in: view, hub.settings.partition, at: hub.now)
         tellQuorum()
         for member in view.members where member.name != hub.node { hub.tellCluster(to: member.name) }
     }
 
     private mutating func tellQuorum() {
+        if let size = hub.quorum.majoritySize, size != reportedSize {
+            reportedSize = size
+            hub.step.announce(.sizeChanged(size))
+        }
         guard reportedQuorum != hub.quorum.hasQuorum else { return }
         reportedQuorum = hub.quorum.hasQuorum
         hub.step.announce(.quorumChanged(hub.quorum.hasQuorum, members: hub.quorum.members, of: hub.quorum.knownSize))

@@ -9,7 +9,7 @@ extension HubMachine {
         reconcile(slot)
         if !hub.traps.holds.isEmpty { failStarts(ifHeld: slot) }
         // A child that is withheld from peers is also hidden from local readers.
-        if !hub.registry.isWithheld(slot) { hub.publish(slot) }
+        if !hub.registry.isWithheld(slot) { note(slot, isUnstarted: hub.publish(slot)) }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
         hosting.mergeWaiting(slot, &hub)

@@ -26,6 +26,7 @@ extension HubMachine {
             if view.departure(of: member.name, member.incarnation) == .left { delayFailovers(by: Limits.settleTime) }
         }
         watchQuorum(in: view)
+        searches.see(view, after: old, &hub)
         awaitFormerMembers(in: view)
         endEmptying(after: old)
         for member in view.members

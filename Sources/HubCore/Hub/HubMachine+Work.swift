@@ -36,6 +36,10 @@ extension HubMachine {
                 hub.registry.work(&hub.budget, at: hub.now, into: &hub.step.actions)
                 isIdle = false
             }
+            if searches.hasWork {
+                for search in searches.work(&hub) { tell(search) }
+                isIdle = false
+            }
             if acknowledgements.settleHeld(hosting.children, &hub) { isIdle = false }
             act()
         }
@@ -78,7 +82,7 @@ extension HubMachine {
             hub.registry.hasWork || (isBorn && (hub.registry.hasDirty || hub.intake.count > 0))
             || requests.runnable.count > 0
             || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
-            || hosting.canTakeMore
+            || hosting.canTakeMore || searches.hasWork
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
         return isContinued
@@ -123,6 +127,8 @@ extension HubMachine {
             if let incarnation = next.incarnation { declarations.note(Set(children), of: incarnation) }
         case .traps(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
         case .stranded(let isStranded): heard(isStranded: isStranded, from: next.node)
+        case .sought(let number, let children): searches.answer(number, children, to: next.node, &hub)
+        case .listed(let number, let children): searches.heard(number, children, from: next.node, &hub)
         case .copy, .record, .unknown: break  // copies and records are handled outside the machine
         }
         return true
@@ -171,6 +177,7 @@ extension HubMachine {
             switch next {
             case .child(let reference): if let slot = hub.registry.slot(of: reference) { look(at: slot) }
             case .operation(let number): requests.operationDue(number, &hub)
+            case .search(let number): searches.roundIsDue(number, &hub)
             case .arrivals: hosting.dropArrivals(&hub)
             case .confirmation: beginSweep()
             case .firstReports: endWaitForReports()

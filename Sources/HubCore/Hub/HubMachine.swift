@@ -23,6 +23,9 @@ package struct HubMachine: Machine, Equatable {
     var changes = MemberChanges()
     var refusals = Refusals()
     var passedStarts = PassedStarts()
+    var searches = Searches()
+    /// Since when each child has had no instance, of those that this node is to start.
+    var unstarted: [ChildID: Instant] = [:]
 
     /// The first view has arrived.
     var isBorn = false
@@ -32,6 +35,7 @@ package struct HubMachine: Machine, Equatable {
     var isInformed = false
     /// The last value reported by ``HubNote/quorumChanged(_:members:of:)``. Until then, callers assume quorum.
     var reportedQuorum = true
+    var reportedSize: Int?
     /// Quorum or authority is back. Suspended instances are checked once all members have reported their copies.
     var opensOnceConfirmed = false
     /// A ``HubEffect/continueWork`` is pending.
@@ -123,6 +127,7 @@ package struct HubMachine: Machine, Equatable {
         case .restartAsked(let id, let child, let deadline):
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
+        case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)

@@ -5,6 +5,11 @@
 package enum LinkAction: Hashable, Sendable {
     /// Connect; ``LinkMachine/established(_:)`` or ``LinkMachine/closed(_:at:)`` follows.
     case dial(LinkID, PeerAddress, expecting: NodeName?, LinkLane)
+    /// As `dial`, but ask the member at this address to pass the connection on to the node. The hello to the node names
+    /// no port, because its address says nothing about this one.
+    case dialThrough(LinkID, PeerAddress, to: NodeName)
+    /// Listener: connect to this address, and from then on only pass bytes between the two connections.
+    case splice(LinkID, PeerAddress)
     /// Dialer: say hello.
     case greet(LinkID, generation: UInt64)
     /// Listener: answer the hello.

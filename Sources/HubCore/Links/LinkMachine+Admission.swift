@@ -16,10 +16,10 @@ extension LinkMachine {
     package mutating func established(_ id: LinkID) -> [LinkAction] {
         guard let link = links[id], id.isDialed, link.state == .opening else { return [] }
         let others = link.node.map(mainLinks(of:)) ?? []
-        if link.lane == .main, others.contains(where: { $0.id != id && ($0.isUp || $0.state == .waiting) }) {
-            return [close(id, .duplicate)]
-        }
-        let claimed = link.lane == .main ? link.node.flatMap { peers[$0]?.floor } ?? 0 : 0
+        let rivals = others.filter { $0.id != id && ($0.isUp || $0.state == .waiting) }
+        if link.lane == .main, rivals.contains(where: { !$0.isRelayed }) { return [close(id, .duplicate)] }
+        // Beside a relayed connection it claims nothing. The peer's refusal then shows that the direct way works.
+        let claimed = link.lane == .main && rivals.isEmpty ? link.node.flatMap { peers[$0]?.floor } ?? 0 : 0
         links[id]?.state = .greeted
         links[id]?.claimed = claimed
         return [.greet(id, generation: claimed)]
@@ -30,6 +30,7 @@ extension LinkMachine {
         _ id: LinkID, _ greeting: Greeting, from host: String?, at now: Instant
     ) -> [LinkAction] {
         guard let link = links[id], link.state == (id.isDialed ? .greeted : .opening) else { return [] }
+        if let onward = greeting.onward { return [splice(id, from: greeting.node, to: onward)] }
         if greeting.node == node {
             return meetOwnName(id, greeting)
         }
@@ -38,8 +39,9 @@ extension LinkMachine {
         greeted.incarnation = greeting.incarnation
         greeted.claimed = id.isDialed ? link.claimed : greeting.generation
         greeted.generation = max(link.claimed, greeting.generation)
+        greeted.isRelayed = link.isRelayed
         links[id] = greeted
-        note(greeted, greeting, from: host)
+        note(greeted, greeting, from: link.isRelayed ? nil : host)
         return decide(id, at: now)
     }
 

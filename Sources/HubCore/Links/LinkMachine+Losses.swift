@@ -6,6 +6,7 @@ extension LinkMachine {
     /// The peer sent an explicit refusal; ``closed(_:at:)`` follows.
     package mutating func refused(_ id: LinkID, _ refusal: HandshakeRefusal) {
         links[id]?.wasRefused = true
+        links[id]?.wasDuplicate = refusal.reason == .duplicate
         guard let index = targets.firstIndex(where: { $0.state == .dialing(id) }), targets[index].isSeed else { return }
         targets[index].node = refusal.node == node ? nil : refusal.node
         targets[index].isOwn = refusal.reason == .ownAddress && refusal.node == node
@@ -59,7 +60,7 @@ extension LinkMachine {
     /// ended process quickly. Otherwise it backs off, so that two nodes that cannot agree do not reconnect in a tight
     /// loop.
     private mutating func wakeTargets(of peer: NodeName, after link: LinkRecord, at now: Instant) {
-        guard mainLinks(of: peer).isEmpty else { return }
+        guard directLinks(of: peer).isEmpty else { return }
         let wasSteady = link.admittedAt.map { $0.duration(to: now) >= limits.steadyLink } ?? false
         for index in targets.indices
         where targets[index].node == peer && targets[index].lane == .main && targets[index].state == .resting {
@@ -74,7 +75,7 @@ extension LinkMachine {
 
     private mutating func consequences(of link: LinkRecord, _ peer: NodeName, at now: Instant) -> [LinkAction] {
         guard link.lane == .main else { return [] }
-        var actions: [LinkAction] = []
+        var actions = link.wasDuplicate && link.id.isDialed ? endRelay(to: peer, at: now) : []
         if !mainLinks(of: peer).contains(where: \.isUp) {
             targets.removeAll { $0.lane == .bulk && $0.node == peer }
             for bulk in links(of: peer, .bulk) where bulk.state != .closing {

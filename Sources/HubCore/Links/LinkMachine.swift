@@ -109,7 +109,7 @@ extension LinkMachine {
     }
 
     /// The address that this node dialed, else the peer's advertised address, else the one it connected from.
-    private func bulkAddress(of peer: NodeName) -> PeerAddress? {
+    func bulkAddress(of peer: NodeName) -> PeerAddress? {
         let wanted = targets.first { !$0.isSeed && $0.lane == .main && $0.node == peer }?.address
         let isDialed = mainLink(of: peer, where: { $0 == .admitted })?.id.isDialed == true
         return isDialed ? peers[peer]?.address : wanted ?? peers[peer]?.address
@@ -149,16 +149,21 @@ extension LinkMachine {
 
     private mutating func dial(_ index: Int, _ actions: inout [LinkAction]) {
         let target = targets[index]
-        if target.lane == .main, let peer = target.node, !mainLinks(of: peer).isEmpty {
+        if target.lane == .main, let peer = target.node, !directLinks(of: peer).isEmpty {
             targets[index].state = .resting
             return
         }
-        lastDial += 1
-        let id = LinkID(isDialed: true, number: lastDial)
-        links[id] = LinkRecord(id: id, lane: target.lane, node: target.node)
-        if let peer = target.node { peers[peer, default: PeerRecord()].links.append(id) }
+        let id = addDial(target.lane, to: target.node)
         targets[index].state = .dialing(id)
         actions.append(.dial(id, target.address, expecting: target.node, target.lane))
+    }
+
+    mutating func addDial(_ lane: LinkLane, to peer: NodeName?) -> LinkID {
+        lastDial += 1
+        let id = LinkID(isDialed: true, number: lastDial)
+        links[id] = LinkRecord(id: id, lane: lane, node: peer)
+        if let peer { peers[peer, default: PeerRecord()].links.append(id) }
+        return id
     }
 
     /// Schedules the target's next dial with backoff.

@@ -13,6 +13,8 @@ struct LinkRecord: Hashable {
         case answered
         /// Both ends use it. → `closing`
         case admitted
+        /// Accepted, and passed on to another member. → `closing`
+        case spliced
         /// Told to close; ends with `closed`.
         case closing
     }
@@ -34,6 +36,10 @@ struct LinkRecord: Hashable {
     var wasUp = false
     /// Whether the peer sent a refusal, and so never admitted the connection.
     var wasRefused = false
+    /// This node dialed it through another member.
+    var isRelayed = false
+    /// The peer refused it as a duplicate, so the way to the peer works.
+    var wasDuplicate = false
     var admittedAt: Instant?
 
     var isUp: Bool { state == .answered || state == .admitted }

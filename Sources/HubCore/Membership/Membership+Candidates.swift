@@ -87,6 +87,7 @@ extension Membership {
         noteReturn(&record)
         records[name] = record
         ring.insert(name)
+        if !record.isLinked { noteUnlinked(name) }
         rounds.insert(name, at: Int.random(in: nextInRound...max(nextInRound, rounds.count), using: &generator))
         digest ^= record.statement.fingerprint
         comparing.changed(at: now)
@@ -164,6 +165,7 @@ extension Membership {
         self.now = now
         guard isRunning, let record = records[name], record.link == incarnation else { return }
         records[name]?.link = nil
+        if record.isPresent { noteUnlinked(name) }
         records[name]?.lastEnd = MemberRecord.EndedLink(incarnation: incarnation, end: end)
         guard record.memberID.incarnation == incarnation, record.isPresent, record.lastEnd?.isHard != false else {
             return

@@ -46,7 +46,7 @@ extension Membership {
         case .probe(let number): send(.answer(number: number), to: name)
         case .answer(let number): answered(number, by: memberID, clock: message.sender.wallMilliseconds)
         case .ask(let number, let subject): relay(number, subject, for: name)
-        case .reached(let number): reached(number)
+        case .reached(let number): reached(number, through: name)
         case .missed(let number): missed(number)
         case .greet(let number, let statement): greeted(by: memberID, number, statement)
         case .greeted(let number, let statement): greetingAnswered(by: memberID, number, statement)

@@ -9,8 +9,21 @@ extension Membership {
         nextProbe = now.advanced(by: pause * 0.95 + fraction(of: pause) * 0.1)
         var targets = watched()
         if let next = nextOfRound(), !targets.contains(next) { targets.append(next) }
-        for target in targets { probe(target) }
+        for target in targets + nextUnlinked() { probe(target) }
         remindDead()
+    }
+
+    mutating func noteUnlinked(_ name: NodeName) {
+        unlinked.removeAll { $0.name == name }
+        unlinked.append(Unlinked(name: name, since: now))
+    }
+
+    private mutating func nextUnlinked() -> [NodeName] {
+        if unlinked.isEmpty { return [] }
+        unlinked = unlinked.filter { records[$0.name].map { $0.isPresent && !$0.isLinked } ?? false }
+        let next = unlinked.prefix(Self.watchedMembers)
+        unlinked = Array(unlinked.dropFirst(next.count) + next)
+        return next.map(\.name)
     }
 
     /// The two nearest unsuspected predecessors on the ring, and any suspects in between.
@@ -135,9 +148,15 @@ extension Membership {
         actions.append(.note(.clockSkew(peer, skew)))
     }
 
-    mutating func reached(_ number: UInt64) {
+    mutating func reached(_ number: UInt64, through member: NodeName) {
         guard let index = pendingProbes.firstIndex(where: { $0.number == number && $0.asked > 0 }) else { return }
-        succeeded(pendingProbes.remove(at: index))
+        let pending = pendingProbes.remove(at: index)
+        succeeded(pending)
+        let name = pending.memberID.name
+        guard pending.purpose == .health, records[name]?.link == nil,
+            unlinked.contains(where: { $0.name == name && $0.since.duration(to: now) >= Limits.relayPatience })
+        else { return }
+        actions.append(.relay(name, through: member))
     }
 
     /// Handles a relay's negative acknowledgement, which shows that this node is not the slow one.

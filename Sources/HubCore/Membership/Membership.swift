@@ -37,6 +37,8 @@ package struct Membership: Equatable, Sendable {
     // Failure detection.
     var lastNumber: UInt64 = 0
     var pendingProbes: [PendingProbe] = []
+    /// The members that may lack a connection, and since when. They are probed in turn, to find a relay.
+    var unlinked: [Unlinked] = []
     var rounds: [NodeName] = []
     var nextInRound = 0
     var nextProbe = Instant.distantFuture
@@ -98,6 +100,11 @@ package struct Membership: Equatable, Sendable {
     struct Farewell: Equatable {
         var due: Instant
         var memberID: MemberID
+    }
+
+    struct Unlinked: Equatable {
+        var name: NodeName
+        var since: Instant
     }
 
     struct Disowned: Equatable {

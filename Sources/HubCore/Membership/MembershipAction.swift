@@ -4,6 +4,7 @@
 package enum MembershipAction: Equatable, Sendable {
     case send(MembershipMessage, to: NodeName)
     case connect(NodeName, PeerAddress)
+    case relay(NodeName, through: NodeName)
     case dialSeed(PeerAddress)
     case forgetSeed(PeerAddress)
     case disconnect(MemberID)

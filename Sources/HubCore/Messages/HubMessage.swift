@@ -19,6 +19,10 @@ package enum HubMessage: Equatable, Sendable {
     indirect case record(RecordMessage)
     /// Whether the sender cannot reach the authority, and is no candidate for any child.
     case stranded(Bool)
+    /// Asks which of these children are desired.
+    case sought(UInt64, [ChildID])
+    /// Those of them that are.
+    case listed(UInt64, [ChildID])
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
 }

@@ -8,6 +8,8 @@ package enum NodeEffect: Equatable, Sendable {
     case send(NodeMessage, to: NodeName)
     /// Keep a connection to this node, redialing indefinitely at this address.
     case connect(NodeName, PeerAddress)
+    /// Try to connect to a member through another, which has just reached it. Repeated while there is no connection.
+    case relay(NodeName, through: NodeName)
     /// Keep dialing this address, regardless of which node answers.
     case dialSeed(PeerAddress)
     /// Stop dialing this address: discovery has not returned it for a long time, and it belongs to no member.

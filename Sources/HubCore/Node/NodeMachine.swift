@@ -65,6 +65,7 @@ extension NodeEffect {
         switch action {
         case .send(let message, let name): self = .send(.membership(message), to: name)
         case .connect(let name, let address): self = .connect(name, address)
+        case .relay(let name, let member): self = .relay(name, through: member)
         case .dialSeed(let address): self = .dialSeed(address)
         case .forgetSeed(let address): self = .forgetSeed(address)
         case .disconnect(let memberID): self = .disconnect(memberID.name, memberID.incarnation)

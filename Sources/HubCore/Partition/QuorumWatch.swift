@@ -2,7 +2,8 @@
 
 /// Follows the settled views of a node, and says whether its side of the cluster may run children.
 ///
-/// Only a lost member can cause a loss of quorum. Joins and graceful leaves cannot.
+/// Only a lost member can cause a loss of quorum. Joins and graceful leaves cannot. Under ``MajorityQuorum``, a leave
+/// shrinks the cluster only if a majority saw it: otherwise a minority could become a majority by restarting its nodes.
 package struct QuorumWatch: Equatable, Sendable {
     private struct Present: Equatable {
         var name: NodeName
@@ -16,6 +17,17 @@ package struct QuorumWatch: Equatable, Sendable {
         var isSilent = true
     }
 
+    /// Leaves that this side may have been too small to witness, because it was cut off without knowing it yet.
+    private struct RecentLeave: Equatable {
+        var count: Int
+        var sizeBefore: Int
+        /// The members at that time, with those that left and without those that have fallen silent since.
+        var witnesses: Int
+        var until: Instant
+    }
+
+    private let majority: MajorityQuorum?
+    private var recentLeaves: [RecentLeave] = []
     private let minimumMembers: Int
     private let isNeeded: Bool
     private var present: [Present] = []
@@ -33,6 +45,7 @@ package struct QuorumWatch: Equatable, Sendable {
 
     package init(_ strategy: any PartitionStrategy, minimumMembers: Int) {
         self.minimumMembers = minimumMembers
+        majority = strategy as? MajorityQuorum
         isNeeded = minimumMembers > 1 || !(strategy is Divergence)
         size = max(1, strategy.initialSize)
         hasQuorum = !isNeeded
@@ -44,6 +57,9 @@ package struct QuorumWatch: Equatable, Sendable {
     /// The peak number of members, minus those that left gracefully.
     package var knownSize: Int { size }
 
+    /// The size of which a side needs more than half; `nil` under any other strategy than ``MajorityQuorum``.
+    var majoritySize: Int? { majority.map { $0.tracksGrowth ? size : min(size, max(1, $0.initialSize)) } }
+
     /// Whether any missing member may still be running children.
     package var missesSilent: Bool { missing.contains(where: \.isSilent) }
 
@@ -52,7 +68,8 @@ package struct QuorumWatch: Equatable, Sendable {
     /// - Returns: whether a member fell silent: it may run its children still.
     package mutating func see(_ view: MemberView, _ strategy: any PartitionStrategy, at now: Instant) -> Bool {
         guard isNeeded, view.standing != .left else { return false }
-        var (left, lost, isSilent) = (0, 0, false)
+        var (left, lost, silent) = (0, 0, 0)
+        let before = present.count
         for member in present where !view.contains(member.name) {
             let way = view.departure(of: member.name, member.incarnation)
             if way == .left {
@@ -60,21 +77,37 @@ package struct QuorumWatch: Equatable, Sendable {
             } else {
                 lost += 1
                 missing.append(Missing(name: member.name, since: now, isSilent: way == .silent))
-                if way == .silent { isSilent = true }
+                if way == .silent { silent += 1 }
             }
         }
         present = view.members.map { Present(name: $0.name, incarnation: $0.incarnation) }
         missing.removeAll { view.contains($0.name) }
         missing.removeFirst(max(0, missing.count - Limits.lostMembers))
-        if left > 0 {
+        recentLeaves.removeAll { $0.until <= now }
+        if left > 0, hasQuorum || majority == nil {
+            if majority?.tracksGrowth == true {
+                let until = now.advanced(by: Limits.silenceNoticed)
+                recentLeaves.append(RecentLeave(count: left, sizeBefore: size, witnesses: before, until: until))
+            }
             size -= left
             leaves += left
             // Cap the size so that the remaining members keep quorum when it is next evaluated.
             if hasQuorum { size = min(size, 2 * (present.count + lost) - 1) }
         }
+        loseWitnesses(silent)
         size = max(size, present.count, 1)
         if lost > 0 || !hasQuorum { judge(view.node, view.members, strategy, at: now) }
-        return isSilent
+        return silent > 0
+    }
+
+    /// Takes back the leaves that no majority saw.
+    private mutating func loseWitnesses(_ count: Int) {
+        for place in recentLeaves.indices.reversed() {
+            recentLeaves[place].witnesses -= count
+            guard recentLeaves[place].witnesses * 2 <= recentLeaves[place].sizeBefore else { continue }
+            let leave = recentLeaves.remove(at: place)
+            (size, leaves) = (max(size, leave.sizeBefore), max(0, leaves - leave.count))
+        }
     }
 
     private mutating func judge(
@@ -129,7 +162,7 @@ extension QuorumWatch {
             size = max(size, news.size)
         }
         size = max(1, present.count, min(size, Limits.clusterSize))
-        if news.reset > reset { missing = [] }
+        if news.reset > reset { (missing, recentLeaves) = ([], []) }
         reset = news.reset
         hasBegun = hasBegun || news.hasBegun
         for loss in news.lost.prefix(Limits.lostMembers) where missing.count < Limits.lostMembers {
@@ -148,6 +181,7 @@ extension QuorumWatch {
     ) {
         guard isNeeded else { return }
         (reset, size, leaves, missing, hasBegun) = (stamp, max(1, present.count), 0, [], true)
+        recentLeaves = []
         judge(view.node, view.members, strategy, at: now)
     }
 }

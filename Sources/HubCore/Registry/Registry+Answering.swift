@@ -7,7 +7,7 @@ extension Registry {
         _ theirs: Summary, to place: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
         peers[place].isReady = theirs.isReady
-        heard(theirs.passesOn, from: place)
+        heard(theirs, from: place)
         let name = peers[place].name
         noteRound(theirs, of: place, at: now)
         askForSlices(theirs.slices, of: place, at: now, into: &actions)

@@ -12,9 +12,11 @@ extension Registry {
     }
 
     func summary(_ round: UInt64) -> Summary {
-        Summary(
+        var summary = Summary(
             round: round, horizon: horizon, isReady: isReady, passesOn: settings.passesOn, digest: digest,
             slices: sliceSummaries)
+        summary.answersSearches = true
+        return summary
     }
 
     /// Handles the peer's reply to `compare`.
@@ -23,7 +25,7 @@ extension Registry {
         into actions: inout [RegistryAction]
     ) {
         peers[place].isReady = theirs.isReady
-        heard(theirs.passesOn, from: place)
+        heard(theirs, from: place)
         guard let round = peers[place].round, round.number == theirs.round, round.theirs == nil else { return }
         askForSlices(theirs.slices, of: place, at: now, into: &actions)
         let birth = peers[place].birth

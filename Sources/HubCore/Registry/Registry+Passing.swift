@@ -37,7 +37,9 @@ extension Registry {
     }
 
     /// Records whether the peer relays changes. Usually all members do, or none.
-    mutating func heard(_ passesOn: Bool, from place: Int) {
+    mutating func heard(_ summary: Summary, from place: Int) {
+        let passesOn = summary.passesOn
+        peers[place].answersSearches = summary.answersSearches
         if settings.passesOn, (peers[place].passesOn ?? true) != passesOn { (needsChoice, hasNews) = (true, true) }
         peers[place].passesOn = passesOn
     }

@@ -163,6 +163,8 @@ package struct Summary: Equatable, Sendable {
     package var isReady: Bool
     /// Whether the sender gossips: it sends changes to a few members and relays those it receives.
     package var passesOn: Bool
+    /// Whether the sender's release knows ``HubMessage/sought(_:_:)``.
+    package var answersSearches = false
     /// The digest of all desired entries.
     package var digest: UInt64
     package var slices: [SliceSummary]

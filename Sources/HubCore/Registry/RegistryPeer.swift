@@ -32,6 +32,8 @@ struct RegistryPeer: Equatable, Sendable {
 
     /// Whether the peer gossips, or `nil` until it has reported that.
     var passesOn: Bool?
+    /// Assumed until the peer's first summary.
+    var answersSearches = true
     /// Whether the strategy lists the peer as a recipient of this node.
     var isRecipient = false
     /// The members to which this node relays the peer's changes.

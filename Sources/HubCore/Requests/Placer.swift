@@ -28,7 +28,7 @@ extension Placer {
         }
         var didAsk = false
         if hub.namedOwners.waiting.count > 0, !areOwnersAsked { didAsk = askOwners(&hub) }
-        if lost.count > 0, !isAsked, hub.drain == nil, hub.mayStart() {
+        if lost.count > 0, !isAsked, hub.doubt(about: .takingOver) == nil {
             placeLost(&hub)
             didAsk = true
         }

@@ -242,6 +242,13 @@ package enum Limits {
     package static let wakeRound: Duration = .milliseconds(3)
     /// Idle instances are looked at in groups that are at most this far apart.
     package static let idleStep: Duration = .milliseconds(250)
+    /// How long a search for a child waits for the last members once a majority has answered, and before it asks again.
+    package static let searchRound: Duration = .milliseconds(100)
+    /// After this time, a node says that it cannot tell whether a child exists.
+    package static let search: Duration = .seconds(3)
+    /// How long a process may be unable to start or to commit before operators are told, and how often that is checked.
+    package static let stall: Duration = .seconds(10)
+    package static let stallCheck: Duration = .seconds(2)
     /// The retry delay after an on-demand child failed to wake.
     package static let wakingPause: Duration = .seconds(1)
     /// How many questions about its store a hub answers at once.
@@ -412,6 +419,8 @@ package enum Limits {
     package static let dialBackoffMaximum: Duration = .seconds(5)
     /// A connection that lasted this long is redialed without backoff when it breaks.
     package static let steadyLink: Duration = .seconds(1)
+    /// How long a member that answers only through others gets to connect directly, before one of them relays.
+    package static let relayPatience: Duration = .seconds(1)
     /// How often a connection checks for traffic from its peer.
     package static let pingInterval: Duration = .seconds(2)
     /// A peer that is silent for this long is half-open.

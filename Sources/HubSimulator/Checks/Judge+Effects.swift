@@ -45,7 +45,7 @@ extension Judge {
             guard !heard.contains(incarnation) || !hearing.contains(incarnation) else { return }
             fail(.contact, node.seat, "\(name) joined without two-way contact", at: now)
         case .nameTaken(let other): checkNameTaken(by: other, node, at: now)
-        case .dialSeed, .forgetSeed, .disconnect, .renew, .note: break
+        case .dialSeed, .forgetSeed, .disconnect, .relay, .renew, .note: break
         }
     }
 
@@ -53,7 +53,7 @@ extension Judge {
     private func checkFarewell(_ effect: NodeEffect, _ node: SimulatedNode, at now: Time) {
         switch effect {
         case .viewChanged, .rosterChanged, .note, .disconnect: break
-        case .send, .connect, .dialSeed, .forgetSeed, .renew, .nameTaken, .left:
+        case .send, .connect, .dialSeed, .relay, .forgetSeed, .renew, .nameTaken, .left:
             fail(.contract, node.seat, "\(effect.kind) after it left", at: now)
         }
     }

@@ -202,6 +202,10 @@ struct CallBook {
         return nil
     }
 
+    func hasAnswered(_ child: ChildID, of hub: HostedHub) -> Bool {
+        answered[HubChild(hub: hub.id, child: child)] != nil
+    }
+
     /// Whether the child ever ran.
     func knows(_ child: ChildID, of hub: HostedHub) -> Bool { records[HubChild(hub: hub.id, child: child)] != nil }
 

@@ -21,6 +21,9 @@ struct OngoingCall {
     var purpose: OncePurpose?
     /// Whether the caller says how to start the child.
     var mayStart = false
+    var began = Instant.zero
+    /// Whether the child had answered a call by then, and is never stopped.
+    var doesExist = false
 }
 
 /// An attempt that awaits its answer.
@@ -83,6 +86,9 @@ extension HostedHub {
     /// Routes a call whose process is not on this node.
     private func goOut(_ key: UInt64) {
         guard let call = calls[key] else { return }
+        calls[key]?.began = now
+        calls[key]?.doesExist =
+            world.losesNothing && !world.isNew(call.child) && world.calls.hasAnswered(call.child, of: self)
         let request = RequestID(caller: node.incarnation, sequence: resident.mint())
         let process = UInt(truncatingIfNeeded: SlotTable.hash(call.child.rawValue))
         calls[key]?.oldestOpen = openRequests.open(request.sequence, to: process)
@@ -92,7 +98,18 @@ extension HostedHub {
     }
 
     private func routing(of child: ChildID, for key: UInt64) -> Routing {
-        routes[child] ?? (isInformed && calls[key]?.mayStart != true ? .unknownProcess : .noHost)
+        if let known = routes[child] { return known }
+        guard isInformed, let call = calls[key], !call.mayStart, call.machine?.sentTo == nil,
+            world.plan.conditions.hubs.store != .local || machine.isReunited(at: now)
+        else { return .noHost }
+        guard let failure = wakes?.failure(of: child, hasOrigin: false, calledAt: call.began) else {
+            wakeInbox.append(.called(child, origin: nil))
+            return .noHost
+        }
+        if case .unknown = failure, call.doesExist {
+            complain(.lookup, "\(child) has answered, and is said not to exist")
+        }
+        return .unknownProcess
     }
 
     private func tell(_ key: UInt64, _ body: (inout OutgoingCall) -> CallAction) {

@@ -31,15 +31,15 @@ enum DurabilityQuestion {
 
 extension HostedHub {
     func makeDurability() {
+        // The simulation has one thread, and the hub outlives its machines.
+        nonisolated(unsafe) unowned(unsafe) let hub = self
+        wakes = WakeMachine { hub.rows[$0] != nil }
         guard var made = world.plan.conditions.hubs.durability(of: seat, settings) else { return }
         world.meddler?.change(&made)
-        // The simulation has one thread, and the hub outlives its machine.
-        nonisolated(unsafe) unowned(unsafe) let hub = self
         durability = DurabilityMachine(node: name, seed: storeChance.next(), settings: made) { child in
             guard case .desired(let kind, _, _, _)? = hub.rows[child] else { return nil }
             return ListedChild(kind: kind, route: hub.routes[child]?.route)
         }
-        wakes = WakeMachine { hub.rows[$0] != nil }
         if world.plan.conditions.hubs.hasRecords, world.plan.conditions.hubs.idle != nil {
             later(.readsIndex, after: 0)
         }

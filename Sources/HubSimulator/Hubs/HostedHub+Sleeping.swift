@@ -64,8 +64,19 @@ extension HostedHub {
             wakeInbox += children.map { .lookedUp($0, nil) }
         case .lookUp(let children): for child in children { ask(.lookup(child)) { .lookupAsked($0, child) } }
         case .start(let number, let children, let options): wake(children, options, as: number)
-        case .ended: break
+        case .search(let child, let since):
+            let number = resident.mint()
+            searches[number] = (child, since)
+            post(.searchAsked(number, child))
+        case .ended(let child, _): routeChanged(of: child)
         }
+    }
+
+    func searched(_ number: UInt64, _ result: SearchResult) {
+        guard let (child, since) = searches.removeValue(forKey: number) else {
+            return complain(.contract, "search \(number) ends twice")
+        }
+        wakeInbox.append(.searched(child, since: since, result))
     }
 
     /// - Parameter number: the machine's; `nil` if it has not asked.

@@ -71,6 +71,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var questions: [Ticket: DurabilityQuestion] = [:]
     @exclusivity(unchecked) var wakes: WakeMachine<String>?
     @exclusivity(unchecked) var wakeInbox: [WakeEvent<String>] = []
+    @exclusivity(unchecked) var searches: [UInt64: (child: ChildID, since: Instant)] = [:]
     /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
@@ -258,6 +259,8 @@ extension HostedHub {
         case .tell(let note):
             hooks.note(note, self)
             if case .informed(let isInformed) = note { informed(isInformed) }
+            if case .sizeChanged(let size) = note { tell(.sizeChanged(size)) }
+            if case .searched(let number, let result) = note { searched(number, result) }
             if case .quorumChanged(let hasQuorum, _, _) = note {
                 isPartitioned = !hasQuorum
                 tell(.quorumChanged(hasQuorum))

@@ -13,7 +13,7 @@ extension HubEvent {
             instancesStarted, instancesMade, instanceFailed, instanceWaits, instanceSealed, instanceNotSealed,
             stateTaken,
             turnsCounted, instanceEnded, authorityAnswered, placed, recalled, instanceSlept, instanceOutranked,
-            instanceOutdated, instanceFenced
+            instanceOutdated, instanceFenced, searchAsked
     }
 
     package var kind: Kind {
@@ -30,6 +30,7 @@ extension HubEvent {
         case .workContinued: .workContinued
         case .startAsked: .startAsked
         case .stopAsked: .stopAsked
+        case .searchAsked: .searchAsked
         case .changeAsked, .restartAsked: .changeAsked
         case .instancesStarted: .instancesStarted
         case .instancesMade: .instancesMade
@@ -100,7 +101,7 @@ extension HubMessage {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case delta, received, compare, compared, keys, differences, desiredEntries, completed, sliceWanted, relayAsked
         case askedStart, askedStop, askedUndo, askedChange, answered, abandoned
-        case offered, accepted, declined, state, lacking, cluster
+        case offered, accepted, declined, state, lacking, cluster, sought, listed
     }
 
     /// `nil` for messages without a coverage mark.
@@ -114,6 +115,8 @@ extension HubMessage {
         case .move(.state): .state
         case .lacking: .lacking
         case .cluster: .cluster
+        case .sought: .sought
+        case .listed: .listed
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .load, .declares, .stranded, .unknown: nil
         case .traps: nil  // No simulated process traps.
@@ -159,7 +162,7 @@ extension OperationMessage {
 extension HubNote {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case informed, activated, deactivated, quarantined, conflictResolved, droppedAsStopped, childMoved, moveFailed
-        case memberChanged, locked, redistributed, quorumChanged
+        case memberChanged, locked, redistributed, quorumChanged, sizeChanged, searched
     }
 
     package var kind: Kind? {
@@ -181,6 +184,8 @@ extension HubNote {
         case .locked: .locked
         case .redistributed: .redistributed
         case .quorumChanged: .quorumChanged
+        case .sizeChanged: .sizeChanged
+        case .searched: .searched
         }
     }
 }

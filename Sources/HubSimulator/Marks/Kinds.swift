@@ -34,6 +34,7 @@ extension NodeEvent {
 extension NodeEffect {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case send, connect, dialSeed, forgetSeed, disconnect, renew, viewChanged, rosterChanged, nameTaken, left, note
+        case relay
     }
 
     package var kind: Kind {
@@ -42,6 +43,7 @@ extension NodeEffect {
         case .connect: .connect
         case .dialSeed: .dialSeed
         case .forgetSeed: .forgetSeed
+        case .relay: .relay
         case .disconnect: .disconnect
         case .renew: .renew
         case .viewChanged: .viewChanged

@@ -11,6 +11,8 @@ struct Wire {
     let target: PeerAddress
     let expected: NodeName?
     let dialedAt: Time
+    /// The seat that passes it on. A fault of that seat, or of the way to it, breaks the connection.
+    var relay: Int?
     var isAccepted = false
     /// Nothing gets through any more; the ends learn it one by one.
     var isBroken = false

@@ -15,6 +15,7 @@ extension HubEvent {
         case .emptyAsked: "asked to become empty"
         case .moveAsked(let id, let child, let node, _): "asked \(id.number): move \(child) to \(node)"
         case .clusterSizeReset: "nobody is missing"
+        case .searchAsked(let number, let child): "search \(number) for \(child)"
         case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
         case .timePassed: "time passed"
         case .workContinued: "goes on"
@@ -101,6 +102,8 @@ extension HubMessage {
             "a cluster of \(news.size)\(news.hasBegun ? "" : ", not begun"), lost \(news.lost.map(\.name.rawValue).joined(separator: " "))"
         case .traps(let news): "\(news.traps.count) traps"
         case .load(let load): "load \(load)"
+        case .sought(_, let children): "sought \(children.map(\.rawValue))"
+        case .listed(_, let children): "listed \(children.map(\.rawValue))"
         case .stranded(let isStranded): "stranded \(isStranded)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
@@ -274,6 +277,8 @@ extension HubNote {
             "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)"
         case .undeclared(let child): "nobody declares \(child) any more"
         case .traps: "traps"
+        case .sizeChanged(let size): "the cluster has \(size)"
+        case .searched(let number, let result): "search \(number): \(result)"
         case .loadSeen(let node, let load, _): "load of \(node): \(load)"
         }
     }

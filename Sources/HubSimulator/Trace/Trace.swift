@@ -71,6 +71,7 @@ extension TraceBytes {
         case .connect(let node, let address):
             text(node.rawValue)
             traced(address)
+        case .relay(let name, let member): text("\(name) \(member)")
         case .dialSeed(let address), .forgetSeed(let address): traced(address)
         case .disconnect(let node, let incarnation): traced(node, incarnation)
         case .renew(let incarnation): u64(incarnation.rawValue)

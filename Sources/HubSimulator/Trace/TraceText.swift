@@ -35,6 +35,7 @@ extension NodeEffect {
         case .send(let message, let node): "to \(node): \(message.words)"
         case .connect(let node, let address): "connect \(node) at \(address)"
         case .dialSeed(let address): "dial seed \(address)"
+        case .relay(let name, let member): "reach \(name) through \(member)"
         case .forgetSeed(let address): "forget seed \(address)"
         case .disconnect(let node, let incarnation): "disconnect \(node) \(incarnation)"
         case .renew(let incarnation): "renew as \(incarnation)"

@@ -207,10 +207,10 @@ struct HubInspection {
         }
         // A real authority ends an instance once its child is granted elsewhere; the simulated one does not.
         if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
-        if world.plan.profile == .overlaps, hubs.isClosing, instance.record == nil,
-            host.durability?.isSaved(number, changed: 0) == false
+        if hubs.losesNothing, !world.plan.conditions.hubs.areStoresFaulty,
+            let stall = host.durability?.stalls(of: [child]).first
         {
-            host.complain(.stalled, "\(child) cannot commit")
+            host.complain(.stalled, "\(child) waits for \(stall.awaited)")
         }
         let able = takers.filter { $0 !== host && instance.behaviour.canRun(on: $0.seat) }
         let holders = all.count { $0 !== host && $0.durability?.replica(of: child)?.epoch == instance.id.epoch }

@@ -24,6 +24,7 @@ extension World {
         switch effect {
         case .send(let message, let peer): send(message, to: peer, by: node)
         case .connect(let peer, let address): perform(node.links.want(peer, at: address, now: instant), by: node)
+        case .relay(let peer, let member): perform(node.links.reach(peer, through: member), by: node)
         case .dialSeed(let address): perform(node.links.add(seed: address, at: instant), by: node)
         case .forgetSeed(let address): node.links.remove(seed: address)
         case .disconnect(let peer, let incarnation): perform(node.links.forget(peer, incarnation), by: node)
@@ -78,6 +79,7 @@ extension World {
     /// The process exits gracefully.
     func exit(_ node: SimulatedNode) {
         report(node.seat, "process: leaves")
+        breakRelays(through: node.seat)
         node.isLeaving = false
         node.hasLeft = true
         perform(node.links.leave(), by: node)

@@ -147,6 +147,7 @@ extension World {
     private func pause(_ node: SimulatedNode, for span: Time?) {
         guard node.isRunning, !node.isPaused(at: now) else { return }
         node.pausedSince = now
+        breakRelays(through: node.seat)
         node.pausedUntil = end(of: span)
         if let span { queue.add(.over(.pause(node.seat)), at: now + span) }
         mute(from: node)
@@ -190,6 +191,8 @@ extension World {
         let isNew = barriers.cut(from: one, to: other, until: end(of: span), at: now)
         if let span { queue.add(.over(.link(one, other)), at: now + span) }
         if isNew { mute(from: one, to: other) }
+        breakRelays(through: one, of: other)
+        breakRelays(through: other, of: one)
     }
 
     private func heal(_ one: Int, _ other: Int) {
@@ -233,8 +236,8 @@ extension World {
 // MARK: - Silence
 
 extension World {
-    func isMute(_ one: Int, to other: Int) -> Bool {
-        barriers.isCut(from: one, to: other, at: now) || nodes[one].isPaused(at: now) || nodes[one].state == .gone
+    func isMute(_ one: Int, to other: Int, on wire: WireRef) -> Bool {
+        isCut(from: one, to: other, on: wire) || nodes[one].isPaused(at: now) || nodes[one].state == .gone
     }
 
     func mute(from node: SimulatedNode) {
@@ -242,7 +245,9 @@ extension World {
     }
 
     private func mute(from one: Int, to other: Int) {
-        for wire in nodes[other].wires where self[wire.other]?.seat == one { muteEnd(wire) }
+        for wire in nodes[other].wires where self[wire.other]?.seat == one && isCut(from: one, to: other, on: wire) {
+            muteEnd(wire)
+        }
     }
 
     /// The end hears nothing from now on.
@@ -262,7 +267,7 @@ extension World {
         guard let end = self[wire], end.mutedSince != nil, let far = self[wire.other], far.seat != Self.nobody else {
             return
         }
-        if !isMute(far.seat, to: end.seat) { self[wire]?.mutedSince = nil }
+        if !isMute(far.seat, to: end.seat, on: wire) { self[wire]?.mutedSince = nil }
     }
 
     /// Checks an endpoint's silence timeout.

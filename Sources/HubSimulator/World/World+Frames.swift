@@ -169,10 +169,13 @@ extension World {
         if case .dial(let id, let address, let expected, _) = action {
             return dial(id, address, expecting: expected, from: node)
         }
+        if case .dialThrough(let id, let address, let peer) = action {
+            return dial(id, peer, through: address, from: node)
+        }
         // No seed of a simulated node is expected to answer.
         guard let id = action.link, let wire = node.wire(of: id), let end = self[wire] else { return }
         switch action {
-        case .dial, .missed: break
+        case .dial, .dialThrough, .splice, .missed: break
         case .greet(_, let generation):
             self[wire]?.handshake?.become(node.incarnation)
             guard let hello = self[wire]?.handshake?.greet(generation: generation) else { return }
@@ -208,11 +211,12 @@ extension World {
         node.inbox.append(
             .linkUp(greeting.node, greeting.incarnation, address(of: wire, greeting), isDialed: wire.end == 0))
         tell(.linkUp(greeting.node, greeting.incarnation), to: node)
-        if let far = self[wire.other], isMute(far.seat, to: end.seat) { muteEnd(wire) }
+        if let far = self[wire.other], isMute(far.seat, to: end.seat, on: wire) { muteEnd(wire) }
         resume(wire, node)
     }
 
     private func address(of wire: WireRef, _ greeting: Greeting) -> PeerAddress? {
+        if wires[Int(wire.place)].relay != nil { return nil }
         if wire.end == 0 { return wires[Int(wire.place)].target }
         guard let far = self[wire.other], greeting.port > 0 else { return nil }
         return PeerAddress(host: nodes[far.seat].address.host, port: greeting.port)
@@ -256,7 +260,7 @@ extension World {
 extension LinkAction {
     fileprivate var link: LinkID? {
         switch self {
-        case .dial, .missed: nil
+        case .dial, .dialThrough, .splice, .missed: nil
         case .greet(let id, _), .answer(let id, _), .admit(let id), .refuse(let id, _), .close(let id, _),
             .challenge(let id):
             id

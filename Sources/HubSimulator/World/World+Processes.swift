@@ -85,6 +85,7 @@ extension World {
         report(node.seat, "process: \(state == .gone ? "is gone" : "ends")")
         trace.begin(.process, state == .gone ? 3 : 2, at: now, seat: node.seat)
         if state == .gone { mute(from: node) }
+        breakRelays(through: node.seat)
         node.pausedUntil = now
         endConnections(of: node, telling: state != .gone)
         node.state = state

@@ -38,11 +38,35 @@ extension World {
 
     // MARK: - Dialing
 
-    func dial(_ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, from dialer: SimulatedNode) {
+    /// Dials through the node at an address. In every fifth world nodes refuse that, as an earlier release does.
+    func dial(_ id: LinkID, _ peer: NodeName, through address: PeerAddress, from dialer: SimulatedNode) {
+        guard plan.seed % 5 != 4, let seat = seats(at: address), nodes[seat].isRunning,
+            let onward = nodes[seat].links.onwardAddress(of: peer, for: dialer.name)
+        else { return perform(dialer.links.closed(id, at: dialer.clock.instant(at: now)), by: dialer) }
+        dial(id, onward, expecting: peer, from: dialer, through: seat)
+    }
+
+    /// - Parameter end: only the connections of this seat.
+    func breakRelays(through seat: Int, of end: Int? = nil) {
+        for place in wires.indices where wires[place].relay == seat && wires[place].isAccepted {
+            guard wires[place].ends.contains(where: { $0.seat == end ?? $0.seat }) else { continue }
+            breakUp(WireRef(place: Int32(place), generation: wires[place].generation, end: 0))
+        }
+    }
+
+    func isCut(from one: Int, to other: Int, on wire: WireRef) -> Bool {
+        barriers.isCut(from: one, to: other, at: now) && wires[Int(wire.place)].relay == nil
+    }
+
+    func dial(
+        _ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, from dialer: SimulatedNode,
+        through relay: Int? = nil
+    ) {
         let place: Int32
         let own = WireEnd(seat: dialer.seat, boot: dialer.boot, id: id)
         let listener = WireEnd(seat: Self.nobody, boot: 0, id: LinkID(isDialed: false, number: 0))
-        let wire = Wire(generation: 0, ends: [own, listener], target: address, expected: node, dialedAt: now)
+        let wire = Wire(
+            generation: 0, ends: [own, listener], target: address, expected: node, dialedAt: now, relay: relay)
         if let old = freeWires.popLast() {
             place = old
             let generation = wires[Int(old)].generation
@@ -53,8 +77,9 @@ extension World {
             wires.append(wire)
         }
         let reference = WireRef(place: place, generation: wires[Int(place)].generation, end: 0)
-        wires[Int(place)].ends[0].handshake = Handshake(
-            identity: identity(of: dialer), side: .dialer(.main, expecting: node))
+        var identity = identity(of: dialer)
+        if relay != nil { identity.port = 0 }
+        wires[Int(place)].ends[0].handshake = Handshake(identity: identity, side: .dialer(.main, expecting: node))
         dialer.add(reference, as: id)
         queue.add(.reaches(reference), at: now + travel())
     }
@@ -78,6 +103,12 @@ extension World {
             return queue.add(.dialed(wire, .turnedAway), at: now + 2 * travel())
         }
         let target = seats(at: address)
+        if let relay = wires[Int(wire.place)].relay {
+            guard let target, nodes[target].isRunning, nodes[relay].isRunning, !nodes[relay].isPaused(at: now),
+                isOpen(end.seat, relay), isOpen(relay, target)
+            else { return deliver(.dialed(wire, .unreachable), over: wire) }
+            return accept(wire, by: nodes[target])
+        }
         guard let target, nodes[target].state != .gone, target == end.seat || isOpen(end.seat, target) else {
             let isOver = now - wires[Int(wire.place)].dialedAt >= Time(plan.conditions.links.handshakeTime)
             if isOver {
@@ -151,7 +182,7 @@ extension World {
             end.phase != .ended, end.seat != Self.nobody, !wires[Int(wire.place)].isBroken
         else { return }
         guard nodes[end.seat].state != .gone else { return }
-        if barriers.isCut(from: own, to: end.seat, at: now) || end.isStalled {
+        if isCut(from: own, to: end.seat, on: wire) || end.isStalled {
             self[far]?.stalled.append(item)
             return
         }
@@ -184,7 +215,7 @@ extension World {
         else { return marks.reach(.travel(.connectionGone)) }
         let loss = air.lossPerMillion + (weather.lossUntil > now ? weather.lossPerMillion : 0)
         if losses.happens(perMillion: loss) { return marks.reach(.travel(.lost)) }
-        if barriers.isCut(from: own, to: end.seat, at: now) {
+        if isCut(from: own, to: end.seat, on: wire) {
             guard air.cutsHold, look(at: far, { $0.stalledMessages.count }) ?? 0 < 64 else {
                 return marks.reach(.travel(.cutOff))
             }

@@ -72,7 +72,7 @@ extension LinkHandler {
     }
 
     /// Lifts the read limits that apply before admission.
-    private func becomeFast() {
+    func becomeFast() {
         guard let context else { return }
         if let guardContext = try? context.pipeline.syncOperations.context(handlerType: PreAdmissionGuard.self) {
             context.pipeline.syncOperations.removeHandler(context: guardContext, promise: nil)
@@ -106,6 +106,7 @@ extension LinkHandler {
 
     /// The peer's listening address: the dialed address, or else its remote host with the port from its hello.
     private func listening(_ greeting: Greeting) -> PeerAddress? {
+        if remote.isRelayed { return nil }
         if let dialed = remote.dialed { return dialed }
         return Self.place(context?.channel.remoteAddress, port: greeting.port)
     }

@@ -202,7 +202,7 @@ extension LinkHandler {
     /// Closes the socket immediately, because a TLS shutdown would wait for the peer.
     func abort() {
         guard let context else { return }
-        let outermost = tls.flatMap { try? context.pipeline.syncOperations.context(handler: $0) }
+        let outermost = try? context.pipeline.syncOperations.context(handlerType: NIOSSLHandler.self)
         (outermost ?? context).close(promise: nil)
     }
 

@@ -26,7 +26,7 @@ package final class PeerConnection: Sendable {
     package let ownListening: PeerAddress?
     let outbound: OutboundQueue
     let bulk: OutboundQueue
-    /// `false` if the peer dialed in and does not listen, so cannot be dialed back; bulk frames then use the call lane.
+    /// `false` if the peer dialed in and does not listen, or if a member relays; bulk frames then use the call lane.
     private let hasBulkLane: Bool
     private let state: Mutex<State>
     private let closer: @Sendable (LinkLoss) -> Void
@@ -41,7 +41,7 @@ package final class PeerConnection: Sendable {
         ownListening = parts.ownListening
         outbound = parts.outbound
         bulk = parts.bulk
-        hasBulkLane = parts.remote.isDialed || parts.greeting.port > 0
+        hasBulkLane = parts.remote.isDialed ? !parts.remote.isRelayed : parts.greeting.port > 0
         closer = parts.closer
         state = Mutex(State(incarnation: parts.greeting.incarnation))
     }

@@ -16,28 +16,40 @@ struct DialRefusal: Error {
 extension LinkDriver {
     /// Connects to an address; the connection's handler reports later events.
     func connect(
-        _ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, _ lane: LinkLane
+        _ id: LinkID, _ address: PeerAddress, _ remote: RemoteEnd, _ lane: LinkLane
     ) -> EventLoopFuture<Void> {
         let trust = trust.withLock { $0 }
-        guard trust != nil || address.isLoopback else {
+        return connect(to: address, on: lane == .bulk ? settings.bulkLoops : settings.eventLoops) { channel in
+            try channel.syncOptions?.setOption(.recvAllocator, value: Self.smallReads)
+            try self.open(channel, id, remote, .dialer(lane, expecting: remote.node), trust)
+        }.map { _ in }
+    }
+
+    /// Passes an accepted connection on to an address.
+    func splice(_ handle: LinkHandle, to address: PeerAddress) {
+        connect(to: address, on: handle.loop) { _ in }.hop(to: handle.loop).whenComplete { result in
+            switch result {
+            case .success(let onward): handle.handler.value.splice(with: onward)
+            case .failure(let error): handle.handler.value.end(LinkLoss(dialing: error))
+            }
+        }
+    }
+
+    private func connect(
+        to address: PeerAddress, on loops: any EventLoopGroup, prepare: @escaping @Sendable (any Channel) throws -> Void
+    ) -> EventLoopFuture<any Channel> {
+        guard trust.withLock({ $0 != nil }) || address.isLoopback else {
             return loop.makeFailedFuture(DialRefusal(loss: .notLoopback))
         }
         guard settings.filter?.mayDial(address) != false else {
             return loop.makeFailedFuture(DialRefusal(loss: .unreachable("it is cut off")))
         }
-        let remote = RemoteEnd(isDialed: true, node: node, address: address.description, dialed: address)
-        return ClientBootstrap(group: lane == .bulk ? settings.bulkLoops : settings.eventLoops)
+        return ClientBootstrap(group: loops)
             .resolver(DialResolver(address, settings.names, on: loop))
             .connectTimeout(.init(settings.limits.handshakeTime))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
-            .channelOption(.recvAllocator, value: Self.smallReads)
-            .channelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture {
-                    try self.open(channel, id, remote, .dialer(lane, expecting: node), trust)
-                }
-            }
+            .channelInitializer { channel in channel.eventLoop.makeCompletedFuture { try prepare(channel) } }
             .connect(host: address.host, port: Int(address.port))
-            .map { _ in }
     }
 
     /// Starts listening; the handler of each accepted connection reports its events.
@@ -87,11 +99,17 @@ extension LinkDriver {
     ) throws {
         let pipeline = channel.pipeline.syncOperations
         try pipeline.addHandler(PreAdmissionGuard())
+        var identity = identity.withLock { $0 }
+        if remote.isRelayed {
+            identity.port = 0
+            if let trust { try pipeline.addHandler(Self.tlsHandler(trust, side)) }
+            try pipeline.addHandler(RelayRequest(from: identity, to: remote.node))
+        }
         let tls = try trust.map { try Self.tlsHandler($0, side) }
         if let tls { try pipeline.addHandler(tls) }
         let handler = LinkHandler(
             .init(
-                id: id, handshake: Handshake(identity: identity.withLock { $0 }, side: side), lane: side.lane,
+                id: id, handshake: Handshake(identity: identity, side: side), lane: side.lane,
                 remote: remote, limits: settings.limits, tls: tls, ownCertificate: trust?.own,
                 queue: OutboundQueue(limit: settings.limits.outboundBytes),
                 unfinished: side == .listener ? unfinished : nil, host: self))

@@ -96,6 +96,8 @@ final class LinkDriver: Sendable {
     private func perform(_ action: LinkAction) {
         switch action {
         case .dial(let id, let address, let expected, let lane): dial(id, address, expecting: expected, lane)
+        case .dialThrough(let id, let address, let node): dial(id, address, expecting: node, .main, isRelayed: true)
+        case .splice(let id, let address): if let handle = state.value.handles[id] { splice(handle, to: address) }
         case .greet(let id, let generation):
             order(id) { $0.greet(as: self.identity.withLock { $0.incarnation }, generation: generation) }
         case .answer(let id, let generation): order(id) { $0.answer(generation: generation) }
@@ -117,9 +119,12 @@ final class LinkDriver: Sendable {
         handle.order(body)
     }
 
-    private func dial(_ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, _ lane: LinkLane) {
-        connect(id, address, expecting: node, lane).whenFailure { error in
-            let remote = RemoteEnd(isDialed: true, node: node, address: address.description, dialed: address)
+    private func dial(
+        _ id: LinkID, _ address: PeerAddress, expecting node: NodeName?, _ lane: LinkLane, isRelayed: Bool = false
+    ) {
+        let remote = RemoteEnd(
+            isDialed: true, node: node, address: address.description, dialed: address, isRelayed: isRelayed)
+        connect(id, address, remote, lane).whenFailure { error in
             self.closed(id, remote, LinkLoss(dialing: error), wasUp: false)
         }
     }

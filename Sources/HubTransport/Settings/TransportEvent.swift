@@ -70,12 +70,14 @@ package struct RemoteEnd: Hashable, Sendable, CustomStringConvertible {
     package var address: String
     /// The address that was dialed.
     package var dialed: PeerAddress?
+    /// Whether this node dialed through a member, whose address it is then.
+    package var isRelayed = false
 
     /// The key in the failure table: the dialed address, which may be a host name.
     var place: String { dialed?.description ?? address }
 
     package var description: String {
-        let name = node.map { "node \(Escaped($0.rawValue)) at " } ?? ""
+        let name = node.map { "node \(Escaped($0.rawValue)) \(isRelayed ? "through" : "at") " } ?? ""
         return "\(isDialed ? "to" : "from") \(name)\(Escaped(address))"
     }
 }

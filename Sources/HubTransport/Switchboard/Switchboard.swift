@@ -83,6 +83,11 @@ package final class Switchboard: Sendable {
         request { machine, now in machine.want(node, at: address, now: now) }
     }
 
+    /// Makes one attempt to connect to a node through a member that is connected to both.
+    package func reach(_ node: NodeName, through member: NodeName) {
+        if settings.filter?.mayReach(node) != false { request { machine, _ in machine.reach(node, through: member) } }
+    }
+
     /// Stops dialing a former member and closes the connections to this incarnation. Seeds are still dialed.
     package func forget(_ node: NodeName, _ incarnation: Incarnation) {
         request { machine, _ in machine.forget(node, incarnation) }

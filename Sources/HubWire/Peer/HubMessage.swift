@@ -44,6 +44,11 @@ extension HubMessage {
             case .stranded(let isStranded):
                 writer.u8(10)
                 writer.u8(isStranded ? 1 : 0)
+            case .sought(let number, let children), .listed(let number, let children):
+                if case .sought = self { writer.u8(11) } else { writer.u8(12) }
+                writer.u64(number)
+                try writer.rowCount(children.count)
+                try writer.names(children)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -64,7 +69,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 10
+    private static let lastTag: UInt8 = 12
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -85,6 +90,8 @@ extension HubMessage {
         case 8: return .traps(try TrapNews(from: &fields))
         case 9: return try RecordMessage(from: &fields).map(HubMessage.record)
         case 10: return .stranded(try fields.u8() != 0)
+        case 11: return .sought(try fields.u64(), try fields.names(try fields.rowCount()))
+        case 12: return .listed(try fields.u64(), try fields.names(try fields.rowCount()))
         default: return nil
         }
     }

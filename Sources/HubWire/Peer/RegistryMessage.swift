@@ -173,7 +173,7 @@ extension Summary {
         try writer.fields { writer throws(WireFault) in
             writer.varint(round)
             writer.stamp(horizon)
-            writer.u8((isReady ? 1 : 0) | (passesOn ? 2 : 0))
+            writer.u8((isReady ? 1 : 0) | (passesOn ? 2 : 0) | (answersSearches ? 4 : 0))
             writer.u64(digest)
             try writer.rowCount(slices.count)
             try writer.column(slices) { writer, slice throws(WireFault) in
@@ -197,6 +197,7 @@ extension Summary {
         self.init(
             round: round, horizon: horizon, isReady: flags & 1 != 0, passesOn: flags & 2 != 0, digest: digest,
             slices: slices)
+        answersSearches = flags & 4 != 0
     }
 }
 

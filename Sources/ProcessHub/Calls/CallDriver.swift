@@ -153,8 +153,6 @@ final class CallDriver: Sendable {
     /// Whether the hub's initial sync is pending. A process missing from the table may then still be running.
     func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }
 
-    /// Whether a process that is not running is being started on demand.
-
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool { home?.isPartitioned(hub) ?? false }
 
@@ -186,7 +184,7 @@ protocol Home: AnyObject, Sendable {
     /// Whether the node has this hub and the hub's initial sync is pending.
     func isLearning(_ hub: HubID) -> Bool
     /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
-    func wakeIfPossible(_ id: ProcessID) -> WakeProgress
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.
@@ -215,7 +213,8 @@ private final class SystemBox: Sendable {
 /// Where the on-demand start of a process stands.
 enum WakeProgress: Sendable {
     case underWay
-    /// It is not asleep, and the caller did not say how to start it.
+    /// No member runs it, it is not asleep, and the caller did not say how to start it.
     case unknown
+    case unsure(ViewDoubt)
     case failed(HubError)
 }

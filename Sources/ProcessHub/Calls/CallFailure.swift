@@ -28,6 +28,13 @@ extension HubError {
             .partitioned, "\(call): the node lost its quorum or ownership lease while the call ran", outcome: .unknown)
     }
 
+    /// The error of a node that does not know a process, and may have missed its start.
+    init(unsureOf place: String, _ doubt: ViewDoubt) {
+        self.init(
+            .partitioned, "\(place): whether the process exists is not known: it waits for \(doubt.awaited)",
+            outcome: .notExecuted)
+    }
+
     /// The error for a call that a process refused.
     ///
     /// - Parameter outcome: the outcome across *all* attempts of the call, which one refusal does not determine.

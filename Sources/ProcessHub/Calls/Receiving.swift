@@ -13,6 +13,12 @@ extension CallDriver {
         let session = PeerSession(connection)
         connection.attachment = session
         logger.info("connected", metadata: ["peer": "\(connection.peer)"])
+        if connection.remote.isRelayed {
+            meters.transport("relayed")
+            logger.warning(
+                "a member cannot be reached directly: another relays the connection",
+                metadata: ["peer": "\(connection.peer)", "through": "\(connection.remote.address)"])
+        }
         linked(connection.peer)
     }
 

@@ -42,6 +42,7 @@ final class RemoteCall: Sendable {
     private let state: Mutex<State>
     /// At most one element. It has a lock of its own, because it is set while the machine is told.
     private let absences = Mutex<[HubError]>([])
+    private let firstMiss = Atomic<Int64>(.max)
 
     enum Sort {
         case call(chain: [TurnID])
@@ -75,6 +76,11 @@ final class RemoteCall: Sendable {
     var absence: HubError? {
         get { absences.withLock { $0.first } }
         set { absences.withLock { $0 = newValue.map { [$0] } ?? [] } }
+    }
+
+    /// When its process was first found missing, which is now if it has not been before.
+    func missedAt() -> Instant {
+        Instant(nanoseconds: firstMiss.min(Clock.elapsedNanoseconds(), ordering: .relaxed).newValue)
     }
 
     var machine: OutgoingCall { state.withLock { $0.machine } }

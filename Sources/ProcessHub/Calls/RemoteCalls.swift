@@ -110,9 +110,10 @@ extension CallDriver {
         }
         guard let entry else {
             if isLearning(call.id.hub) { return .noHost }
-            switch home?.wakeIfPossible(call.id) ?? .unknown {
+            switch home?.wakeIfPossible(call.id, calledAt: call.missedAt()) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)
+            case .unsure(let doubt): return absent(HubError(unsureOf: call.place, doubt))
             case .failed(let fault):
                 let why = "\(call.place): the process could not start: \(fault.message)"
                 return absent(HubError(fault.code, why, outcome: .notExecuted))

@@ -68,6 +68,11 @@ struct Meters: Sendable {
         Gauge(label: "process_hub_certificate_seconds_left").record(seconds)
     }
 
+    /// How many processes of a hub are unable to start or to commit.
+    func stalledProcesses(_ count: Int, of hub: String) {
+        Gauge(label: "process_hub_stalled_processes", dimensions: [("hub", hub)]).record(count)
+    }
+
     /// Returns a setter for the gauge of a hub's unsaved records.
     func unsavedRecords(of hub: String) -> @Sendable (Int) -> Void {
         let gauge = Gauge(label: "process_hub_unsaved_records", dimensions: [("hub", hub)])

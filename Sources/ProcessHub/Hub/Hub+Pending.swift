@@ -42,6 +42,7 @@ extension Hub {
                 if runtime.storage != nil, let sleeper = try await runtime.sleeping([id]).first {
                     return PendingActions(PendingWork(try RecordContents(sleeper.copy.state).library))
                 }
+                try await runtime.search(id)
                 if runtime.isKnown(id) { continue }
                 throw HubError(.unknownProcess, "\(id) does not exist", outcome: .notExecuted)
             }

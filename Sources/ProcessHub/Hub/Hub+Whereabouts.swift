@@ -11,6 +11,11 @@ extension Hub {
     /// Whether this node knows what the hub runs on all members.
     package var isInformed: Bool { runtime.isInformed }
 
+    /// Returns once lookups find the child, or no member runs it.
+    ///
+    /// - Throws: ``HubError/Code/partitioned`` if the members cannot be asked.
+    package func search(_ id: ChildID) async throws(HubError) { try await runtime.search(id) }
+
     /// Whether a child's next instance starts from its arguments, because no store or replica has its state. `nil` if
     /// this node does not know the child or its kind.
     package func startsOver(_ id: ChildID) -> Bool? {

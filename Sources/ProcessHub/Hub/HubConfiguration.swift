@@ -28,7 +28,7 @@ public struct HubConfiguration: Sendable {
     /// Persists processes and their state across a full restart; `nil` by default. Use a directory, a store from the
     /// product `HubPostgres`, `HubEtcd` or `HubSQLite`, or your own store.
     public var store: (any HubStore)?
-    /// After a full restart, how long processes wait for previous members, which may hold newer state. With a shared
+    /// How long processes wait for missing members that may hold newer state, as after a full restart. With a shared
     /// store, processes do not wait.
     public var formerMembersTime: Duration = .seconds(30)
     /// Whether a process waits for as long as members that may have its newest state are missing. By default it goes

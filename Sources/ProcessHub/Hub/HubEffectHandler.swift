@@ -32,6 +32,7 @@ final class HubEffectHandler: Sendable {
     /// The kinds whose loss of state in sleep has been logged.
     private let warnedKinds = Mutex<Set<ProcessKind>>([])
     private let hooks: HubHooks
+    let searches = OpenSearches()
     let spans: HubSpans?
     let durability: Durability
     let records: Records
@@ -212,6 +213,8 @@ extension HubEffectHandler {
         switch note {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
+        case .searched(let number, let result): searches.answer(number, result)
+        case .sizeChanged(let size): durability.post(.sizeChanged(size))
         case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)
         case .informed(let isInformed):
             self.isInformed.store(isInformed, ordering: .relaxed)

@@ -41,16 +41,17 @@ final class Wakes: Sendable {
 extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
-    func wakeIfPossible(_ process: ProcessID) -> WakeProgress {
+    func wakeIfPossible(_ process: ProcessID, calledAt: Instant) -> WakeProgress {
         let (child, origin) = (process.child, process.origin)
         if isDeclaring(child) { return .underWay }
-        guard origin != nil || storage != nil, !isOver else { return .unknown }
-        switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil) }) {
+        guard !isOver else { return .unknown }
+        switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil, calledAt: calledAt) }) {
         case .unknown?: return .unknown
+        case .unsure(let doubt)?: return .unsure(doubt)
         case .fault(let fault)?: return .failed(fault)
         case nil: break
         }
-        if let spans = handler.spans { wakes.beginSpan(of: child, spans) }
+        if let spans = handler.spans, origin != nil || storage != nil { wakes.beginSpan(of: child, spans) }
         // Not at once, because the caller may hold the lock of a call.
         wakes.driver.postSoon(.called(child, origin: origin))
         return .underWay
@@ -65,6 +66,8 @@ extension HubRuntime {
                 self.lookUpToWake(children)
             }
         case .lookUp(let children): lookUpToWake(children)
+        case .search(let child, let since):
+            search(child) { [driver = wakes.driver] in driver.postSoon(.searched(child, since: since, $0)) }
         case .start(let number, let children, let options): wake(children, options, as: number)
         case .ended(let child, let fault):
             wakes.endSpan(of: child, fault)

@@ -129,15 +129,13 @@ final class HubRuntime: NodeComponent {
             child: { [driver] id in Self.child(id, of: driver) },
             wake: { [weak self] child in
                 guard let self, !isKnown(child) else { return }
-                _ = wakeIfPossible(ProcessID(hub: id, child: child))
+                _ = wakeIfPossible(ProcessID(hub: id, child: child), calledAt: Clock.elapsed())
             })
         handler.records.bind(
             Records.Outlets(
                 send: { handler.sender.send(now: .record($0), to: $1) },
-                lookUp: { [weak self] child, done in
-                    guard let self, storage?.isShared != false || isReunited else { return }
-                    lookUp([child]) { done($1) }
-                }, replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
+                lookUp: { [weak self] in self?.lookUpEvents(of: $0, done: $1) },
+                replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },
                 members: { [weak self] in self?.members.map(\.name) ?? [] },
                 isInformed: { handler.isInformed.load(ordering: .relaxed) }))
@@ -194,6 +192,7 @@ extension HubRuntime {
         distribution.begin()
         ensureDeclared()
         watchTimers()
+        watchStalls()
     }
 
     func viewChanged(_ view: MemberView) {
@@ -446,6 +445,7 @@ extension HubRuntime {
         claimant?.end(isQuiet: instances.hasEnded(id) && !calls.hasCrashed)
         driver.stop()
         handler.unbind()
+        handler.searches.end()
         for one in early { one.record.fail(left()) }
         let leaves = HubError(.nodeStopped, "node \(calls.name) left before the operation completed", outcome: .unknown)
         for record in handler.takeOperations() { record.abandon(leaves) }

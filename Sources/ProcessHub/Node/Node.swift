@@ -119,7 +119,9 @@ public final class Node: Service, Home {
     func environment(of hub: HubID) -> HubEnvironment? { components[hub]?.environment }
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
-    func wakeIfPossible(_ id: ProcessID) -> WakeProgress { components[id.hub]?.wakeIfPossible(id) ?? .unknown }
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress {
+        components[id.hub]?.wakeIfPossible(id, calledAt: calledAt) ?? .unknown
+    }
     func isPartitioned(_ hub: HubID) -> Bool { components[hub]?.isPartitioned ?? false }
 
     func lastTurns(of id: ProcessID) -> [TurnID] { instances.lastTurns(of: id) }

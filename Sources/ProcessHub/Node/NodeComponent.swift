@@ -27,7 +27,7 @@ protocol NodeComponent: AnyObject, Sendable {
     /// Whether a partition bars this side of the cluster from running processes.
     var isPartitioned: Bool { get }
     /// Requests an on-demand start of a process that is not running.
-    func wakeIfPossible(_ id: ProcessID) -> WakeProgress
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
     /// Whether the component is shutting down, and no member takes the child.
     func hasNoSuccessor(_ child: ChildID) -> Bool
     /// Waits until `isInformed` is true.

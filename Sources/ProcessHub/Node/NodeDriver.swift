@@ -94,6 +94,7 @@ final class NodeEffectHandler: Sendable {
         switch effect {
         case .send(let message, let peer): send(message, to: peer)
         case .connect(let peer, let address): calls.switchboard?.want(peer, at: address)
+        case .relay(let peer, let member): calls.switchboard?.reach(peer, through: member)
         case .dialSeed(let address): calls.switchboard?.add(seed: address)
         case .forgetSeed(let address): calls.switchboard?.remove(seed: address)
         case .disconnect(let peer, let incarnation): calls.switchboard?.forget(peer, incarnation)

@@ -3,12 +3,16 @@
 package import HubCore
 
 extension Hub {
-    /// The last failure of a child, from its host, or from any member while it has none.
-    package func lastFailure(of id: ChildID) async -> ProcessFailure? {
+    /// The last failure of a child and its stall, from its host, or from any member while it has none.
+    package func trouble(of id: ChildID) async -> (failure: ProcessFailure?, stall: ProcessStall?) {
         let inquiry = Inquiry.past(ProcessID(hub: self.id, child: id), hasEvents: false)
-        if let host = lookup(id)?.host?.node { return (try? await node.ask(host, inquiry) as ProcessPast)?.failure }
+        if let host = lookup(id)?.host?.node {
+            let past = try? await node.ask(host, inquiry) as ProcessPast
+            return (past?.failure, past?.stall)
+        }
         let answers: [NodeName: ProcessPast] = await node.gather(inquiry)
-        return answers.values.compactMap(\.failure).max { $0.time < $1.time }
+        let failure = answers.values.compactMap(\.failure).max { $0.time < $1.time }
+        return (failure, answers.values.compactMap(\.stall).max { $0.seconds < $1.seconds })
     }
 
     /// What the members remember of a child, node by node.

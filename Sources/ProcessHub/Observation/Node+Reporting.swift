@@ -27,7 +27,8 @@ extension Node {
                     hasEvents ? memory.events.history(of: id.child.rawValue, in: id.hub.rawValue) : []
                 )
             }
-            return try encoded(ProcessPast(failure: failure.map { describe($0, of: id) }, events: events))
+            let stall = (components[id.hub] as? HubRuntime)?.stalls(of: [id.child]).first
+            return try encoded(ProcessPast(failure: failure.map { describe($0, of: id) }, events: events, stall: stall))
         case .cordon(let isOn):
             guard view != nil, setCordon({ $0.asked = isOn ? .closed : .open }) else {
                 throw HubError(.nodeNotRunning, "the node is still joining its cluster", outcome: .notExecuted)
@@ -66,16 +67,23 @@ extension Node {
 
     private var report: NodeReport {
         let (failing, loads, store) = (failing, loads, storeLag)
+        var (troubled, stalls) = (Set(failing.map(\.id)), [ProcessStall]())
+        for hub in hubs {
+            let stalled = hub.runtime.stalledChildren.sorted()
+            troubled.formUnion(stalled.map { ProcessID(hub: hub.id, child: $0) })
+            stalls += hub.runtime.stalls(
+                of: Array(stalled.prefix(max(0, ObservationLimits.shownFailures - stalls.count))))
+        }
         return NodeReport(
             cores: cores, memoryBytes: Int(clamping: MachineMemory.used), storeLag: store.seconds,
             storeFault: store.fault, isPartitioned: hubs.contains(where: \.isPartitioned), dead: deadMembers,
             failing: failing.prefix(ObservationLimits.shownFailures).map { describe($0.failure, of: $0.id) },
-            failingCount: failing.count,
+            failingCount: troubled.count,
             busiest: Array(
                 loads.filter { $0.weight > 0 }.sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
             queues: Array(
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
-            events: observatory.memory.withLock { $0.events.recent })
+            events: observatory.memory.withLock { $0.events.recent }, stalled: stalls)
     }
 
     /// The processes that are down after a failure here, or failed a moment ago, the latest first.

@@ -21,6 +21,21 @@ package struct NodeReport: Codable, Sendable {
     package var busiest: [ProcessLoad]
     package var queues: [ProcessLoad]
     package var events: [PastEvent]
+    /// Some of the stalled processes. `failingCount` includes all of them.
+    package var stalled: [ProcessStall]?
+}
+
+/// A process that has long been unable to start or to commit.
+package struct ProcessStall: Codable, Hashable, Sendable {
+    package var hub: String
+    package var id: String
+    package var node: String
+    /// `start` or `commit`.
+    package var work: String
+    package var seconds: Int
+    package var awaited: String
+
+    package var text: String { "It has been unable to \(work) on \(node) for \(seconds) s: it waits for \(awaited)." }
 }
 
 /// A member that was declared dead and has not returned.
@@ -108,6 +123,7 @@ package struct NodeSample: Codable, Hashable, Sendable {
 package struct ProcessPast: Codable, Sendable {
     package var failure: ProcessFailure?
     package var events: [PastEvent]
+    package var stall: ProcessStall?
 }
 
 /// The result of draining a member.

@@ -23,6 +23,7 @@ struct WakeMachineTests {
                 case .start(let number, let children, let options):
                     "start \(number): \(children.map(\.kind.rawValue).joined(separator: " ")), "
                         + "\(options.sleepers.count) asleep"
+                case .search(let child, _): "search \(child)"
                 case .ended(let child, let fault): "\(child): \(fault ?? "ended")"
                 }
             }
@@ -68,7 +69,7 @@ struct WakeMachineTests {
         var waking = Waking()
         _ = waking.handle(.called("a", origin: origin("a")))
         #expect(waking.handle(.lookupFailed("a", "no store")) == ["a: no store"])
-        guard case .fault("no store")? = waking.machine.failure(of: "a", hasOrigin: true) else {
+        guard case .fault("no store")? = waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) else {
             Issue.record("the cause is gone")
             return
         }
@@ -81,10 +82,23 @@ struct WakeMachineTests {
     func laterOrigin() {
         var waking = Waking()
         _ = waking.handle(.called("a", origin: nil))
-        #expect(waking.handle(.lookedUp("a", nil)) == ["a: ended"])
-        #expect(waking.machine.failure(of: "a", hasOrigin: false) != nil)
-        #expect(waking.machine.failure(of: "a", hasOrigin: true) == nil)
+        #expect(waking.handle(.lookedUp("a", nil)) == ["search a"])
         #expect(waking.handle(.called("a", origin: origin("a"))) == ["look up a"])
+        #expect(waking.handle(.searched("a", since: .zero, .absent)) == [])
+        #expect(waking.handle(.lookedUp("a", nil)) == ["start 3: new, 0 asleep"])
+    }
+
+    @Test("a child is unknown only to the calls that began before the members were asked for it")
+    func unknown() {
+        var waking = Waking()
+        _ = waking.handle(.called("a", origin: nil))
+        _ = waking.handle(.lookedUp("a", nil))
+        waking.now = Instant(nanoseconds: 2)
+        #expect(waking.handle(.searched("a", since: .zero, .absent)) == ["look up a"])
+        #expect(waking.handle(.lookedUp("a", nil)) == ["a: ended"])
+        #expect(waking.machine.failure(of: "a", hasOrigin: false, calledAt: .zero) != nil)
+        #expect(waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) == nil)
+        #expect(waking.machine.failure(of: "a", hasOrigin: false, calledAt: Instant(nanoseconds: 1)) == nil)
     }
 
     @Test("the outcome of an earlier start does not end a later wake")

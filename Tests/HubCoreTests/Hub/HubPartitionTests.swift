@@ -121,6 +121,51 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
+    private func search(_ child: ChildID, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
+        let number = UInt64(cluster[name].notes.count)
+        cluster.post(.searchAsked(number, child), to: name)
+        cluster.run(Limits.search * 2)
+        return cluster[name].notes.compactMap { if case .searched(number, let result) = $0 { result } else { nil } }
+            .first
+    }
+
+    @Test("a node that is cut off never says that a process does not exist", arguments: [false, true])
+    func unsure(hasQuorum: Bool) {
+        let cluster = cluster(["a", "b", "c"], hasQuorum ? MajorityQuorum() : Divergence(), children: false)
+        #expect(search("new", on: "c", in: cluster) == .absent)
+        for other in ["a", "b"] as [NodeName] { cluster.cut("c", other) }
+        #expect(search("new", on: "a", in: cluster) == .absent)
+        cluster.view(of: ["a", "b"])
+        _ = cluster.start([Child(id: "new", kind: "ok")], on: "a")
+        #expect(search("new", on: "c", in: cluster) == .unsure(.noMajority))
+        cluster.view(of: ["c"])
+        let stop = cluster.stop(["new"], on: "c")
+        #expect(search("new", on: "c", in: cluster) == .unsure(hasQuorum ? .noQuorum : .silent))
+        #expect(cluster.answers[stop]?["new"] == .failed(.partitioned))
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        #expect(search("new", on: "c", in: cluster) == .listed)
+    }
+
+    @Test("a process that cannot start for ten seconds is stalled, and says what it waits for")
+    func stalled() {
+        let cluster = cluster(["a", "b", "c"], .majority)
+        let lost = Set(ids).subtracting(running(cluster, on: "c"))
+        func stalls() -> [Stall] {
+            let machine = cluster["c"].machine
+            return machine.stalls(of: machine.stalledChildren(at: cluster.now), at: cluster.now)
+        }
+        split(cluster, [["a", "b"], ["c"]])
+        cluster.run(.seconds(9))
+        #expect(stalls() == [])
+        cluster.run(.seconds(2))
+        #expect(Set(stalls().map(\.child)) == lost && stalls().allSatisfy { $0.awaited == "a quorum" })
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(20))
+        #expect(stalls() == [])
+    }
+
     @Test("an even split delays processes but loses no state")
     func halves() {
         let cluster = cluster(["a", "b", "c", "d"], .majority)

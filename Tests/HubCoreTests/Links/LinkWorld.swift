@@ -244,7 +244,7 @@ extension LinkWorld {
         guard let link = action.link, let (wire, end) = find(link, of: node), wires[wire].ends[end].phase != .ended
         else { return }
         switch action {
-        case .dial, .missed: break
+        case .dial, .dialThrough, .splice, .missed: break
         case .greet(_, let generation):
             wires[wire].ends[end].phase = .greeted
             let claimed = wires[wire].expected == nil ? 0 : generation
@@ -298,7 +298,7 @@ extension LinkAction {
         case .dial(let id, _, _, _), .greet(let id, _), .answer(let id, _), .admit(let id), .refuse(let id, _),
             .close(let id, _), .challenge(let id):
             id
-        case .missed: nil
+        case .missed, .dialThrough, .splice: nil
         }
     }
 }

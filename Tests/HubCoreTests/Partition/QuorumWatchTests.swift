@@ -44,6 +44,18 @@ private final class Side {
 
 @Suite("QuorumWatch")
 struct QuorumWatchTests {
+    @Test("a minority does not become a majority by restarting its nodes", arguments: [false, true])
+    func leavesInMinority(isSplitKnown: Bool) {
+        let side = Side(.majority)
+        side.sees("abcdefg")
+        if isSplitKnown { side.sees("abc") }
+        side.went("b", .left)
+        side.went("c", .left)
+        if !isSplitKnown { side.sees("adefg") }
+        #expect(!side.sees("a") && !side.sees("abc"))
+        #expect(side.sees("abcd"))
+    }
+
     @Test("quorum needs a majority of the largest cluster size seen")
     func majority() {
         let side = Side(.majority)

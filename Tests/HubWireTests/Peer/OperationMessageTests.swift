@@ -96,6 +96,7 @@ struct OperationMessageTests {
                     ItemAnswer(place: UInt8($0.offset), result: .decided($0.element, stamp: stamp))
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
+        .sought(.max, ["a", "ü"]), .listed(1, []),
         .traps(
             TrapNews(
                 release: Release(7),

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Children that should run and do not, and what they wait for.
+
+extension HubMachine {
+    mutating func note(_ slot: Slot, isUnstarted: Bool) {
+        if isUnstarted, isToStart(slot) {
+            let child = hub.registry.id(of: slot)
+            if unstarted[child] == nil { unstarted[child] = hub.now }
+        } else if !unstarted.isEmpty {
+            unstarted[hub.registry.id(of: slot)] = nil
+            if unstarted.isEmpty { unstarted = [:] }  // Frees the memory of a large batch.
+        }
+    }
+
+    /// The first member speaks for a child that no member takes.
+    private mutating func isToStart(_ slot: Slot) -> Bool {
+        if let place = hosting.children.place(of: slot) { return hosting.phase(place) != .given }
+        return hub.supervisor(of: slot) ?? hub.view?.members.first?.name == hub.node
+    }
+
+    /// The children that have been unable to start, in no order.
+    package func stalledChildren(at now: Instant) -> [ChildID] {
+        let latest = now.advanced(by: .zero - Limits.stall)
+        return unstarted.compactMap { $0.value <= latest ? $0.key : nil }
+    }
+
+    package func stalls(of children: [ChildID], at now: Instant) -> [Stall] {
+        if unstarted.isEmpty { return [] }
+        var machine = self  // Its queries are `mutating`.
+        machine.hub.now = now
+        return children.compactMap { child in
+            guard let since = unstarted[child], since.duration(to: now) >= Limits.stall,
+                let slot = hub.registry.peek(child)
+            else { return nil }
+            return Stall(child: child, work: .start, since: since, awaited: machine.awaited(by: slot))
+        }
+    }
+
+    private mutating func awaited(by slot: Slot) -> String {
+        if hub.hold(of: slot) != nil { return "the end of its hold after a trap" }
+        guard let child = hosting.children[slot] else {
+            if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }
+            return hub.doubt(about: .takingOver)?.awaited ?? "another node that has it, or had it last"
+        }
+        if hub.isHalted, let doubt = hub.doubt(about: .resuming) { return doubt.awaited }
+        return switch child.phase {
+        case .queued: "other initializers on its node"
+        case .claiming: "the authority"
+        case .waiting: child.waitsForOwnership ? "the authority" : "its next try after a failure"
+        case .starting: "its state or its initializer"
+        case .hidden, .opening, .active, .given: "the end of its move"
+        case .ending: "the end of its last instance"
+        }
+    }
+}

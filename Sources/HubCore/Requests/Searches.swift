@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Makes sure that a child does not exist, before a caller is told so.
+///
+/// This node's registry lacks what was started while it was cut off or paused, and it may not know yet that it was. A
+/// majority holds every acknowledged start, so a majority that is asked afterwards knows of it.
+struct Searches: Equatable, Sendable {
+    enum Asker: Equatable, Sendable {
+        case caller(UInt64)
+        /// A stop or a change that this node decides.
+        case operation(ItemPlace)
+    }
+
+    struct Search: Equatable, Sendable {
+        let child: ChildID
+        let asker: Asker
+        var result = SearchResult.absent
+    }
+
+    /// One question to all members.
+    private struct Round: Equatable, Sendable {
+        var searches: [Search]
+        let end: Instant
+        var answered: Set<NodeName> = []
+        var listed: Set<ChildID> = []
+    }
+
+    private var unasked = PiecedQueue<Search>()
+    private var rounds: [UInt64: Round] = [:]
+    private var ended: [Search] = []
+    /// Since when former members have been silent. Without a quorum strategy they may be starting children.
+    private var silent: [NodeName: Instant] = [:]
+
+    var hasWork: Bool { unasked.count > 0 || !ended.isEmpty }
+
+    mutating func add(_ child: ChildID, for asker: Asker) { unasked.append(Search(child: child, asker: asker)) }
+
+    /// Begins a round for the next searches.
+    ///
+    /// - Returns: the searches that have ended.
+    mutating func work(_ hub: inout HubContext) -> [Search] {
+        var round = Round(searches: [], end: hub.now.advanced(by: Limits.search * max(1, hub.settings.distance)))
+        while round.searches.count < Limits.operationChunk, let next = unasked.popFirst() {
+            round.searches.append(next)
+        }
+        if !round.searches.isEmpty {
+            let number = hub.random.next()
+            ask(round, as: number, &hub)
+            judge(number, isLate: false, &hub)
+        }
+        return exchange(&ended, with: [])
+    }
+
+    /// A node that has not caught up says nothing.
+    func answer(_ number: UInt64, _ children: [ChildID], to peer: NodeName, _ hub: inout HubContext) {
+        guard hub.registry.isReady else { return }
+        var listed: [ChildID] = []
+        for child in children where hub.isRunning(hub.registry.find(child)) { listed.append(child) }
+        hub.step.send(.listed(number, listed), to: peer)
+    }
+
+    mutating func heard(_ number: UInt64, _ children: [ChildID], from peer: NodeName, _ hub: inout HubContext) {
+        guard rounds[number]?.answered.insert(peer).inserted == true else { return }
+        rounds[number]?.listed.formUnion(children.prefix(Limits.operationChunk))
+        judge(number, isLate: false, &hub)
+    }
+
+    mutating func roundIsDue(_ number: UInt64, _ hub: inout HubContext) {
+        judge(number, isLate: true, &hub)
+        guard let round = rounds.removeValue(forKey: number) else { return }
+        guard doubt(about: round, &hub) == nil else { return ask(round, as: number, &hub) }
+        // Members list these children. Either their starts are on the way here, or their stops on the way there.
+        ask(Round(searches: round.searches, end: round.end), as: hub.random.next(), &hub)
+    }
+
+    private mutating func ask(_ round: Round, as number: UInt64, _ hub: inout HubContext) {
+        rounds[number] = round
+        hub.budget -= round.searches.count
+        let children = round.searches.map(\.child)
+        for peer in hub.registry.searchedMembers where !round.answered.contains(peer) {
+            hub.step.send(.sought(number, children), to: peer)
+        }
+        hub.due.add(.search(number), at: hub.now.advanced(by: Limits.searchRound))
+    }
+
+    /// - Parameter isLate: whether a majority is enough. A start that is not acknowledged yet may be on one member only.
+    private mutating func judge(_ number: UInt64, isLate: Bool, _ hub: inout HubContext) {
+        guard var round = rounds[number], isLate || hub.registry.searchedMembers.allSatisfy(round.answered.contains)
+        else { return }
+        let doubt = doubt(about: round, &hub)
+        hub.budget -= round.searches.count
+        for var search in exchange(&round.searches, with: []) {
+            let found = hub.registry.find(search.child)
+            let isRunning = hub.isRunning(found)
+            if isRunning, let slot = found.slot, !hub.registry.isWithheld(slot) {
+                search.result = .listed
+            } else if doubt == nil, !isRunning, !round.listed.contains(search.child) {
+                search.result = .absent
+            } else if doubt == .noQuorum || doubt == .silent || round.end <= hub.now {
+                search.result = .unsure(doubt ?? .unreported)
+            } else {
+                round.searches.append(search)
+                continue
+            }
+            ended.append(search)
+        }
+        rounds[number] = round.searches.isEmpty ? nil : round
+    }
+
+    /// A member of a release that cannot be asked counts as having answered.
+    private func doubt(about round: Round, _ hub: inout HubContext) -> ViewDoubt? {
+        if hub.isPartitioned { return .noQuorum }
+        guard hub.registry.isReady else { return .joining }
+        if hub.registry.isViewPartial { return .partial }
+        // A node that has lost its lease does not wait for the silent members: they go on without it.
+        let (now, patience) = (hub.now, hub.isAuthorityLost ? nil : hub.settings.reunion)
+        let members = hub.otherMembers + 1
+        let size = members + silent.values.count { since in patience.map { since.duration(to: now) < $0 } ?? true }
+        if members * 2 <= size { return .silent }
+        let unheard = hub.registry.searchedMembers.count { !round.answered.contains($0) }
+        return (members - unheard) * 2 > size ? nil : .noMajority
+    }
+
+    mutating func see(_ view: MemberView, after old: MemberView?, _ hub: inout HubContext) {
+        guard hub.settings.partition is Divergence else { return }
+        let oldest = hub.now.advanced(by: .zero - hub.settings.reunion)
+        silent = silent.filter { !view.contains($0.key) && $0.value > oldest }
+        for member in old?.members ?? [] where !view.contains(member.name) {
+            if view.departure(of: member.name, member.incarnation) == .silent { silent[member.name] = hub.now }
+        }
+    }
+
+    mutating func forgetSilent() { silent = [:] }
+}

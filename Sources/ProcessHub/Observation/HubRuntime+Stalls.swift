@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import Logging
+internal import Synchronization
+
+// Tells operators of the processes that the hub's machines hold to be stalled.
+
+extension HubRuntime {
+    var stalledChildren: Set<ChildID> {
+        Set(driver.look { $0.stalledChildren(at: Clock.elapsed()) } + durability.driver.look { $0.stalledChildren })
+    }
+
+    func stalls(of children: [ChildID]) -> [ProcessStall] {
+        if children.isEmpty { return [] }
+        let now = Clock.elapsed()
+        let stalls =
+            driver.look { $0.stalls(of: children, at: now) } + durability.driver.look { $0.stalls(of: children) }
+        return stalls.map { stall in
+            ProcessStall(
+                hub: id.rawValue, id: stall.child.rawValue, node: calls.name.rawValue, work: stall.work.rawValue,
+                seconds: Int(stall.since.duration(to: now).components.seconds),
+                awaited: stall.awaited.capped(bytes: ObservationLimits.errorBytes))
+        }
+    }
+
+    /// Logs each stall once, a few at a time, and keeps their gauge, until the hub ends.
+    func watchStalls(logged: Set<ChildID> = []) {
+        LoopTimer.after(Limits.stallCheck) { [weak self] in
+            // The timers' thread must not wait for a machine.
+            LoopTimer.soon { [weak self] in self?.checkStalls(logged: logged) }
+        }
+    }
+
+    private func checkStalls(logged: Set<ChildID>) {
+        let stalled = isOver ? [] : stalledChildren
+        calls.meters.stalledProcesses(stalled.count, of: id.rawValue)
+        if isOver { return }
+        let news = Array(stalled.lazy.filter { !logged.contains($0) }.prefix(ObservationLimits.shownFailures))
+        for stall in stalls(of: news) {
+            var facts: Logger.Metadata = [
+                "child": "\(Escaped(stall.id))", "seconds": "\(stall.seconds)", "waitsFor": "\(Escaped(stall.awaited))",
+            ]
+            let process = ProcessID(hub: id, child: ChildID(stall.id))
+            if let failure = calls.observatory.memory.withLock({ $0.failures[process] }) {
+                facts["lastFailure"] = "\(Escaped(failure.error))"
+            }
+            logger.warning("a process is unable to \(stall.work)", metadata: facts)
+        }
+        if stalled.isEmpty, !logged.isEmpty { logger.notice("no process is stalled any more") }
+        watchStalls(logged: logged.intersection(stalled).union(news))
+    }
+}

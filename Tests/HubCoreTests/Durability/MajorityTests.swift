@@ -1,0 +1,160 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import HubCore
+
+@Suite("Copies and fences under a majority")
+struct MajorityTests {
+    /// The node `s` in a cluster of three, whose members acknowledge what they are sent.
+    private final class Host {
+        var machine: DurabilityMachine
+        var now = Instant.zero
+        var keepers = [Keeper("a", id: 1), Keeper("b", id: 2)]
+        var verdicts: [NodeName: FenceAnswer.Verdict] = ["a": .promised, "b": .promised]
+        var kinds: [ProcessKind] = ["k"]
+        var epoch = Newcomer.activating.epoch
+        private(set) var holders: [NodeName] = []
+        private(set) var recoveries: [Recovery] = []
+        private(set) var acknowledged: UInt64 = 0
+        private var turns: UInt64 = 0
+
+        init(store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"]) {
+            var (settings, policy) = (DurabilitySettings(), CopyPolicy())
+            (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, .seconds(5))
+            (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
+            settings.neverGuesses = store == .local
+            machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
+            self.kinds = kinds
+            tell(.sizeChanged(3))
+            see(["a": 1, "b": 2])
+        }
+
+        /// - Parameter others: their incarnations.
+        func see(_ others: [NodeName: UInt64], draining: NodeName? = nil, gone: Departure.Way = .ended) {
+            let members = others.merging(["s": 9]) { $1 }.sorted { $0.key < $1.key }.map {
+                Member(
+                    name: $0, incarnation: Incarnation(rawValue: $1), service: $0 == draining ? .draining : .inService)
+            }
+            let departures = machine.view?.members.map { Departure($0.name, $0.incarnation, gone) } ?? []
+            tell(
+                .viewChanged(
+                    MemberView(version: 1, node: "s", standing: .serving, members: members, departures: departures)))
+            for keeper in keepers where others[keeper.name] != nil {
+                let news = RosterNews(own: keeper, era: .zero, keepers: keepers, retired: [])
+                tell(.received(.keeps(kinds, asks: false, roster: news), from: keeper.name))
+            }
+        }
+
+        func begin() { tell(.began(BegunInstance(1, Newcomer.activating, turns: 0, fenced: nil))) }
+
+        /// - Returns: whether the call is acknowledged within a few seconds.
+        func call() -> Bool {
+            (turns, holders) = (turns + 1, [])
+            tell(.changed(1, turns))
+            tell(.replyWaits(1, turns, changed: turns))
+            wait(.seconds(7))
+            return acknowledged == turns
+        }
+
+        func wait(_ time: Duration) {
+            let end = now.advanced(by: time)
+            while let next = machine.nextTick, next <= end {
+                now = max(now, next)
+                tell(.timePassed)
+            }
+            now = end
+        }
+
+        func tell(_ event: DurabilityEvent) {
+            var effects: [DurabilityEffect] = []
+            machine.handle(event, at: now, into: &effects)
+            effects.forEach(perform)
+        }
+
+        private func perform(_ effect: DurabilityEffect) {
+            switch effect {
+            case .continueWork: tell(.workContinued)
+            case .store(let ticket, .loadStates): tell(.storeAnswered(ticket, .states([:])))
+            case .store(let ticket, _): tell(.storeAnswered(ticket, .done))
+            case .send(.fence(let questions, _), let peer):
+                guard let verdict = verdicts[peer] else { return }
+                let answers = questions.map { FenceAnswer(number: $0.number, $0.isRepeated ? verdict : .promised) }
+                tell(.received(.answers(answers, serial: 1), from: peer))
+            case .send(.state(let child, let copy), let peer) where verdicts[peer] != nil:
+                holders.append(peer)
+                tell(.received(.held(child, copy.epoch, number: copy.number), from: peer))
+            case .outranked:
+                epoch = Epoch(Stamp(time: epoch.stamp.time + 1, incarnation: epoch.stamp.incarnation))
+                tell(.renewed(1, epoch))
+            case .recovered(_, let recovery): recoveries.append(recovery)
+            case .release(_, let tickets, nil): acknowledged = tickets.max() ?? 0
+            case .snapshot(let flow):
+                let gate = GateCopy(epoch: epoch, version: turns, since: epoch)
+                tell(.took(flow, HandedState(bytes: [UInt8(turns)], gate: gate), changed: turns, isLast: false))
+            default: break
+            }
+        }
+    }
+
+    @Test("a member that drains holds the second copy until it has left, if another is missing")
+    func drainingHolder() {
+        let host = Host()
+        host.see(["a": 1], draining: "a")
+        host.begin()
+        #expect(host.call() && host.holders == ["a"])
+        host.see([:], gone: .left)
+        #expect(!host.call())
+        host.tell(.sizeChanged(1))
+        #expect(host.call() && host.holders == [])
+    }
+
+    @Test("a node that believes in a quorum acknowledges nothing alone, and says why", arguments: [false, true])
+    func alone(isNew: Bool) {
+        let host = Host()
+        if !isNew { host.begin() }
+        host.see([:])
+        if isNew { host.begin() }
+        #expect(!host.call() && host.machine.stalledChildren == [])
+        host.wait(.seconds(7))
+        let awaited = isNew ? ViewDoubt.noMajority.awaited : "another member to hold a copy"
+        #expect(host.machine.stalls(of: host.machine.stalledChildren).map(\.awaited) == [awaited])
+        host.see(["a": 1])
+        #expect(host.call() && host.machine.stalledChildren == [])
+    }
+
+    @Test("members that lack a kind are not waited for, even when one is lost")
+    func newKind() {
+        let host = Host(kinds: [])
+        host.begin()
+        #expect(host.call())
+        host.see(["a": 1])
+        #expect(host.call())
+    }
+
+    @Test("a process goes on when its holder restarts while a lost directory is still waited for")
+    func forgottenPromise() {
+        let host = Host(store: .local)
+        host.begin()
+        #expect(host.call())
+        let wiped = host.holders == ["a"] ? 1 : 0
+        host.keepers[wiped].id = 3
+        host.see(wiped == 0 ? ["a": 3, "b": 2] : ["a": 1, "b": 4])
+        host.verdicts[host.keepers[1 - wiped].name] = .unsure
+        host.see(["a": 3, "b": 4])
+        #expect(host.call())
+    }
+
+    @Test("a state that only a silent node can have is waited for like a directory")
+    func silentReplica() {
+        let host = Host()
+        host.see(["a": 1], gone: .silent)
+        host.keepers[0].id = 3
+        host.see(["a": 3])
+        for ticket in 1...2 as ClosedRange<Ticket> {
+            host.tell(.recoveryAsked(ticket, Newcomer.activating))
+            host.wait(host.machine.settings.formerMembersTime)
+        }
+        #expect(host.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+    }
+}
