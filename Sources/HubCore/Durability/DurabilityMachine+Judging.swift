@@ -148,9 +148,9 @@ extension DurabilityMachine {
         // Without a store, a member that has ended took its copies with it.
         guard settings.store == .local else {
             if mayAppear { return .waits(until: quiet) }
-            let hasCopy = fence.flow == nil && fence.found.contains(where: \.hasState)
+            // A copy that was found proves nothing: its host may have gone on with another holder.
             let isSynchronous = settings.kinds[fence.activating.child.kind]?.isSynchronous == true
-            let waits = isSynchronous && !hasCopy && gaps.contains { mayReturn(after: $0.gap) }
+            let waits = isSynchronous && gaps.contains { mayReturn(after: $0.gap) }
             return waits ? .blocked(why) : .decides(silent: silent.sorted())
         }
         let awaited = gaps.filter {

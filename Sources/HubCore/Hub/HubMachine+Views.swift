@@ -21,9 +21,12 @@ extension HubMachine {
         tellTraps(toNewMembersOf: view)
         let old = hub.view
         hub.view = view
-        // A member that leaves is gone at once, with its record of where its children went.
+        let hasFlapping = view.members.contains { $0.service == .damped && !$0.isClosed }
         for member in old?.members ?? [] where !view.contains(member.name) {
+            // A member that leaves is gone at once, with its record of where its children went.
             if view.departure(of: member.name, member.incarnation) == .left { delayFailovers(by: Limits.settleTime) }
+            // A member that flaps does not know that it is passed over, and takes its share. It goes first.
+            if hasFlapping { delayFailovers(by: Limits.settleTime * 2) }
         }
         watchQuorum(in: view)
         searches.see(view, after: old, &hub)
