@@ -33,7 +33,7 @@ public struct PostgresStore: HubStore {
         var refused: Set<StoredRecord.Key> = []
         for batch in WriteBatches.of(records) {
             let rows = try await database.rows(
-                of: "select * from process_hub_write($1, $2, $3, $4, $5, $6)",
+                of: Schema.change("process_hub_write", parameters: 6),
                 parameters(for: batch.map(\.key)) + [.list(batch.map(\.version)), .list(batch.map(\.value))], columns: 3
             )
             refused.formUnion(try rows.map(key))

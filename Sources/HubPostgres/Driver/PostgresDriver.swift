@@ -11,7 +11,9 @@ public protocol PostgresDriver: Sendable {
 
     /// Runs one statement on the primary server, as a transaction of its own, and returns once that is committed.
     ///
-    /// Statements keep nothing in the session, and are safe to send again. Return early if the task is cancelled.
+    /// Statements keep nothing in the session, and are safe to send again. If the task is cancelled, return early and
+    /// cancel the statement on the server. Throw if the server sends a warning from its file `syncrep.c`: it has then
+    /// committed without its synchronous standby.
     ///
     /// - Parameters:
     ///   - statement: SQL that refers to the parameters as `$1`, `$2` and so on.

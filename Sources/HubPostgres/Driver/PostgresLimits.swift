@@ -8,8 +8,18 @@ enum PostgresLimits {
     static let waitingStatements = 10_000
     /// How long libpq tries each address, unless the connection string has `connect_timeout`.
     static let connectSeconds = 4
-    /// After how long an unused connection is closed.
+    /// After how long an unused connection is closed, unless it is the last.
     static let idleSeconds = 60.0
+    /// After how long TCP probes a quiet connection, which also keeps a firewall from forgetting it.
+    static let keepaliveSeconds = 60
+    /// How long a pool makes do with the connections that it has, after it failed to open another.
+    static let refusalSeconds = 1.0
+    /// How long a server may take to cancel a statement, or to answer one that does nothing.
+    static let promptAnswer = Duration.seconds(2)
+    /// After how long a cancellation is repeated.
+    static let cancelPause = Duration.milliseconds(100)
+    /// The cancellations under way in this program. Beyond that, a connection is only closed.
+    static let cancellations = 256
     /// How soon a connection notices that its statement was cancelled.
     static let cancelMilliseconds: Int32 = 50
     /// The shortest pause between two looks at children that another node owns.

@@ -9,12 +9,20 @@
         private let handle: OpaquePointer
         /// Whether another statement may follow.
         private(set) var isUsable = true
+        /// Whether the server has a whole statement whose end we have not seen.
+        private var isRunning = false
+        /// Whether the server has stopped waiting for its synchronous standby to confirm this statement's commit.
+        private var isUnconfirmed = false
+        /// Whether the last read may have left the rest of a TLS record in OpenSSL, where `poll` does not see it.
+        private var mayHaveMore = false
+        let made = ContinuousClock.now
 
         init(to address: ConnectionString) throws(PostgresFailure) {
             // The connection string overrides the settings before it. A standby would answer with old states.
             let settings = [
                 ("connect_timeout", "\(PostgresLimits.connectSeconds)"), ("fallback_application_name", "process-hub"),
-                ("target_session_attrs", "read-write"), ("dbname", address.text),
+                ("target_session_attrs", "read-write"), ("keepalives_idle", "\(PostgresLimits.keepaliveSeconds)"),
+                ("dbname", address.text),
             ]
             let (keys, values) = (settings.map { strdup($0.0) }, settings.map { strdup($0.1) })
             defer { for text in keys + values { free(text) } }
@@ -24,8 +32,12 @@
             }
             self.handle = handle
             guard PQstatus(handle) == CONNECTION_OK, PQsetnonblocking(handle, 1) == 0 else { throw broken() }
-            // By default, notices go to standard error.
-            PQsetNoticeProcessor(handle, { _, _ in }, nil)
+            PQsetNoticeReceiver(
+                handle,
+                { connection, notice in
+                    guard let connection, let notice else { return }
+                    Unmanaged<Connection>.fromOpaque(connection).takeUnretainedValue().hear(notice)
+                }, Unmanaged.passUnretained(self).toOpaque())
         }
 
         deinit { PQfinish(handle) }
@@ -35,24 +47,58 @@
 
         /// Uses the unnamed statement, which a pooler in transaction mode supports.
         func rows(of request: Request, timeLimit: Duration) throws(PostgresFailure) -> [[[UInt8]]] {
-            isUsable = false
+            (isUsable, isUnconfirmed, mayHaveMore) = (false, false, false)
             try send(request)
-            while case let unsent = PQflush(handle), unsent != 0 {
+            try wait(for: POLLIN | POLLOUT, request, timeLimit) { () throws(PostgresFailure) in
+                let unsent = PQflush(handle)
                 if unsent < 0 { throw broken() }
-                try wait(for: POLLIN | POLLOUT, request, timeLimit)
+                return unsent == 0
             }
+            isRunning = true
+            let rows = try outcome(of: request, timeLimit).get()
+            guard isUsable else { throw broken() }
+            if isUnconfirmed {
+                throw PostgresFailure(
+                    "the wait for the synchronous standby was cancelled: a failover may undo the commit")
+            }
+            return rows
+        }
+
+        /// Whether the server still answers.
+        func isAlive() -> Bool { (try? rows(of: Request("select", []), timeLimit: PostgresLimits.promptAnswer)) != nil }
+
+        /// Ends the statement that was given up, if any. The connection is usable again if that succeeds.
+        ///
+        /// Closing is not enough: a backend that waits for a lock or a standby does not notice it. A pooler forwards
+        /// a cancellation only while its client is connected.
+        func cancel() {
+            let end = ContinuousClock.now + PostgresLimits.promptAnswer
+            // A cancellation that overtakes its statement has no effect, so it is repeated.
+            while isRunning, !isClosed, Cancellation(for: handle)?.send() == true, .now < end {
+                _ = try? outcome(of: nil, PostgresLimits.cancelPause)
+            }
+        }
+
+        /// Reads to the end of the statement, and throws if it does not get there.
+        private func outcome(
+            of request: Request?, _ timeLimit: Duration
+        ) throws(PostgresFailure) -> Result<[[[UInt8]]], PostgresFailure> {
             var outcome = Result<[[[UInt8]]], PostgresFailure>.success([])
             // The commit follows the rows, and can still fail.
             while true {
-                while PQisBusy(handle) != 0 { try wait(for: POLLIN, request, timeLimit) }
+                try wait(for: POLLIN, request, timeLimit) { PQisBusy(handle) == 0 }
                 guard let result = PQgetResult(handle) else { break }
                 defer { PQclear(result) }
                 if case .success = outcome { outcome = read(result) }
             }
+            isRunning = false
             isUsable = !isClosed && PQtransactionStatus(handle) == PQTRANS_IDLE
-            let rows = try outcome.get()
-            guard isUsable else { throw broken() }
-            return rows
+            return outcome
+        }
+
+        /// The warning about a standby has no SQLSTATE of its own and its text is translated, so its origin tells.
+        private func hear(_ notice: OpaquePointer) {
+            if field("V", of: notice) == "WARNING", field("F", of: notice) == "syncrep.c" { isUnconfirmed = true }
         }
 
         private func send(_ request: Request) throws(PostgresFailure) {
@@ -77,15 +123,24 @@
             guard isSent == 1 else { throw broken() }
         }
 
-        private func wait(for events: Int32, _ request: Request, _ timeLimit: Duration) throws(PostgresFailure) {
-            let start = ContinuousClock.now
-            var socket = pollfd(fd: PQsocket(handle), events: Int16(events), revents: 0)
-            guard socket.fd >= 0 else { throw broken() }
-            while poll(&socket, 1, PostgresLimits.cancelMilliseconds) <= 0 {
-                if request.isOver { throw PostgresFailure("the statement was cancelled") }
-                if .now - start > timeLimit { throw PostgresFailure("the server was silent for \(timeLimit)") }
+        private func wait(
+            for events: Int32, _ request: Request?, _ timeLimit: Duration,
+            until isDone: () throws(PostgresFailure) -> Bool
+        ) throws(PostgresFailure) {
+            var heard = ContinuousClock.now
+            while try !isDone() {
+                var socket = pollfd(fd: PQsocket(handle), events: Int16(events), revents: 0)
+                guard socket.fd >= 0 else { throw broken() }
+                let isReady = poll(&socket, 1, mayHaveMore ? 0 : PostgresLimits.cancelMilliseconds) > 0
+                if isReady {
+                    heard = .now
+                } else if !mayHaveMore {
+                    if request?.isOver == true { throw PostgresFailure("the statement was cancelled") }
+                    if .now - heard > timeLimit { throw PostgresFailure("the server was silent for \(timeLimit)") }
+                }
+                mayHaveMore = isReady
+                guard PQconsumeInput(handle) == 1 else { throw broken() }
             }
-            guard PQconsumeInput(handle) == 1 else { throw broken() }
         }
 
         private func read(_ result: OpaquePointer) -> Result<[[[UInt8]]], PostgresFailure> {

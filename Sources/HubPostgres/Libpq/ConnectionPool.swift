@@ -4,23 +4,34 @@
     internal import Foundation
 
     /// Threads that each have a connection. They start when statements wait, and end when they are idle.
+    ///
+    /// A thread takes statements only once it is connected, so a full server fails none that another thread can run.
     final class ConnectionPool: @unchecked Sendable {  // `condition` guards all that changes.
         private let address: ConnectionString
         private let size: Int
         private let timeLimit: Duration
+        private let idleSeconds: Double
         private let condition = NSCondition()
         private var waiting: [Request] = []
-        private var threads = 0
-        /// The threads that run no statement.
+        /// The threads that have no connection yet.
+        private var connecting = 0
+        private var connected = 0
+        /// The connected threads that run no statement.
         private var idle = 0
-        /// Counts lost connections. The others probably lead to the same dead server, and would each take their time.
+        /// Whether the last attempt to connect has failed. Only one thread at a time tries then.
+        private var isRefused = false
+        /// Counts statements that got no answer. All connections may then lead to a server that is dead or replaced.
         private var losses = 0
         private var isClosed = false
 
-        init(_ address: ConnectionString, size: Int, timeLimit: Duration) {
+        init(
+            _ address: ConnectionString, size: Int, timeLimit: Duration,
+            idleSeconds: Double = PostgresLimits.idleSeconds
+        ) {
             self.address = address
             self.size = size
             self.timeLimit = timeLimit
+            self.idleSeconds = idleSeconds
         }
 
         func add(_ request: Request) {
@@ -31,12 +42,8 @@
                 return request.answer(.failure(PostgresFailure("\(waiting.count) statements wait for a connection")))
             }
             waiting.append(request)
-            guard waiting.count > idle, threads < size else { return condition.signal() }
-            threads += 1
-            idle += 1
-            let thread = Thread { self.work() }
-            thread.name = "hub-postgres"
-            thread.start()
+            condition.signal()
+            grow()
         }
 
         func close() {
@@ -46,21 +53,79 @@
             }
         }
 
-        private func work() {
-            var connection: Connection?
-            var known = 0
-            while let (request, losses) = next() {
-                if losses != known { connection = nil }
-                known = losses
-                let result = Result { try run(request, on: &connection) }
-                let isLost = connection?.isUsable == false
-                if isLost { connection = nil }
-                // Before the answer, so that the caller's next statement does not start another thread.
+        // MARK: - Connecting
+
+        /// The caller holds the lock.
+        private func grow() {
+            while waiting.count > idle + connecting, connected + connecting < size, !isRefused || connecting == 0 {
+                connecting += 1
+                let thread = Thread { [losses] in self.work(knowing: losses) }
+                thread.name = "hub-postgres"
+                thread.start()
+            }
+        }
+
+        private func connect() -> Connection? {
+            let start = ContinuousClock.now
+            do {
+                let connection = try Connection(to: address)
                 condition.withLock {
+                    connecting -= 1
+                    connected += 1
                     idle += 1
-                    if isLost { self.losses += 1 }
+                    isRefused = false
+                    grow()
                 }
-                request.answer(result)
+                return connection
+            } catch {
+                refused(error, since: start)
+                return nil
+            }
+        }
+
+        private func refused(_ failure: PostgresFailure, since start: ContinuousClock.Instant) {
+            condition.lock()
+            defer { condition.unlock() }
+            isRefused = true
+            if connected > 0 {
+                condition.unlock()
+                Thread.sleep(forTimeInterval: PostgresLimits.refusalSeconds)
+                condition.lock()
+            } else if connecting == 1 {
+                // Later statements get another attempt: the server may have come back before they were made.
+                for request in waiting where request.made <= start { request.answer(.failure(failure)) }
+            }
+            waiting.removeAll(where: \.isOver)
+            connecting -= 1
+            grow()
+        }
+
+        /// Ends a thread whose connection is of no more use, and leaves its statement to the others.
+        private func leave(_ request: Request) {
+            condition.withLock {
+                connected -= 1
+                if !request.isOver { waiting.insert(request, at: 0) }
+                condition.signal()
+                grow()
+            }
+        }
+
+        // MARK: - Statements
+
+        private func work(knowing losses: Int) {
+            guard var connection = connect() else { return }
+            var known = losses
+            while let (request, losses) = next() {
+                if losses != known {
+                    // The old one stays open meanwhile, because a full server would give its place away.
+                    if let new = try? Connection(to: address) {
+                        connection = new
+                    } else if !connection.isAlive() {
+                        return leave(request)
+                    }
+                }
+                known = losses
+                guard run(request, on: connection) else { return leave(request) }
             }
         }
 
@@ -68,32 +133,44 @@
         private func next() -> (Request, losses: Int)? {
             condition.lock()
             defer { condition.unlock() }
-            let end = Date.now + PostgresLimits.idleSeconds
-            while waiting.isEmpty, !isClosed, condition.wait(until: end) {}
+            // The last connection stays, because the server may be full when it is needed again.
+            repeat {
+                let end = Date.now + idleSeconds
+                while waiting.isEmpty, !isClosed, condition.wait(until: end) {}
+            } while waiting.isEmpty && !isClosed && connected == 1
             idle -= 1
             if !waiting.isEmpty { return (waiting.removeFirst(), losses) }
-            threads -= 1
+            connected -= 1
             return nil
         }
 
-        private func run(_ request: Request, on connection: inout Connection?) throws -> [[[UInt8]]] {
+        /// - Returns: whether the thread is idle again. If not, the statement may still need an answer.
+        private func run(_ request: Request, on connection: Connection) -> Bool {
+            let result = Result { try rows(of: request, on: connection) }
+            // The server may have closed it long ago and be back, or have become a standby.
+            if case .failure(let error) = result, connection.made < request.made,
+                connection.isClosed || (error as? PostgresFailure)?.code == Self.readOnly
+            {
+                return false
+            }
+            if !connection.isUsable {
+                condition.withLock { losses += 1 }
+                request.answer(result)
+                connection.cancel()
+                guard connection.isUsable else { return false }
+            }
+            // Before the answer, so that the caller's next statement does not start another thread.
+            condition.withLock { idle += 1 }
+            request.answer(result)
+            return true
+        }
+
+        private func rows(of request: Request, on connection: Connection) throws -> [[[UInt8]]] {
             if request.isOver { throw CancellationError() }
             guard .now - request.made <= timeLimit else {
                 throw PostgresFailure("no connection was free for \(timeLimit)")
             }
-            if let old = connection {
-                do {
-                    return try old.rows(of: request, timeLimit: timeLimit)
-                } catch {
-                    // The server may have closed it long ago and be back, or have become a standby.
-                    guard old.isClosed || error.code == Self.readOnly else { throw error }
-                    connection = nil
-                }
-            }
-            let new = try Connection(to: address)
-            connection = new
-            if request.isOver { throw CancellationError() }
-            return try new.rows(of: request, timeLimit: timeLimit)
+            return try connection.rows(of: request, timeLimit: timeLimit)
         }
 
         private static let readOnly = "25006"

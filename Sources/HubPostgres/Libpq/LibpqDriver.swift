@@ -6,7 +6,8 @@
     /// A pool of connections of libpq, PostgreSQL's C library. It needs the trait `Postgres` of this package.
     ///
     /// Each connection has a thread of its own, so no thread of Swift's pool ever waits. Connections open on demand,
-    /// are replaced when they break, and close after a minute without use.
+    /// are replaced when they break, and all but one close after a minute without use. While the server refuses more,
+    /// statements share those that are open.
     public final class LibpqDriver: PostgresDriver {
         private let pool: Result<ConnectionPool, HubError>
 
@@ -17,7 +18,7 @@
         ///     it leaves out comes from libpq's environment variables and password file, except `connect_timeout` and
         ///     `target_session_attrs`: unless the string sets them, they are 4 seconds and `read-write`, whatever
         ///     `PGCONNECT_TIMEOUT` and `PGTARGETSESSIONATTRS` say.
-        ///   - connections: how many may be open at once.
+        ///   - connections: how many may be in use at once.
         ///   - timeLimit: how long a statement may wait for a connection, and how long the server may be silent.
         public init(_ address: String, connections: Int = 4, timeLimit: Duration = .seconds(30)) {
             pool = Result { () throws(HubError) in

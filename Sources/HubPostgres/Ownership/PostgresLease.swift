@@ -22,14 +22,14 @@ final class PostgresLease: OwnershipLease {
         self.time = time
         scope = [.name(cluster), .name(hub)]
         try await database.rows(
-            of: "select * from process_hub_lease($1, $2, $3, $4, $5)", scope + [id, .name(node), milliseconds])
+            of: Schema.change("process_hub_lease", parameters: 5), scope + [id, .name(node), milliseconds])
     }
 
     private var milliseconds: PostgresParameter { .number(Int64(time / .milliseconds(1))) }
 
     func renew() async throws -> Duration? {
         let rows = try await database.rows(
-            of: "select * from process_hub_renew($1, $2, $3, $4)", scope + [id, milliseconds])
+            of: Schema.change("process_hub_renew", parameters: 4), scope + [id, milliseconds])
         // A 10% margin, far more than any clock drift.
         return rows.isEmpty ? nil : time * 9 / 10
     }
@@ -44,7 +44,7 @@ final class PostgresLease: OwnershipLease {
         let parameters = parameters(for: claims) + [.list(claims.map { $0.predecessor?.bytes ?? [] })]
         let answers = try await turns.take {
             try await database.rows(
-                of: "select * from process_hub_claim($1, $2, $3, $4, $5, $6)", parameters, columns: 2)
+                of: Schema.change("process_hub_claim", parameters: 6), parameters, columns: 2)
         }.map(Self.answer)
         let now = ContinuousClock.now
         let isWaiting = awaited.withLock { awaited in
@@ -60,7 +60,7 @@ final class PostgresLease: OwnershipLease {
     func release(_ claims: [OwnershipClaim]) async throws {
         _ = try await turns.take {
             try await database.rows(
-                of: "select * from process_hub_release($1, $2, $3, $4, $5)", parameters(for: claims))
+                of: Schema.change("process_hub_release", parameters: 5), parameters(for: claims))
         }
     }
 

@@ -15,6 +15,14 @@ enum Schema {
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
     static let version = "select convert_to(max(version)::text, 'UTF8') from process_hub_schema having count(*) > 0"
 
+    /// The statement that calls a function whose commit must reach a synchronous standby.
+    ///
+    /// Only a warning tells that it has not, and the role's settings may hide warnings.
+    static func change(_ function: String, parameters count: Int) -> String {
+        let first = "(select $1 from set_config('client_min_messages', 'warning', true))"
+        return "select * from \(function)(\(first)\((2...count).map { ", $\($0)" }.joined()))"
+    }
+
     /// Applies the missing steps. Nodes that start together take turns.
     static var upgrade: String {
         let changes = steps.enumerated().map { version, step in
