@@ -150,8 +150,8 @@ extension DurabilityMachine {
             if mayAppear { return .waits(until: quiet) }
             // A copy that was found proves nothing: its host may have gone on with another holder.
             let isSynchronous = settings.kinds[fence.activating.child.kind]?.isSynchronous == true
-            let waits = isSynchronous && gaps.contains { mayReturn(after: $0.gap) }
-            return waits ? .blocked(why) : .decides(silent: silent.sorted())
+            let mayAnswer = (clusterSize != nil && !members.isEmpty) || gaps.contains { mayReturn(after: $0.gap) }
+            return isSynchronous && mayAnswer ? .blocked(why) : .decides(silent: silent.sorted())
         }
         let awaited = gaps.filter {
             !$0.gap.isEvacuated && $0.gap.way != .left && $0.gap.since.duration(to: now) < settings.formerMembersTime
