@@ -31,6 +31,7 @@ let package = Package(
         .library(name: "HubTesting", targets: ["HubTesting"]),
         .library(name: "HubSQLite", targets: ["HubSQLite"]),
         .executable(name: "phub", targets: ["phub"]),
+        .executable(name: "phub-demo", targets: ["phub-demo"]),
         .executable(name: "phub-sim", targets: ["phub-sim"]),
     ],
     traits: [
@@ -141,6 +142,23 @@ let package = Package(
             swiftSettings: settings),
         .target(name: "DemoProcesses", dependencies: ["ProcessHub"], swiftSettings: settings),
         .target(
+            name: "phubSupport",
+            dependencies: ["ProcessHub", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            swiftSettings: settings),
+        .target(
+            name: "phubDemo",
+            dependencies: [
+                "ProcessHub", "DemoProcesses", "phubSupport",
+                .product(name: "ArgumentParser", package: "swift-argument-parser"),
+                .product(name: "Logging", package: "swift-log"),
+            ],
+            swiftSettings: settings),
+        // The first thing that a newcomer builds: whatever it depends on adds to that wait.
+        .executableTarget(
+            name: "phub-demo",
+            dependencies: ["phubDemo", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+            swiftSettings: settings),
+        .target(
             name: "HubAdmin",
             dependencies: [
                 "ProcessHub",
@@ -174,7 +192,7 @@ let package = Package(
         .executableTarget(
             name: "phub",
             dependencies: [
-                "ProcessHub", "HubAdmin", "HubCommand", "DemoProcesses",
+                "ProcessHub", "HubAdmin", "HubCommand", "DemoProcesses", "phubDemo", "phubSupport",
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
                 .product(name: "AsyncHTTPClient", package: "async-http-client", condition: admin),
                 .product(name: "Logging", package: "swift-log"),
@@ -234,7 +252,8 @@ let package = Package(
             name: "HubStoresTests", dependencies: ["store-program", "HubStores", "HubCore", "TestSupport"],
             exclude: ["Format1"], swiftSettings: settings),
         .testTarget(
-            name: "HubSQLiteTests", dependencies: ["HubCore", "HubSQLite", "HubStores"], swiftSettings: settings),
+            name: "HubSQLiteTests", dependencies: ["HubCore", "HubSQLite", "HubStores", "TestSupport"],
+            swiftSettings: settings),
         .testTarget(name: "HubWireTests", dependencies: ["HubWire", "TestSupport"], swiftSettings: settings),
         .testTarget(
             name: "HubSimulatorTests",
@@ -273,7 +292,7 @@ let package = Package(
             name: "IntegrationTests",
             dependencies: [
                 "phub", "body-program", "handoff-program", "Handoff", "ProcessHub", "HubAdmin", "HubCommand",
-                "HubMetrics", "HubTesting", "DemoProcesses", "trap-program",
+                "HubMetrics", "HubTesting", "DemoProcesses", "phub-demo", "phubDemo", "phubSupport", "trap-program",
                 "TestSupport",
                 .product(name: "Instrumentation", package: "swift-distributed-tracing"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),
@@ -297,6 +316,6 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
-            exclude: ["Records/Format2"], packageAccess: false),
+            exclude: ["Formats/Written-3a0ba655", "Records/Format2"], packageAccess: false),
     ]
 )

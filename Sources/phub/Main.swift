@@ -2,6 +2,8 @@
 
 internal import ArgumentParser
 internal import ProcessHub
+internal import phubDemo
+internal import phubSupport
 
 @main
 struct Phub: AsyncParsableCommand {

@@ -7,6 +7,7 @@ import HubCommand
 import ProcessHub
 import TestSupport
 import Testing
+import phubSupport
 
 @testable import phub
 

@@ -7,9 +7,11 @@ import Testing
 /// The program itself, run as its users run it.
 @Suite("Demo", .serialized, .live)
 struct DemoTests {
-    @Test("a node joins, one leaves and one is killed: nothing acknowledged is lost, and no process is left behind")
-    func story() async throws {
-        let demo = try RunningDemo("--seconds", "2", "--processes", "300", "--clients", "2")
+    @Test(
+        "a node joins, one leaves and one is killed: nothing acknowledged is lost, and no process is left behind",
+        arguments: [["phub", "demo"], ["phub-demo"]])
+    func story(command: [String]) async throws {
+        let demo = try RunningDemo(["--seconds", "2", "--processes", "300", "--clients", "2"], command: command)
         #expect(try await demo.status() == 0, "\(demo.text)")
         let text = demo.text
         #expect(text.contains("acknowledged updates lost in join and leave: 0\ncalls failed: 0\n"))
@@ -18,6 +20,12 @@ struct DemoTests {
         #expect(text.contains("its caller is told: trapped: demo/divider trapped in divide(_:by:) on d"))
         #expect(text.contains("acknowledged updates lost with its node: 0\ncalls failed: 0\n"))
         #expect(text.contains("every process runs exactly once"))
+        // The progress lines count no process on a node that has ended.
+        #expect(text.contains(#/processes on a \d+, c \d+, d \d+\nnode b has left/#), "\(text)")
+        #expect(text.contains(#/processes on a \d+\nnode d has ended/#), "\(text)")
+        #if DEBUG
+            #expect(text.hasPrefix("This is a debug build") && text.contains("swift run -c release phub-demo"))
+        #endif
         #expect(try await demo.nodesAreGone(4))
     }
 
@@ -42,24 +50,24 @@ struct DemoTests {
 
     @Test(
         "a number out of range is refused before anything starts",
-        arguments: [["--clients", "0"], ["--seconds", "0"]])
-    func refused(arguments: [String]) async throws {
-        let demo = try RunningDemo(arguments)
+        arguments: [["--clients", "0"], ["--seconds", "0"]], [["phub", "demo"], ["phub-demo"]])
+    func refused(arguments: [String], command: [String]) async throws {
+        let demo = try RunningDemo(arguments, command: command)
         #expect(try await demo.status() == 64)
         #expect(demo.nodes.isEmpty)
     }
 }
 
-/// `phub demo` and what it printed.
+/// The demo and what it printed.
 private final class RunningDemo {
     let process = Process()
     private let output = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
 
     convenience init(_ arguments: String...) throws { try self.init(arguments) }
 
-    init(_ arguments: [String]) throws {
-        process.executableURL = Program.url
-        process.arguments = ["demo"] + arguments
+    init(_ arguments: [String], command: [String] = ["phub", "demo"]) throws {
+        process.executableURL = BuiltProgram.url(of: command[0])
+        process.arguments = Array(command.dropFirst()) + arguments
         try Data().write(to: output)
         process.standardOutput = try FileHandle(forWritingTo: output)
         process.standardError = FileHandle.nullDevice

@@ -4,8 +4,9 @@ import DemoProcesses
 import Foundation
 import ProcessHub
 import Testing
+import phubSupport
 
-@testable import phub
+@testable import phubDemo
 
 @Suite("Histogram")
 struct HistogramTests {

@@ -5,6 +5,7 @@ import HubCommand
 import Logging
 import ProcessHub
 import Testing
+import phubSupport
 
 @testable import phub
 

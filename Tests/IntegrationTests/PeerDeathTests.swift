@@ -6,8 +6,10 @@ import Logging
 import ProcessHub
 import TestSupport
 import Testing
+import phubSupport
 
 @testable import phub
+@testable import phubDemo
 
 /// What callers learn when the operating-system process of their peer dies, or stands still.
 @Suite("The peer of a thousand calls", .serialized, .live)

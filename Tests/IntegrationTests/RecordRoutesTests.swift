@@ -9,6 +9,7 @@ import ProcessHub
 import Synchronization
 import TestSupport
 import Testing
+import phubSupport
 
 @testable import phub
 
@@ -199,11 +200,6 @@ struct RecordRoutesTests {
         withExtendedLifetime(b) {}
     }
 
-    private static let hasPythonAndNode = ["python3", "node"].allSatisfy { name in
-        (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":")
-            .contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(name)") }
-    }
-
     @Test("the programs of the guide are those of the example")
     func guide() throws {
         let guide = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/CallingFromOtherLanguages.md")
@@ -216,7 +212,7 @@ struct RecordRoutesTests {
 
     @Test(
         "the Python and the JavaScript program work",
-        .enabled(if: Self.hasPythonAndNode, "they need Python and Node.js"))
+        .needs(.python, .nodeJS))
     func example() async throws {
         let script = URL(filePath: #filePath).deletingLastPathComponent()
             .appending(path: "../../Examples/other-languages/run.sh")

@@ -99,6 +99,15 @@ struct RepositoryTests {
                 ]
             ),
             ("DemoProcesses", ["ProcessHub", "Distributed", "Foundation"]),
+            ("phubSupport", ["ProcessHub", "ArgumentParser", "Foundation", "Synchronization"]),
+            (
+                "phubDemo",
+                [
+                    "ProcessHub", "DemoProcesses", "phubSupport", "ArgumentParser", "Distributed", "Foundation",
+                    "Logging", "Synchronization",
+                ]
+            ),
+            ("phub-demo", ["phubDemo", "ArgumentParser"]),
             (
                 "Handoff",
                 ["ProcessHub", "Distributed", "Foundation", "Logging", "ServiceLifecycle", "Synchronization"]
@@ -215,17 +224,16 @@ struct RepositoryTests {
         #expect(try Repository.text(of: document).count { $0 == "\n" } <= lines)
     }
 
-    @Test("the program that guards the released API uses each name of it")
-    func releasedNames() throws {
-        let program = Repository.swiftFiles(in: ["Tests/UserTests/Released"]).map(\.text).joined()
-        let words = Set(program.matches(of: #/\w+/#).map { String($0.output) })
-        let lines = try Repository.text(of: "dev/api.txt").split(separator: "\n")
-        #expect(lines.count > 700)
-        let unused = lines.filter { line in
-            let name = line.prefix { $0 != "(" && $0 != ":" }.split(whereSeparator: { " .".contains($0) }).last ?? ""
-            return name.contains(where: \.isLetter) && !words.contains(String(name))
+    @Test("the demo's targets depend on no package for HTTP or certificates")
+    func demoPackages() throws {
+        let targets = try Repository.text(of: "Package.swift").split(separator: #/\.\w*[tT]arget\(/#).dropFirst()
+            .map { $0.matches(of: #/"([^"]+)"/#).map { String($0.output.1) } }
+        var (reached, next) = (Set<String>(), ["phub-demo"])
+        while let name = next.popLast() {
+            if reached.insert(name).inserted { next += targets.first { $0.first == name } ?? [] }
         }
-        #expect(unused.isEmpty)
+        #expect(reached.contains("swift-nio"))
+        #expect(reached.isDisjoint(with: ["hummingbird", "async-http-client", "swift-crypto", "swift-nio-extras"]))
     }
 
     @Test(

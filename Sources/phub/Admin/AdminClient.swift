@@ -5,6 +5,7 @@ internal import HubAdmin
 internal import NIOCore
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// A client for one node's admin API.
 struct AdminClient: Sendable {

@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
+internal import phubSupport
 
 /// Selects the node that a command connects to; by default any node on this machine.
 struct AdminOptions: ParsableArguments {

@@ -3,6 +3,7 @@
 internal import ArgumentParser
 internal import Foundation
 internal import HubAdmin
+internal import phubSupport
 
 extension ParsableCommand {
     /// An error as the API shows it.

@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// The node that a command acts on.
 struct NodeTarget: ParsableArguments {

@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
+internal import phubSupport
 
 /// Streams the events of a node's hubs.
 struct EventsCommand: AsyncParsableCommand {

@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import Logging
 internal import ProcessHub
+internal import phubSupport
 
 /// Measures the CPU time of a cluster of idle nodes in one process.
 struct IdleCommand: AsyncParsableCommand {

@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
+internal import phubSupport
 
 /// Prints the API token for use by other clients, and manages the tokens that may only call or subscribe.
 struct TokenCommand: AsyncParsableCommand {

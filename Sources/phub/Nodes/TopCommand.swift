@@ -5,6 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// Shows a live table of the nodes, and of what is wrong.
 struct TopCommand: AsyncParsableCommand {

@@ -3,6 +3,7 @@
 internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
+internal import phubSupport
 
 /// Nodes and kinds as text.
 struct TopTable {

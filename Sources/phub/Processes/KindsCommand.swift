@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// Lists what can be started and called.
 struct KindsCommand: AsyncParsableCommand {

@@ -5,6 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// The process that a command is about.
 struct ProcessOptions: ParsableArguments {

@@ -5,6 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import ProcessHub
 internal import Synchronization
+internal import phubSupport
 
 /// Prints the events that a process publishes.
 struct WatchCommand: AsyncParsableCommand {

@@ -5,6 +5,7 @@ internal import Foundation
 internal import HubAdmin
 internal import NIOHTTP1
 internal import ProcessHub
+internal import phubSupport
 
 /// Prints the state of a process.
 struct StateCommand: AsyncParsableCommand {

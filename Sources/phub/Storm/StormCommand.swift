@@ -2,6 +2,7 @@
 
 internal import ArgumentParser
 internal import Foundation
+internal import phubSupport
 
 /// Repeatedly kills nodes while children start, stop and fail, and verifies every child.
 struct StormCommand: AsyncParsableCommand {

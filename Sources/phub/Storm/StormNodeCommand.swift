@@ -4,6 +4,7 @@ internal import ArgumentParser
 internal import Foundation
 internal import Logging
 internal import ProcessHub
+internal import phubSupport
 
 /// A storm node, which follows commands until its standard input closes.
 struct StormNodeCommand: AsyncParsableCommand {

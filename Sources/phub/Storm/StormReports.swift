@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import phubSupport
+
 /// Collects the reports of all nodes and updates the expected state.
 actor StormReports {
     private(set) var book = StormBook()

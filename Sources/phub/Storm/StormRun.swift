@@ -2,6 +2,7 @@
 
 internal import Foundation
 internal import ProcessHub
+internal import phubSupport
 
 /// The parameters of a storm.
 struct StormPlan: Sendable {

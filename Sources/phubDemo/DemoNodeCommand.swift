@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ArgumentParser
+package import ArgumentParser
 internal import DemoProcesses
 internal import Foundation
 internal import Logging
 internal import ProcessHub
+internal import phubSupport
 
 /// A demo node that hosts counters and clients, and follows commands until its standard input closes. It leaves
 /// gracefully on SIGTERM.
-struct DemoNodeCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DemoNodeCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "demo-node", abstract: "One node of the demo.", shouldDisplay: false)
 
     @Option var name: String
@@ -21,7 +22,9 @@ struct DemoNodeCommand: AsyncParsableCommand {
     @Option var status: String?
     @Option var seed: String?
 
-    func run() async throws {
+    package init() {}
+
+    package func run() async throws {
         let plan = DemoPlan(processes: processes, clients: clients)
         let node = Node(
             name: NodeName(name), discovery: .seeds(seed.map { [$0] } ?? []), cluster: ClusterName(cluster),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import ProcessHub
+internal import phubSupport
 
 /// The demo's figures as text.
 struct DemoTable: Sendable {
@@ -9,6 +10,8 @@ struct DemoTable: Sendable {
         case left
         case killed
         case trapped
+        /// Ended although the demo did nothing to it.
+        case failed
     }
 
     struct Row: Sendable {
@@ -32,7 +35,7 @@ struct DemoTable: Sendable {
             switch state {
             case nil: style.bold(line)
             case .running?, .left?: line
-            case .killed?, .trapped?: style.red(line)
+            case .killed?, .trapped?, .failed?: style.red(line)
             }
         }
     }

@@ -3,6 +3,7 @@
 internal import DemoProcesses
 internal import Foundation
 internal import ProcessHub
+internal import phubSupport
 
 /// One demo from the first node's start to the last one's end.
 struct DemoRun {
@@ -12,6 +13,7 @@ struct DemoRun {
     private let folder = FileManager.default.temporaryDirectory.appending(path: "phub-demo-\(UUID().uuidString)")
     private var screen = Screen()
     private var nodes: [NodeProcess] = []
+    /// How each node was made to end. It may still be handing its processes over.
     private var ends: [String: DemoTable.State] = [:]
     private var table: DemoTable
     private var measured = ContinuousClock.now
@@ -38,6 +40,7 @@ struct DemoRun {
             for node in nodes { node.program.close() }
             try? FileManager.default.removeItem(at: folder)
         }
+        for line in DemoBuild.notice { tell(line) }
         for name in DemoPlan.nodes { try await start(name) }
         try await populate()
 
@@ -102,6 +105,7 @@ extension DemoRun {
         guard let leaving = before.first(where: { $0.name == DemoPlan.leaving }) else { return 0 }
         let after = before.filter { $0.name != leaving.name }
         tell("SIGTERM to process \(leaving.program.processIdentifier), node \(leaving.name)")
+        ends[leaving.name] = .left
         leaving.program.terminate()
         let time = try await watch {
             let status = try await leaving.program.end()
@@ -110,7 +114,6 @@ extension DemoRun {
             }
             try await Self.settle(after)
         }
-        ends[leaving.name] = .left
         return tellMoves("node \(leaving.name) has left", from: before, to: after, in: time)
     }
 
@@ -137,6 +140,7 @@ extension DemoRun {
         measure()
         for node in after { try node.tell(.begin) }
         tell(screen.style.red("a process on node \(victim.name) divides by zero"))
+        ends[victim.name] = .trapped
         let outcome = try await after[0].ask(.divide(on: victim.name)) {
             if case .divided(let text) = $0 { text } else { nil }
         }
@@ -145,7 +149,6 @@ extension DemoRun {
             _ = try await victim.program.end()
             try await Self.settle(after)
         }
-        ends[victim.name] = .trapped
         let moved = tellMoves("node \(victim.name) has ended", from: before, to: after, in: time)
         let audit = try await audit()
         return DemoReport.Trap(calls: table.total.since(calls), moved: moved, audit: audit)
@@ -201,8 +204,11 @@ extension DemoRun {
             try await work()
             return begun.duration(to: .now)
         }()
-        while !isDone.isRaised || begun.duration(to: .now) < phase {
+        var isLast = false
+        while !isLast {
             try await Task.sleep(for: min(phase, screen.isTerminal ? .milliseconds(250) : .seconds(1)))
+            // Decided before measuring, so that the last figures show the finished work.
+            isLast = isDone.isRaised && begun.duration(to: .now) >= phase
             measure()
             show()
         }
@@ -221,7 +227,8 @@ extension DemoRun {
         table.rows = nodes.map { node in
             let tally = node.file.read()
             let before = table.rows.first { $0.node == node.name }?.tally.calls ?? 0
-            let state = ends[node.name] ?? .running
+            // The file of a node that has ended keeps its last share.
+            let state: DemoTable.State = node.program.isRunning ? .running : ends[node.name] ?? .failed
             return DemoTable.Row(
                 node: node.name, state: state, processes: state == .running ? node.file.share : 0, tally: tally,
                 callsPerSecond: Double(tally.calls - before) / span)

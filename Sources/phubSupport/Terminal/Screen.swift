@@ -3,27 +3,27 @@
 internal import Foundation
 
 /// Standard output: a table that is redrawn in place on a terminal, plain lines elsewhere.
-struct Screen {
-    let isTerminal: Bool
-    let style: TextStyle
+package struct Screen {
+    package let isTerminal: Bool
+    package let style: TextStyle
     private var drawn = 0
 
     /// Colours follow NO_COLOR (no-color.org) and are for terminals only.
-    init() {
+    package init() {
         let environment = ProcessInfo.processInfo.environment
         isTerminal = isatty(STDOUT_FILENO) == 1 && environment["TERM"] != "dumb"
         style = TextStyle(isColoured: isTerminal && (environment["NO_COLOR"] ?? "").isEmpty)
     }
 
     /// Replaces the previously drawn lines.
-    mutating func draw(_ lines: [String]) {
+    package mutating func draw(_ lines: [String]) {
         let up = drawn > 0 ? "\u{1B}[\(drawn)A" : ""
         write(up + lines.map { "\u{1B}[2K\($0)\n" }.joined() + "\u{1B}[J")
         drawn = lines.count
     }
 
     /// Breaks lines that are too long for the terminal, and drops those that would scroll the first ones away.
-    func fitting(_ lines: [String]) -> [String] {
+    package func fitting(_ lines: [String]) -> [String] {
         var size = winsize()
         guard isTerminal, ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_row > 1, size.ws_col > 0 else {
             return lines
@@ -42,12 +42,12 @@ struct Screen {
     }
 
     /// Redraws in place on a terminal, and appends otherwise.
-    mutating func refresh(_ lines: [String]) {
+    package mutating func refresh(_ lines: [String]) {
         if isTerminal { draw(lines) } else { say(lines.joined(separator: "\n")) }
     }
 
     /// Appends lines that later draws do not replace.
-    mutating func say(_ lines: String...) {
+    package mutating func say(_ lines: String...) {
         write(lines.map { $0 + "\n" }.joined())
         drawn = 0
     }

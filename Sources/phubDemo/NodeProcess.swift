@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import Foundation
+internal import phubSupport
 
 /// A node of the demo as its parent sees it: an operating-system process that ends when its standard input closes.
 final class NodeProcess: Sendable {

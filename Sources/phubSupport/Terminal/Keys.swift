@@ -3,12 +3,12 @@
 internal import Foundation
 
 /// Reads single keys from the terminal until ``close()``.
-final class Keys {
+package final class Keys {
     private var original = termios()
     private let source: any DispatchSourceRead
 
     /// - Returns: `nil` unless standard input is a terminal that this program has in the foreground.
-    init?(onKey: @escaping @Sendable (UInt8) -> Void) {
+    package init?(onKey: @escaping @Sendable (UInt8) -> Void) {
         guard tcgetpgrp(STDIN_FILENO) == getpgrp(), tcgetattr(STDIN_FILENO, &original) == 0 else { return nil }
         var raw = original
         raw.c_lflag &= ~tcflag_t(ICANON | ECHO)
@@ -23,7 +23,7 @@ final class Keys {
     }
 
     /// Puts the terminal back as it was.
-    func close() {
+    package func close() {
         source.cancel()
         tcsetattr(STDIN_FILENO, TCSANOW, &original)
     }

@@ -3,6 +3,7 @@
 internal import DemoProcesses
 internal import Foundation
 internal import ProcessHub
+internal import phubSupport
 
 /// The node side of the demo, which makes its calls into the library.
 struct DemoStage: Sendable {
@@ -20,6 +21,7 @@ struct DemoStage: Sendable {
                 case .start: Stdout.say(DemoNews.started(try await start()))
                 case .settle(let members):
                     try await settle(among: members)
+                    writeShare()
                     Stdout.say(DemoNews.settled)
                 case .begin: clients = DemoClients(try self.clients())
                 case .finish:
@@ -40,11 +42,13 @@ struct DemoStage: Sendable {
     /// Keeps the parent informed of how many processes run here, also while the node leaves.
     func showShare() async {
         while !Task.isCancelled {
-            file.share = hub.children(on: hub.node.name).count
+            writeShare()
             try? await Task.sleep(for: .milliseconds(200))
         }
         file.share = 0
     }
+
+    private func writeShare() { file.share = hub.children(on: hub.node.name).count }
 
     /// Starts all processes, wherever they belong, in one request.
     ///

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ProcessHub
+package import ProcessHub
 
 extension Node {
     /// Runs the node alongside `body`, which starts without waiting for the node to be ready. Signal handling is left
     /// to the parent process.
-    func runForParent(_ body: @escaping @Sendable () async throws -> Void) async throws {
+    package func runForParent(_ body: @escaping @Sendable () async throws -> Void) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
             group.addTask { try await self.run() }
             group.addTask(operation: body)

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import phubSupport
+
 /// The demo's final report.
 struct DemoReport: Sendable {
     /// Call statistics before any process moved.
@@ -62,7 +64,8 @@ struct DemoReport: Sendable {
             ] + Self.failures(of: trap.calls) + ["processes handed over first: \(grouped(Int64(trap.moved)))", ""]
         }
         let crash = killed + Self.failures(of: kill) + [why, ""]
-        return deployed + Self.failures(of: deploy) + pause + crash + (trapped ?? []) + conclusion(style)
+        let parts: [[String]] = [deployed, Self.failures(of: deploy), pause, crash, trapped ?? [], conclusion(style)]
+        return Array(parts.joined())
     }
 
     /// The errors that callers got, most frequent first.

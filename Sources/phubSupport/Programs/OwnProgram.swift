@@ -5,16 +5,17 @@ internal import Synchronization
 
 /// A child process of this same executable. It reads JSON lines from standard input, reports on standard output, and
 /// exits when its standard input closes.
-final class OwnProgram: Sendable {
-    let lines: AsyncStream<String>
+package final class OwnProgram: Sendable {
+    package let lines: AsyncStream<String>
     private let process: Process
     private let input: FileHandle
 
-    struct Failure: Error, CustomStringConvertible {
-        let description: String
+    package struct Failure: Error, CustomStringConvertible {
+        package let description: String
+        package init(description: String) { self.description = description }
     }
 
-    init(_ arguments: [String]) throws {
+    package init(_ arguments: [String]) throws {
         let (input, output) = (Pipe(), Pipe())
         process = Process()
         process.executableURL = try Self.url()
@@ -26,28 +27,29 @@ final class OwnProgram: Sendable {
         lines = IncomingLines(output.fileHandleForReading).lines
     }
 
-    var processIdentifier: Int32 { process.processIdentifier }
+    package var processIdentifier: Int32 { process.processIdentifier }
+    package var isRunning: Bool { process.isRunning }
 
-    func tell(_ fact: some Encodable) throws { try input.write(contentsOf: JSONLine.bytes(fact)) }
+    package func tell(_ fact: some Encodable) throws { try input.write(contentsOf: JSONLine.bytes(fact)) }
 
     /// SIGKILL: no goodbye, no flush.
-    func kill() {
+    package func kill() {
         if process.isRunning { Foundation.kill(process.processIdentifier, SIGKILL) }
     }
 
     /// Sends SIGTERM, which allows a graceful shutdown.
-    func terminate() { process.terminate() }
+    package func terminate() { process.terminate() }
 
     /// Waits for the process to exit.
     ///
     /// - Returns: its exit code, or the signal that ended it.
-    func end() async throws -> Int32 {
+    package func end() async throws -> Int32 {
         while process.isRunning { try await Task.sleep(for: .milliseconds(10)) }
         return process.terminationStatus
     }
 
     /// Closes standard input and kills the process after 3 s. Blocks the thread, as the task may be cancelled.
-    func close() {
+    package func close() {
         try? input.close()
         for _ in 0..<300 where process.isRunning { usleep(10_000) }
         kill()
@@ -67,17 +69,17 @@ final class OwnProgram: Sendable {
 }
 
 /// Writes a child process's reports to standard output, one per line.
-enum Stdout {
+package enum Stdout {
     /// Keeps long lines, which take several writes, from interleaving.
     private static let turn = Mutex(())
 
-    static func say(_ news: some Encodable) {
+    package static func say(_ news: some Encodable) {
         guard let bytes = try? JSONLine.bytes(news) else { return }
         turn.withLock { _ in try? FileHandle.standardOutput.write(contentsOf: bytes) }
     }
 
     /// Forces an exit after a grace period, so that a hung program cannot outlive its parent.
-    static func exitSoon() {
+    package static func exitSoon() {
         Thread.detachNewThread {
             Thread.sleep(forTimeInterval: 3)
             exit(1)

@@ -1,25 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
+package import Foundation
 
 /// Newline-delimited JSON.
-enum JSONLine {
-    static func bytes(_ value: some Encodable) throws -> Data {
+package enum JSONLine {
+    package static func bytes(_ value: some Encodable) throws -> Data {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         return try encoder.encode(value) + Data([UInt8(ascii: "\n")])
     }
 
-    static func value<T: Decodable>(_ line: String, as type: T.Type = T.self) throws -> T {
+    package static func value<T: Decodable>(_ line: String, as type: T.Type = T.self) throws -> T {
         try JSONDecoder().decode(T.self, from: Data(line.utf8))
     }
 }
 
 /// The lines that arrive on a descriptor, read by a thread of its own so that no task ever blocks.
-struct IncomingLines: Sendable {
-    let lines: AsyncStream<String>
+package struct IncomingLines: Sendable {
+    package let lines: AsyncStream<String>
 
-    init(_ handle: FileHandle) {
+    package init(_ handle: FileHandle) {
         let (stream, continuation) = AsyncStream.makeStream(of: String.self)
         lines = stream
         Thread.detachNewThread {

@@ -4,10 +4,10 @@ internal import ArgumentParser
 internal import Foundation
 
 /// Calls a closure on Control-C or SIGTERM, so that the program can clean up.
-final class Interrupts {
+package final class Interrupts {
     private let sources: [any DispatchSourceSignal]
 
-    init(_ body: @escaping @Sendable () -> Void) {
+    package init(_ body: @escaping @Sendable () -> Void) {
         sources = [SIGINT, SIGTERM].map { number in
             signal(number, SIG_IGN)
             let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
@@ -21,7 +21,7 @@ final class Interrupts {
     ///
     /// - Parameter work: returns whether it succeeded.
     /// - Throws: the error from `work`, `ExitCode` 1 if it returns `false`, or 130 after an interrupt.
-    static func ending(_ work: @escaping @Sendable () async throws -> Bool) async throws {
+    package static func ending(_ work: @escaping @Sendable () async throws -> Bool) async throws {
         let work = Task(operation: work)
         let interrupts = Interrupts { work.cancel() }
         defer { withExtendedLifetime(interrupts) {} }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import ArgumentParser
+package import ArgumentParser
 internal import Foundation
+internal import phubSupport
 
 /// Runs local nodes that join, leave and are killed under load, and verifies every counter.
-struct DemoCommand: AsyncParsableCommand {
-    static let configuration = CommandConfiguration(
+package struct DemoCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
         commandName: "demo",
         abstract: "Lets nodes join, leave and die under load, and counts what that costs.",
         discussion: """
@@ -17,16 +18,18 @@ struct DemoCommand: AsyncParsableCommand {
             """)
 
     @Option(help: "Approximate duration of the load.") var seconds = 12.0
-    @Option(help: "Counters on all nodes together.") var processes = 10_000
-    @Option(help: "Clients on each node.") var clients = 8
+    @Option(help: "Counters on all nodes together.") var processes = DemoBuild.processes
+    @Option(help: "Clients on each node.") var clients = DemoBuild.clients
 
-    func validate() throws {
+    package init() {}
+
+    package func validate() throws {
         guard (0.5...3600).contains(seconds) else { throw ValidationError("--seconds: 0.5 to 3600") }
         guard (3...100_000).contains(processes) else { throw ValidationError("--processes: 3 to 100000") }
         guard (1...256).contains(clients) else { throw ValidationError("--clients: 1 to 256") }
     }
 
-    func run() async throws {
+    package func run() async throws {
         signal(SIGPIPE, SIG_IGN)
         let plan = DemoPlan(processes: processes, clients: clients)
         let seconds = seconds

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What differs between a debug and a release build of the demo. A debug build has a size that two busy cores carry.
+enum DemoBuild {
+    #if DEBUG
+        static let processes = 200
+        static let clients = 2
+        static let notice = [
+            "This is a debug build, which is many times slower. For real speed: swift run -c release phub-demo"
+        ]
+    #else
+        static let processes = 10_000
+        static let clients = 8
+        static let notice: [String] = []
+    #endif
+}
