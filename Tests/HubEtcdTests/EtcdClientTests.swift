@@ -9,7 +9,7 @@ import Testing
 
 @testable import HubEtcd
 
-@Suite("Etcd client", .withEtcd, .live)
+@Suite("Etcd client", .needs(.etcd), .live)
 struct EtcdClientTests {
     private func record(_ child: ChildID, bytes: Int = 1) -> StoredRecord {
         StoredRecord(
@@ -95,11 +95,9 @@ struct EtcdClientTests {
         etcd.end()
     }
 
-    private static let openSSL = URL(filePath: "/usr/bin/openssl")
-
     @Test(
         "over TLS each side has to trust the other, and the error says so",
-        .enabled(if: FileManager.default.isExecutableFile(atPath: openSSL.path), "openssl makes the certificates"))
+        .needs(.openSSL))
     func tls() async throws {
         let folder = FileManager.default.temporaryDirectory.appending(path: "tls-\(UUID())")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
@@ -126,9 +124,9 @@ struct EtcdClientTests {
     private func certificate(_ name: String, in folder: URL) throws -> (pem: String, key: String) {
         let (pem, key) = ("\(folder.path)/\(name).pem", "\(folder.path)/\(name).key")
         let process = Process()
-        process.executableURL = Self.openSSL
+        process.executableURL = URL(filePath: "/usr/bin/env")
         process.arguments = [
-            "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
+            "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
             // The LibreSSL of macOS would spell out the curve, which etcd refuses.
             "-pkeyopt", "ec_param_enc:named_curve", "-subj",
             "/O=\(name)", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", pem,

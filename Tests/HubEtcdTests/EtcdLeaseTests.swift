@@ -7,15 +7,9 @@ import TestEtcd
 import TestSupport
 import Testing
 
-extension Trait where Self == ConditionTrait {
-    static var withEtcd: Self {
-        .enabled(if: EtcdServer.isInstalled, "there is no etcd in PATH: install Debian's etcd-server, say")
-    }
-}
-
 func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 7))) }
 
-@Suite("Etcd lease", .withEtcd, .live)
+@Suite("Etcd lease", .needs(.etcd), .live)
 struct EtcdLeaseTests {
     private func lease(
         _ node: NodeName = "a", at endpoints: [String], seconds: Int = 60

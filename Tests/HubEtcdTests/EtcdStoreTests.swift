@@ -9,7 +9,7 @@ import Testing
 
 @testable import HubEtcd
 
-@Suite("Etcd store", .withEtcd, .live)
+@Suite("Etcd store", .needs(.etcd), .live)
 struct EtcdStoreTests {
     private func record(
         _ child: ChildID, _ part: StoredRecord.Part = .state, in hub: HubID = "h", version: [UInt8] = [1],

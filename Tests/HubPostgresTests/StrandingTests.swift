@@ -61,7 +61,7 @@ private final class Cuts: Sendable {
     }
 }
 
-@Suite("Nodes that are cut off", .live)
+@Suite("Nodes that are cut off", .needs(.etcd), .live)
 struct StrandingTests {
     enum Engine {
         case etcd, postgres

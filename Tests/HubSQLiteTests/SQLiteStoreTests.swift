@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Run with `swift test --traits SQLite --filter SQLiteStore`.
 #if SQLite
     import Foundation
     import HubCore
@@ -21,4 +20,11 @@
             #expect(try await SQLiteStore(path).children(of: "h", after: nil, limit: 9) == [record])
         }
     }
+#else
+    import TestSupport
+    import Testing
+
+    /// Stands for the tests that are not compiled, so that they are reported as skipped.
+    @Test("all tests of the SQLite store", .needs(.sqliteTrait))
+    func sqlite() {}
 #endif

@@ -46,7 +46,7 @@ struct CertificatesTests {
 
     @Test(
         "an authority that openssl made is reused, and openssl's strict check accepts what it signs",
-        .enabled(if: DocumentationTests.hasOpenSSL, "it needs OpenSSL 3"),
+        .needs(.openSSL),
         arguments: ["ecparam -name prime256v1 -genkey", "genpkey -algorithm RSA", nil])
     func foreignAuthority(keyCommand: String?) async throws {
         defer { remove() }

@@ -4,6 +4,7 @@ import Distributed
 import Foundation
 import Handoff
 import ProcessHub
+import TestSupport
 import Testing
 
 /// The Swift code of the documentation comments, by file; the marked lines are compared with it, but for spaces.
@@ -282,7 +283,7 @@ struct DocumentationTests {
     @Test("the Swift code of an article is code that the tests compile", arguments: articles)
     func article(_ name: String) throws {
         let text = try Repository.text(of: "\(catalog)/\(name).md").replacing(Self.manifest, with: "")
-        let lines = text.components(separatedBy: "\n")
+        let lines = text.components(separatedBy: "\n").filter { !$0.hasPrefix("@testable import ") }
         let code = Self.blocks(of: lines.map { "/// \($0)" }).components(separatedBy: "\n")
         let imports = code.filter { $0.hasPrefix(" import ") }
         guard code.count > 1 else { return }
@@ -294,26 +295,23 @@ struct DocumentationTests {
         #expect(Self.difference(between: rest, and: Self.marked("\(name).md", in: source)) == nil, "\(file)")
     }
 
-    /// The manifest of a package.
-    private static var manifest: Regex<Substring> { #/```swift\n// swift-tools-version(?:.|\n)*?```/# }
+    /// The manifest of a package, or an addition to it.
+    private static var manifest: Regex<Substring> { #/```swift\n(?:// swift-tools-version|package\.)(?:.|\n)*?```/# }
 
-    @Test("the first guide's manifest matches an example's, except for names and paths")
+    @Test("the first guide's manifest matches an example's, except for names, paths and traits")
     func firstManifest() throws {
         let guide = try Repository.text(of: "\(catalog)/GettingStarted.md")
         let found = try #require(guide.firstMatch(of: Self.manifest)).output.split(separator: "\n")
         let example = try Repository.text(of: "Examples/hello-hub/Package.swift")
             .replacing("// SPDX-License-Identifier: Apache-2.0\n", with: "")
-            .replacing(
-                #"name: "swift-process-hub", path: "../..""#,
-                with: #"url: "https://github.com/OWNER/swift-process-hub", from: "1.0.0""#
-            )
+            .replacing(#"path: "../..""#, with: #"path: "hub", traits: []"#)
             .replacing("hello-hub", with: "shop")
         #expect(found.dropFirst().dropLast() == example.split(separator: "\n")[...])
     }
 
     @Test(
         "the commands in the documentation of TLS make certificates with which a node starts",
-        .enabled(if: Self.hasOpenSSL, "they need OpenSSL 3"))
+        .needs(.openSSL))
     func certificates() async throws {
         let lines = try Repository.text(of: "Sources/ProcessHub/Node/NodeSettings.swift").components(separatedBy: "\n")
         let commands = lines.drop { $0 != "/// ```sh" }.dropFirst().prefix { $0 != "/// ```" }.map { $0.dropFirst(4) }
@@ -328,17 +326,6 @@ struct DocumentationTests {
         let tls = TLS(certificateChain: path("a.pem"), privateKey: path("a.key"), authority: path("ca.pem"))
         try await Node(name: "a", tls: tls).run {}
     }
-
-    static let hasOpenSSL = ["/usr/bin/openssl", "/usr/local/bin/openssl", "/opt/homebrew/bin/openssl"]
-        .contains { path in
-            let process = Process()
-            let output = Pipe()
-            (process.executableURL, process.arguments) = (URL(filePath: path), ["version"])
-            process.standardOutput = output
-            guard (try? process.run()) != nil else { return false }
-            return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-                .hasPrefix("OpenSSL 3")
-        }
 
     /// The lines between `// Doc: NAME` and `// Doc: end`, wherever they stand in a file.
     private static func marked(_ name: String, in source: String) -> String {

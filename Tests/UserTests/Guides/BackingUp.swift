@@ -231,7 +231,7 @@ final class BackupTests: Sendable {
     }
 
     @Test(
-        "a backup restores into etcd, and from there", .enabled(if: EtcdServer.isInstalled, "there is no etcd in PATH"))
+        "a backup restores into etcd, and from there", .needs(.etcd))
     func throughEtcd() async throws {
         try await backUp()
         let etcd = try await EtcdServer()
@@ -245,11 +245,9 @@ final class BackupTests: Sendable {
         }
     }
 
-    #if Postgres
-        @Test(
-            "a backup of three nodes' stores under load restores into PostgreSQL",
-            .enabled(if: PostgresServer.isInstalled, "there is no initdb"))
-        func intoPostgres() async throws {
+    @Test("a backup of three nodes' stores under load restores into PostgreSQL", .needs(.postgresTrait, .postgres))
+    func intoPostgres() async throws {
+        #if Postgres
             let acknowledged = try await withTestCluster(store: .perNode, configure: Self.kinds) { cluster in
                 try await fill(cluster.hub)
                 let busy = try await cluster.hub.start(Purse.self, id: "busy", 0)
@@ -270,6 +268,6 @@ final class BackupTests: Sendable {
                 try await expectFilled(cluster.hub)
                 #expect(try await coins("busy", in: cluster.hub) >= acknowledged)
             }
-        }
-    #endif
+        #endif
+    }
 }

@@ -63,7 +63,7 @@ enum NeverTwiceGuide {
 struct NeverTwiceTests {
     @Test(
         "an account goes on with its balance on another node, and the store refuses its earlier owner",
-        .enabled(if: EtcdServer.isInstalled, "there is no etcd in PATH"))
+        .needs(.etcd))
     func account() async throws {
         let etcd = try await EtcdServer()
         let accounts = NeverTwiceGuide.Accounts()

@@ -36,7 +36,7 @@ private typealias Invoice = KeepingStateGuide.Invoice
 struct UsingEtcdTests {
     @Test(
         "after all nodes restart, desired children return with their state, with owners and records in etcd",
-        .enabled(if: EtcdServer.isInstalled, "there is no etcd in PATH"))
+        .needs(.etcd))
     func etcd() async throws {
         let etcd = try await EtcdServer()
         let make: @Sendable (Node) throws -> Hub = {

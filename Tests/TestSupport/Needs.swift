@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import Synchronization
+public import Testing
+
+/// Something beside Swift that a test needs. The advice names Debian's packages.
+public struct Need: Sendable {
+    let isMet: Bool
+    let advice: String
+
+    public static let etcd = Need(isMet: isInPath("etcd"), advice: "install etcd-server")
+    public static let postgres = Need(
+        isMet: isInPath("initdb", or: postgresFolders) && isInPath("pgrep"), advice: "install postgresql and procps")
+    public static let pgbouncer = Need(isMet: isInPath("pgbouncer", or: ["/usr/sbin"]), advice: "install pgbouncer")
+    public static let python = Need(isMet: isInPath("python3"), advice: "install python3")
+    public static let nodeJS = Need(isMet: isInPath("node"), advice: "install nodejs")
+    public static let openSSL = Need(isMet: openSSLVersion.hasPrefix("OpenSSL 3"), advice: "install openssl 3")
+    public static let postgresTrait = Need(isMet: hasPostgres, advice: "install libpq-dev and pass --traits Postgres")
+    public static let sqliteTrait = Need(isMet: hasSQLite, advice: "install libsqlite3-dev and pass --traits SQLite")
+
+    #if Postgres
+        private static let hasPostgres = true
+    #else
+        private static let hasPostgres = false
+    #endif
+    #if SQLite
+        private static let hasSQLite = true
+    #else
+        private static let hasSQLite = false
+    #endif
+
+    private static var postgresFolders: [String] {
+        let versions = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
+        return versions.map { "/usr/lib/postgresql/\($0)/bin" }
+    }
+
+    private static func isInPath(_ program: String, or others: [String] = []) -> Bool {
+        let path = (ProcessInfo.processInfo.environment["PATH"] ?? "").components(separatedBy: ":")
+        return (path + others).contains { FileManager.default.isExecutableFile(atPath: "\($0)/\(program)") }
+    }
+
+    private static var openSSLVersion: String {
+        let (process, output) = (Process(), Pipe())
+        (process.executableURL, process.arguments) = (URL(filePath: "/usr/bin/env"), ["openssl", "version"])
+        process.standardOutput = output
+        guard isInPath("openssl"), (try? process.run()) != nil else { return "" }
+        return String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+    }
+}
+
+/// Skips a test or a suite whose needs are not met, and lists it when the run ends, where people look.
+public struct Needs: TestTrait, SuiteTrait {
+    let needs: [Need]
+
+    /// The names of the skipped tests, by advice.
+    private static let skipped = Mutex<[String: Set<String>]>([:])
+
+    public func prepare(for test: Test) async throws {
+        let advice = needs.filter { !$0.isMet }.map(\.advice).joined(separator: "; ")
+        guard !advice.isEmpty else { return }
+        let name = "\(test.sourceLocation.fileName): \(test.isSuite ? "all of " : "")\(test.displayName ?? test.name)"
+        Self.skipped.withLock { skipped in
+            if skipped.isEmpty { atexit { Needs.report() } }
+            skipped[advice, default: []].insert(name)
+        }
+        try await ConditionTrait.disabled(Comment(rawValue: advice)).prepare(for: test)
+    }
+
+    private static func report() {
+        for (advice, names) in skipped.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
+            print("Skipped until you \(advice):")
+            for name in names.sorted() { print("  \(name)") }
+        }
+    }
+}
+
+extension Trait where Self == Needs {
+    public static func needs(_ needs: Need...) -> Self { Needs(needs: needs) }
+}
