@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Checks that the last release's public API, listed in dev/api.txt, still exists. The tests check its types by compiling
-# a user's program (Tests/UserTests/Released).
+# Checks that every library product still has its released declarations, which dev/api.txt lists. It builds with all
+# traits, so it needs libpq and SQLite.
 #
-#   dev/api.sh [OPTION...]   the options go to `swift build`
-#   dev/api.sh --write       regenerates the list for a release; then use the new API in Tests/UserTests/Released
+#   dev/api.sh [OPTION...]           the options go to `swift build`
+#   dev/api.sh --write [OPTION...]   if the check passes, records today's declarations as released
 set -euo pipefail
 cd "$(dirname "$0")/.."
 word=check
@@ -12,7 +12,22 @@ if [ "${1:-}" = --write ]; then
     word=write
     shift
 fi
-graph=$(mktemp -d)
-trap 'rm -rf "$graph"' EXIT
-dev/symbols.sh "$graph" "$@"
-swift dev/api.swift "$word" "$graph/ProcessHub.symbols.json" dev/api.txt
+graphs=$(mktemp -d)
+trap 'rm -rf "$graphs"' EXIT
+
+swift build --traits Postgres,SQLite "$@" >&2
+build=$(swift build --show-bin-path --traits Postgres,SQLite "$@")
+
+options=(-I "$build/Modules" -module-cache-path "$build/ModuleCache" -I "$(pkg-config --variable=includedir libpq)")
+for headers in .build/checkouts/*/Sources/{*/include,GRDBSQLite} Sources/CPostgres; do options+=(-I "$headers"); done
+for map in "$build"/*.build/module.modulemap; do options+=(-Xcc "-fmodule-map-file=$map"); done
+target=$(swift -print-target-info | sed -n 's/^ *"triple": "\(.*\)",$/\1/p' | head -1)
+
+for product in $(sed -n 's/.*\.library(name: "\([^"]*\)".*/\1/p' Package.swift); do
+    # HubCore is no product: users get it through ProcessHub.
+    exported=$([ "$product" != ProcessHub ] || echo -experimental-allowed-reexported-modules=HubCore)
+    mkdir "$graphs/$product"
+    swift symbolgraph-extract -module-name "$product" -target "$target" "${options[@]}" $exported \
+        -output-dir "$graphs/$product" -minimum-access-level public -skip-synthesized-members
+done
+swift dev/api.swift "$word" "$graphs" dev/api.txt

@@ -1,83 +1,143 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Compares a symbol graph with the list of what was released, or writes that list: called by dev/api.sh.
+// Compares symbol graphs with the list of what was released, and may write that list anew: called by dev/api.sh.
 
 import Foundation
 
-/// One line of the list: a sort of symbol, its name and, of a function, its labels.
-struct Symbol: Hashable {
-    let name: Substring
-    let labels: [Substring]
+/// One line of the list: `Product.Type: declaration`. A parameter with a default ends in ` = _`.
+struct Entry {
+    static let hasDefault = " = _"
+    /// Marks a requirement without a default implementation.
+    static let required = "requires "
+
+    /// What precedes and follows the first list in parentheses.
+    private(set) var head = "", tail = ""
+    private(set) var parameters: [String] = []
 
     init(_ line: String) {
-        let parts = line.split(separator: "(", maxSplits: 1)
-        name = parts[0]
-        labels = parts.dropFirst().first?.dropLast().split(separator: ":") ?? []
+        var (depth, isQuoted, previous) = (0, false, Character(" "))
+        for character in line {
+            defer { previous = character }
+            if character == "\"" { isQuoted.toggle() }
+            if parameters.isEmpty {
+                head.append(character)
+                if character == "(" { parameters = [""] }
+            } else if !tail.isEmpty || character == ")" && depth == 0 && !isQuoted {
+                tail.append(character)
+            } else if character == ",", depth == 0, !isQuoted {
+                parameters.append("")
+            } else {
+                parameters[parameters.count - 1].append(character)
+                if !isQuoted, "([{".contains(character) || character == "<" && previous.isLetter { depth += 1 }
+                if !isQuoted, ")]}".contains(character) || character == ">" && previous != "-" { depth -= 1 }
+            }
+        }
+        parameters = parameters.filter { !$0.isEmpty }.map { parameter in
+            let parts = parameter.trimmingCharacters(in: .whitespaces).components(separatedBy: " = ")
+            return parts.count > 1 ? parts[0] + Self.hasDefault : parts[0]
+        }
     }
 
-    /// Whether calls of the other compile with this: it may have more parameters, which have defaults then.
-    func serves(_ other: Symbol) -> Bool {
-        guard name == other.name else { return false }
-        var rest = labels[...]
-        return other.labels.allSatisfy { label in
-            guard let index = rest.firstIndex(of: label) else { return false }
-            rest = rest[(index + 1)...]
-            return true
+    var line: String { head + parameters.joined(separator: ", ") + tail }
+    var owner: Substring { head.prefix { $0 != ":" } }
+    var name: String { head.replacingOccurrences(of: Self.required, with: "") }
+
+    /// Whether adding it to a type breaks a user's `switch` or conformance.
+    var obliges: Bool { head.contains(" case ") || head.contains(Self.required) }
+
+    /// Whether uses of a released entry of the same name compile with this, which may have more defaults.
+    func serves(_ released: Entry) -> Bool {
+        guard tail == released.tail else { return false }
+        var rest = released.parameters[...]
+        for parameter in parameters {
+            if let first = rest.first, parameter == first || parameter == first + Self.hasDefault {
+                rest.removeFirst()
+            } else if !parameter.hasSuffix(Self.hasDefault) {
+                return false
+            }
         }
+        return rest.isEmpty
     }
 }
 
 struct Graph: Decodable {
     struct Symbol: Decodable {
-        struct Kind: Decodable { let identifier: String }
         struct Identifier: Decodable { let precise: String }
-        let kind: Kind
+        struct Fragment: Decodable { let kind: String, spelling: String }
+        struct Constraint: Decodable { let kind: String, lhs: String, rhs: String }
+        struct Extension: Decodable { let constraints: [Constraint]? }
         let identifier: Identifier
         let pathComponents: [String]
-    }
-    struct Relationship: Decodable {
-        let kind: String
-        let source: String
-        let target: String
-        let targetFallback: String?
-    }
-    let symbols: [Symbol]
-    let relationships: [Relationship]
+        let declarationFragments: [Fragment]
+        let swiftExtension: Extension?
 
-    /// What the list holds: a line for each symbol and for each conformance.
-    var lines: [String] {
-        let names = Dictionary(symbols.map { ($0.identifier.precise, $0.pathComponents.joined(separator: ".")) }) { $1 }
+        /// Without what users cannot see: the inner names of parameters, and whether a property is stored.
+        var declaration: String {
+            var text = declarationFragments.map { $0.kind == "internalParam" ? "" : $0.spelling }.joined()
+                .split(whereSeparator: \.isWhitespace).joined(separator: " ")
+            if declarationFragments.contains(where: { $0.kind == "keyword" && $0.spelling == "let" }) {
+                text = text.replacingOccurrences(of: "let ", with: "var ") + " { get }"
+            }
+            for (old, new) in [(" :", ":"), (" { get set }", ""), ("@inlinable ", "")] {
+                text = text.replacingOccurrences(of: old, with: new)
+            }
+            let conditions = (swiftExtension?.constraints ?? []).map {
+                "\($0.lhs)\($0.kind == "sameType" ? " ==" : ":") \($0.rhs)"
+            }
+            return conditions.isEmpty ? text : "\(text) if \(conditions.sorted().joined(separator: ", "))"
+        }
+    }
+    struct Relationship: Decodable { let kind: String, source: String, target: String, targetFallback: String? }
+
+    var symbols: [Symbol] = []
+    var relationships: [Relationship] = []
+
+    /// Reads a product's files: its extensions of other modules are in files of their own.
+    init(folder: URL) throws {
+        for file in try FileManager.default.contentsOfDirectory(at: folder, includingPropertiesForKeys: nil) {
+            let part = try JSONDecoder().decode(Graph.self, from: Data(contentsOf: file))
+            symbols += part.symbols
+            relationships += part.relationships
+        }
+    }
+
+    /// A line for each symbol and for each conformance.
+    func lines(of product: String) -> [String] {
+        func path(_ parts: [String]) -> String { ([product] + parts).joined(separator: ".") }
+        let paths = Dictionary(symbols.map { ($0.identifier.precise, $0.pathComponents) }) { $1 }
+        let required = Set(relationships.filter { $0.kind == "requirementOf" }.map(\.source))
+            .subtracting(relationships.filter { $0.kind == "defaultImplementationOf" }.map(\.target))
         let members = symbols.map { symbol in
-            "\(symbol.kind.identifier.dropFirst("swift.".count)) \(symbol.pathComponents.joined(separator: "."))"
+            // An associated type has its default in its declaration.
+            let isRequired = required.contains(symbol.identifier.precise) && !symbol.declaration.contains(" = ")
+            return "\(path(symbol.pathComponents.dropLast())): \(isRequired ? Entry.required : "")\(symbol.declaration)"
         }
         let conformances = relationships.compactMap { relation -> String? in
-            guard relation.kind == "conformsTo", let type = names[relation.source] else { return nil }
-            let name = (relation.targetFallback ?? names[relation.target] ?? relation.target).split(separator: ".").last
-            // Every type has these, or the compiler adds them.
-            guard let name, !["SendableMetatype", "Copyable", "Escapable"].contains(name) else { return nil }
-            return "conformance \(type): \(name)"
+            guard relation.kind == "conformsTo", let type = paths[relation.source],
+                let name = paths[relation.target]?.last ?? relation.targetFallback?.components(separatedBy: ".").last,
+                // Every type has these, or the compiler adds them.
+                !["SendableMetatype", "Copyable", "Escapable", "BitwiseCopyable"].contains(name)
+            else { return nil }
+            return "\(path(type)): is \(name)"
         }
-        return (members + conformances).sorted()
+        return members + conformances
     }
 }
 
-let (word, graphPath, listPath) = (CommandLine.arguments[1], CommandLine.arguments[2], CommandLine.arguments[3])
-let graph = try JSONDecoder().decode(Graph.self, from: Data(contentsOf: URL(filePath: graphPath)))
-guard word == "check" else {
-    try (graph.lines.joined(separator: "\n") + "\n").write(toFile: listPath, atomically: true, encoding: .utf8)
-    exit(0)
-}
+let (word, graphs, list) = (CommandLine.arguments[1], CommandLine.arguments[2], CommandLine.arguments[3])
+let present = try FileManager.default.contentsOfDirectory(atPath: graphs)
+    .flatMap { try Graph(folder: URL(filePath: "\(graphs)/\($0)")).lines(of: $0) }.map(Entry.init)
+let released = try String(contentsOfFile: list, encoding: .utf8).split(separator: "\n").map { Entry(String($0)) }
 
-var present = Dictionary(grouping: graph.lines.map(Symbol.init), by: \.name)
-let released = try String(contentsOfFile: listPath, encoding: .utf8).split(separator: "\n").map(String.init)
-let missing = released.filter { line in
-    let symbol = Symbol(line)
-    // Each serves one only, the nearest: overloads may have the same labels.
-    let servers = present[symbol.name, default: []].filter { $0.serves(symbol) }
-    guard let server = servers.min(by: { $0.labels.count < $1.labels.count }) else { return true }
-    present[symbol.name, default: []].remove(at: present[symbol.name, default: []].firstIndex(of: server) ?? 0)
-    return false
+let byName = Dictionary(grouping: present, by: \.name)
+let missing = released.filter { entry in !byName[entry.name, default: []].contains { $0.serves(entry) } }
+let (owners, lines) = (Set(released.map(\.owner)), Set(released.map(\.line)))
+let breaking = present.filter { $0.obliges && owners.contains($0.owner) && !lines.contains($0.line) }
+
+for entry in missing { print("released, and now missing or changed: \(entry.line)") }
+for entry in breaking { print("breaks the users of a released type: \(entry.line)") }
+print("\(released.count - missing.count) of \(released.count) released declarations and conformances are there")
+guard missing.isEmpty, breaking.isEmpty else { exit(1) }
+if word == "write" {
+    try Set(present.map { $0.line + "\n" }).sorted().joined().write(toFile: list, atomically: true, encoding: .utf8)
 }
-for line in missing { print("released and missing: \(line)") }
-print("\(released.count - missing.count) of \(released.count) released symbols and conformances are there")
-exit(missing.isEmpty ? 0 : 1)
