@@ -12,7 +12,7 @@
     import TestSupport
     import Testing
 
-    @Suite("PostgreSQL", .postgresIsInstalled, WithPostgres())
+    @Suite("PostgreSQL", .needs(.postgres), WithPostgres())
     struct PostgresTests {
         static func state(_ child: ChildID, _ time: UInt64, _ value: [UInt8] = [1]) -> StoredRecord {
             StoredRecord(
@@ -40,7 +40,7 @@
 
         @Test(
             "store and authority work through PgBouncer in transaction mode", .live,
-            .enabled(if: PostgresServer.pooler != nil, "there is no pgbouncer"))
+            .needs(.pgbouncer))
         func pooled() async throws {
             let database = try TestDatabase()
             let address = database.server.address(of: database.name, port: try await database.server.startPooler())

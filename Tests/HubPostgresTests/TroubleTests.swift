@@ -15,7 +15,7 @@
     @testable import HubPostgres
 
     /// The tests take turns, because a standby is missed by the whole server.
-    @Suite("PostgreSQL in trouble", .postgresIsInstalled, WithPostgres(), .serialized)
+    @Suite("PostgreSQL in trouble", .needs(.postgres), WithPostgres(), .serialized)
     struct TroubleTests {
         enum Route {
             case direct, pooled
@@ -270,7 +270,7 @@
 
         @Test(
             "an answer that ends in a large TLS record is read", .live,
-            .enabled(if: PostgresServer.pooler != nil, "there is no pgbouncer"))
+            .needs(.pgbouncer))
         func largeRecords() async throws {
             let port = Int(try EtcdServer.freePorts(1)[0])
             let proxy = try startProxy(on: port)

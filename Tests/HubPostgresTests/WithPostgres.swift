@@ -22,12 +22,6 @@ struct WithPostgres: SuiteTrait, TestScoping {
     }
 }
 
-extension Trait where Self == ConditionTrait {
-    static var postgresIsInstalled: Self {
-        .enabled(if: PostgresServer.isInstalled, "there is no initdb: install Debian's postgresql, say")
-    }
-}
-
 struct TestDatabase {
     let server: PostgresServer
     let name = "d\(UInt64.random(in: 0 ... .max))"
