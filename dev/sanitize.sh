@@ -23,6 +23,7 @@ for sanitizer in "${sanitizers[@]}"; do
     options=(--sanitize "$sanitizer" --scratch-path ".build-$sanitizer" --no-parallel)
     options+=(--skip 'LikeJSONTests/stack') # Sanitizers enlarge the stack frames that this test measures.
     options+=(--skip 'FloodTests/connections') # And the memory that this one measures.
+    options+=(--skip 'TrapTests/(sound|corrupt)Memory') # They replace the allocator and `abort`.
     if [[ $sanitizer == thread && $(uname) == Linux ]]; then
         mkdir -p .build-thread
         clang -fPIC -c dev/tsan-mutex.c -o .build-thread/tsan-mutex.o

@@ -217,6 +217,7 @@ const stories = {
   "kind-run": allTrap("run"),
   "kind-init": allTrap("init"),
   abort: crashes("abort", "SIGABRT"),
+  "double-free": crashes("double-free", "SIGABRT"),
   overflow: crashes("overflow", "SIGSEGV"),
 
   "caller-in-run": sharesThread(async (cluster) => {

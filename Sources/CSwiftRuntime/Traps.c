@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #define _GNU_SOURCE
 #include "HubThreads.h"
+#include "Soundness.h"
 
 #if defined(__linux__)
 #include <errno.h>
@@ -10,6 +11,7 @@
 #include <stdatomic.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -28,14 +30,23 @@ static bool is_own(int number, const siginfo_t *info) {
   return number == SIGABRT ? info->si_code == SI_TKILL && info->si_pid == getpid() : info->si_code > 0;
 }
 
+/// Ends the program with the status that a shell reports for this signal.
+static _Noreturn void exit_as(int number) { _exit(128 + number); }
+
+static void raise_again(int number, const siginfo_t *info) {
+  // The first process of a container gets a raised signal only if it has a handler for it.
+  if (getpid() == 1 && previous[number].sa_handler == SIG_DFL && is_own(number, info)) exit_as(number);
+  raise(number);
+}
+
 /// Makes the signal happen again, this time with the previous disposition.
 static void repeat(int number, const siginfo_t *info) {
   sigaction(number, &previous[number], NULL);
   // Returning repeats a faulting instruction, but not a breakpoint on x86.
 #if defined(__x86_64__) || defined(__i386__)
-  if (number == SIGTRAP) raise(number);
+  if (number == SIGTRAP) raise_again(number, info);
 #endif
-  if (info->si_code <= 0) raise(number);
+  if (info->si_code <= 0) raise_again(number, info);
 }
 
 static void pass_on(int number, siginfo_t *info, void *context) {
@@ -60,15 +71,29 @@ static void park(int32_t milliseconds) {
   }
 }
 
+/// The signal may come from inside the allocator. If the callback needed its lock after all, it would never return.
+///
+/// A timer then sends a signal that `handle` gets. `alarm` would not do: it belongs to the program, and does not end
+/// the first process of a container. The system calls are direct because older C libraries allocate for a timer.
+static int32_t call_back_in_time(int number, const siginfo_t *info, const void *context) {
+  struct sigevent event = {.sigev_notify = SIGEV_SIGNAL, .sigev_signo = number == SIGTRAP ? SIGILL : SIGTRAP};
+  event.sigev_value.sival_ptr = &on_trap;
+  const struct itimerspec limit = {.it_value = {.tv_sec = callback_seconds}};
+  int timer;
+  const bool is_timed = syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer) == 0;
+  if (is_timed) syscall(SYS_timer_settime, timer, 0, &limit, NULL);
+  const int32_t milliseconds = on_trap(hub_is_sound(number, info, context));
+  if (is_timed) syscall(SYS_timer_delete, timer);
+  return milliseconds;
+}
+
 static void handle(int number, siginfo_t *info, void *context) {
+  if (info->si_code == SI_TIMER && info->si_value.sival_ptr == &on_trap) exit_as(SIGABRT);
   const int saved = errno;
   int32_t milliseconds = 0;
   if (is_own(number, info) && !is_handling) {
     is_handling = true;
-    // An abort may come from inside the allocator. If the callback needed its lock after all, it would never return.
-    const unsigned other_alarm = number == SIGABRT ? alarm(callback_seconds) : 0;
-    milliseconds = on_trap(number == SIGILL || number == SIGTRAP || number == SIGFPE);
-    if (number == SIGABRT) alarm(other_alarm);
+    milliseconds = call_back_in_time(number, info, context);
     is_handling = milliseconds > 0;
   }
   if (milliseconds > 0) {
@@ -89,6 +114,7 @@ static void free_signal_stack(void *memory) {
 bool hub_traps_catch(hub_trap_callback callback) {
   if (pthread_key_create(&signal_stack, free_signal_stack) != 0) return false;
   on_trap = callback;
+  hub_soundness_prepare();
   struct sigaction action = {.sa_flags = SA_SIGINFO | SA_ONSTACK};
   action.sa_sigaction = handle;
   sigemptyset(&action.sa_mask);
@@ -104,6 +130,7 @@ void hub_traps_release(void) { atomic_store(&is_released, true); }
 void hub_traps_prepare_thread(void) {
   if (!atomic_load_explicit(&is_catching, memory_order_relaxed) || is_prepared) return;
   is_prepared = true;
+  hub_soundness_prepare_thread();
   stack_t stack;
   if (sigaltstack(NULL, &stack) != 0 || !(stack.ss_flags & SS_DISABLE)) return;
   void *memory = mmap(NULL, signal_stack_bytes, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);

@@ -23,14 +23,34 @@ import Testing
             #expect(refusal.hasPrefix("trapped: ") && refusal.hasSuffix("(notExecuted)"))
         }
 
-        @Test("after an abort the process is named and held, and nothing is handed over")
-        func abort() async throws {
+        @Test(
+            "the others are handed over after an error of Swift's runtime, an abort or an endless recursion",
+            .serialized, arguments: ["cast", "unowned", "exclusivity", "abort", "overflow"])
+        func soundMemory(bug: String) async throws {
+            let folder = try Folder()
+            let (a, b) = try await pair(in: folder)
+            try await b.expect("start 5 1", "move f-0 a", "move a-0 a")
+            try folder.plant(bug)
+            #expect(try await b.ask("work f-0") == "trapped: bank/f-0 trapped in work() on a (unknown)")
+            #expect(try await a.end().reason == .uncaughtSignal)
+            #expect(try await b.ask("sum 5") == "5", "\(a.text)")
+        }
+
+        @Test("a signal handler that is stuck ends a program that SIGALRM does not end")
+        func stuckHandler() async throws {
+            #expect(try await Misbehaving(in: Folder(), ["STUCK": "1"]).end().status == 128 + SIGABRT)
+        }
+
+        @Test(
+            "if memory may be corrupt, the process is named and nothing is handed over",
+            .serialized, arguments: [("double-free", SIGABRT), ("bad-access", SIGSEGV)])
+        func corruptMemory(bug: String, signal: Int32) async throws {
             let folder = try Folder()
             let (a, b) = try await pair(in: folder)
             try await b.expect("start 1 1", "move f-0 a", "move a-0 a")
-            try folder.plant("abort")
+            try folder.plant(bug)
             _ = try await b.ask("work f-0")
-            #expect(try await a.end().status == SIGABRT)
+            #expect(try await a.end().status == signal)
             #expect(a.text.contains("process=bank/f-0") && a.text.contains("memory may be corrupt"), "\(a.text)")
             // A call that `b` sends before it notices the end has an unknown outcome.
             try await b.sees(members: "b")

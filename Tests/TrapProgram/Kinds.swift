@@ -52,8 +52,7 @@ distributed actor Faulty: Replicated {
 
     distributed func work() {
         Bug.strike("method")
-        if Bug.isAt("abort") { abort() }
-        if Bug.isAt("overflow") { sum = Bug.recurse(0) }
+        for crash in Crash.allCases where Bug.isAt(crash.rawValue) { crash.happen() }
         if Bug.isAt("task") { Task { Bug.strike("task") } }
         if Bug.isAt("detached") { Task.detached { Bug.strike("detached") } }
     }
@@ -97,6 +96,4 @@ enum Bug {
     static func isAt(_ place: String) -> Bool { folder.map { access("\($0)/\(place)", F_OK) == 0 } ?? false }
 
     static func strike(_ place: String) { precondition(!isAt(place), "the bug in \(place)") }
-
-    static func recurse(_ depth: Int) -> Int { depth < 0 ? 0 : recurse(depth + 1) ^ Int.random(in: 0...1) }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import CSwiftRuntime
 internal import Foundation
 internal import Logging
 internal import ProcessHub
@@ -10,6 +11,7 @@ internal import ProcessHub
 struct TrapProgram {
     static func main() async throws {
         let settings = ProcessInfo.processInfo.environment
+        if settings["STUCK"] != nil { abortWithStuckHandler() }
         func number(_ name: String) -> Double? { settings[name].flatMap(Double.init) }
         let node = Node(
             name: NodeName(settings["NAME"] ?? "a"), listen: .loopback(Int(number("PORT") ?? 0)),
@@ -35,6 +37,13 @@ struct TrapProgram {
                 }
             }
         }
+    }
+
+    /// Ignores SIGALRM, as the first process of a container does.
+    private static func abortWithStuckHandler() {
+        signal(SIGALRM, SIG_IGN)
+        _ = hub_traps_catch { _ in while true { pause() } }
+        abort()
     }
 
     private static func say(_ text: String) {
