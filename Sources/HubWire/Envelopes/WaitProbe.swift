@@ -12,6 +12,36 @@ package struct WaitProbe: Hashable, Sendable {
     package var hops: UInt8
     /// Set if the probe looks for a cycle between call chains instead. It then names no stalled turns.
     package var cycle: CycleProbe?
+    /// Set if the probe follows no call, but a wait for the start or end of processes. Its stream id is then 0.
+    package var awaited: Awaited?
+    /// Set if the probe began in a start or an end instead of at a gate.
+    package var source: Transition?
+
+    package struct Awaited: Hashable, Sendable {
+        /// The most children that one probe names.
+        package static let limit = 256
+
+        package let hub: HubID
+        package let children: [ChildID]
+
+        package init(_ children: some Sequence<ChildID>, of hub: HubID) {
+            self.hub = hub
+            self.children = Array(children.prefix(Self.limit))
+        }
+    }
+
+    /// The start or the end of an instance, during which its process takes no calls.
+    package struct Transition: Hashable, Sendable {
+        package let hub: HubID
+        package let child: ChildID
+        package let isStart: Bool
+
+        package init(hub: HubID, child: ChildID, isStart: Bool) {
+            self.hub = hub
+            self.child = child
+            self.isStart = isStart
+        }
+    }
 
     package init(id: TurnID, stalled: [TurnID], hops: UInt8 = 0) {
         self.id = id
@@ -22,6 +52,8 @@ package struct WaitProbe: Hashable, Sendable {
 
 extension WaitProbe: Envelope {
     private static let cycleField: UInt64 = 2
+    private static let awaitedField: UInt64 = 3
+    private static let sourceField: UInt64 = 4
 
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
@@ -36,6 +68,35 @@ extension WaitProbe: Envelope {
             field.varint(UInt64(cycle.path.count))
             for name in cycle.path { field.text(name, cutTo: Limits.shownBytes) }
             writer.extensionField(Self.cycleField, field.bytes)
+            try encodeTransitions(into: &writer)
+        }
+    }
+
+    private func encodeTransitions(into writer: inout ByteWriter) throws(WireFault) {
+        if let awaited {
+            try writer.extensionField(Self.awaitedField) { field throws(WireFault) in
+                try field.name(awaited.hub)
+                field.varint(UInt64(awaited.children.count))
+                for child in awaited.children { try field.name(child) }
+            }
+        }
+        guard let source else { return }
+        try writer.extensionField(Self.sourceField) { field throws(WireFault) in
+            try field.name(source.hub)
+            try field.name(source.child)
+            field.u8(source.isStart ? 1 : 0)
+        }
+    }
+
+    private mutating func decodeTransitions(from fields: inout ByteReader) throws(WireFault) {
+        if var field = try fields.extensionField(Self.awaitedField) {
+            let hub: HubID = try field.name()
+            var children: [ChildID] = []
+            for _ in 0..<(try field.count(limit: Awaited.limit)) { children.append(try field.name()) }
+            awaited = Awaited(children, of: hub)
+        }
+        if var field = try fields.extensionField(Self.sourceField) {
+            source = try Transition(hub: field.name(), child: field.name(), isStart: field.u8() != 0)
         }
     }
 
@@ -52,6 +113,7 @@ extension WaitProbe: Envelope {
                 path.append(try field.text(limit: Limits.shownBytes))
             }
             cycle = CycleProbe(origin: origin, path: path)
+            try decodeTransitions(from: &fields)
         }
         try fields.skipExtensionFields()
     }

@@ -33,8 +33,8 @@ struct CallFrame: Sendable {
         return scope
     }
 
-    /// Whether the task started in a turn, which may have ended.
-    var beganInTurn: Bool { scope != nil }
+    /// Whether the task started in the turn of a call, which may have ended.
+    var beganInTurn: Bool { scope?.isCall == true }
 
     /// The turns waiting for this task, outermost first.
     var chain: [TurnID] { turn?.chain ?? [] }
@@ -92,17 +92,19 @@ final class CallPurpose: Sendable {
     func keepsCall(to id: ProcessID) -> Bool { if case .keep(id) = sort { true } else { false } }
 }
 
-/// The context of a running turn, or of `terminate`.
+/// The context of a running turn, or of a transition: the code that starts or ends an instance.
 final class TurnScope: Sendable {
     let id: TurnID
     /// The deadline for calls made in this turn.
     let limit: Instant?
     /// The length of the call chain, including this turn.
     let depth: Int
-    /// The process and its method; `nil` for `terminate`. Tasks that outlive the turn must not keep the instance alive.
+    /// The process and its method; `nil` in a transition. Tasks that outlive the turn must not keep the instance alive.
     let process: InstanceInfo?
     let method: MethodPlan?
     let outer: TurnScope?
+    /// `nil` for a call.
+    let transition: ProcessCode?
     /// The events that its own code has published.
     let published = Atomic<UInt64>(0)
     /// Whether `outer` is certain to wait for this turn.
@@ -122,8 +124,18 @@ final class TurnScope: Sendable {
         self.id = id
         self.limit = limit
         self.outer = outer
+        transition = nil
         remote = []
         depth = (outer?.depth ?? 0) + 1
+    }
+
+    init(_ id: TurnID, transition: ProcessCode) {
+        self.id = id
+        self.transition = transition
+        (process, method, limit, outer) = (nil, nil, nil, nil)
+        isAwaited = false
+        remote = []
+        depth = 1
     }
 
     /// A turn that came over the wire.
@@ -136,6 +148,7 @@ final class TurnScope: Sendable {
         method = call.method
         isAwaited = false
         outer = nil
+        transition = nil
         depth = remote.count + 1
     }
 
@@ -145,11 +158,16 @@ final class TurnScope: Sendable {
     var localChain: [TurnID] { (waiting?.localChain ?? []) + [id] }
     /// The calling turn. Once it has ended, neither it nor its callers wait for this one.
     private var waiting: TurnScope? { outer?.hasEnded == false ? outer : nil }
-    /// `false` for `terminate`.
+    /// The first turn of `localChain`.
+    var outermost: TurnScope { waiting?.outermost ?? self }
+    /// `false` for a transition.
     var isCall: Bool { process != nil }
 
     /// The turn's name in error messages.
-    var place: String { "\(process?.instance?.id.description ?? "?").\(TrapSite(turnOf: method).name)" }
+    var place: String {
+        if let transition { return "\(transition.id).\(transition.site.name)" }
+        return "\(process?.instance?.id.description ?? "?").\(TrapSite(turnOf: method).name)"
+    }
 
     /// Whether the turn cannot end before the current task has. An unstructured task inherits the turn all the same.
     var awaitsCurrentTask: Bool { task.load(ordering: .relaxed) == hub_task_current() || hub_task_is_child() }

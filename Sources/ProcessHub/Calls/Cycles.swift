@@ -30,7 +30,7 @@ extension CallDriver {
             self.watchCycles(
                 at: instance, after: turn == last ? min(time * 2, range.upperBound) : range.lowerBound, last: turn)
             if turn == last {
-                self.chase(CycleProbe(origin: turn), from: turn, as: WaitProbe(id: self.mintTurn(), stalled: []))
+                self.chase(CycleProbe(origin: turn), from: [turn], as: WaitProbe(id: self.mintTurn(), stalled: []))
             }
         }
         _ = deadlines.add(.action(action), at: Clock.elapsed().advanced(by: time))
@@ -38,41 +38,42 @@ extension CallDriver {
 
     /// Handles a probe that followed a call to this node.
     func chase(_ probe: CycleProbe, after call: WireCall, as carrier: WaitProbe) {
-        if let turn = pass(probe, at: call.turn, of: call.request, call.instance) {
-            chase(probe, from: turn, as: carrier)
-        }
+        chase(probe, from: pass(probe, at: call.turn, of: call.request, call.instance), as: carrier)
     }
 
-    private func chase(_ probe: CycleProbe, from turn: TurnID, as carrier: WaitProbe) {
-        var trails = [(probe, turn)]
+    func chase(_ probe: CycleProbe, from turns: [TurnID], as carrier: WaitProbe) {
+        var trails = turns.map { (probe, $0) }
         while let (trail, turn) = trails.popLast() {
-            for (wait, turns) in waits.visitAwaited(turn, by: carrier.id) {
+            for (wait, turns, since) in waits.visitAwaited(turn, by: carrier.id) {
                 var probe = trail
                 probe.pass(turns.map(\.place))
-                if let next = follow(wait, with: probe, as: carrier) { trails.append((probe, next)) }
+                trails += follow(wait, since: since, with: probe, as: carrier).map { (probe, $0) }
             }
         }
     }
 
-    /// - Returns: the turn of this node that the call waits for.
-    private func follow(_ wait: Waits.Wait, with probe: CycleProbe, as carrier: WaitProbe) -> TurnID? {
+    /// - Returns: the turns of this node that are waited for.
+    private func follow(_ wait: Waits.Wait, since: Instant, with probe: CycleProbe, as carrier: WaitProbe) -> [TurnID] {
+        let isOld = since.duration(to: Clock.elapsed()) >= ProbeLimits.patience
         switch wait {
         case .queued(let turn, let instance, _): return pass(probe, at: turn, of: nil, instance)
+        case .operation(let awaited): return isOld ? follow(awaited(), with: probe, as: carrier) : []
         case .remote(let call):
-            guard let node = call.machine.sentTo else { return nil }
-            if node == name { return call.arrival.flatMap { pass(probe, at: $0.turn, of: $0.request, $0.instance) } }
+            guard let node = call.machine.sentTo else {
+                return isOld ? follow(unrouted: call, with: probe, as: carrier) : []
+            }
+            if node == name { return call.arrival.map { pass(probe, at: $0.turn, of: $0.request, $0.instance) } ?? [] }
             var carrier = carrier
             carrier.cycle = probe
             send(carrier, after: call, to: node)
-            return nil
+            return []
         }
     }
 
-    private func pass(_ probe: CycleProbe, at turn: TurnID, of request: RequestID?, _ instance: Instance) -> TurnID? {
+    private func pass(_ probe: CycleProbe, at turn: TurnID, of request: RequestID?, _ instance: Instance) -> [TurnID] {
         let (next, failed) = instance.gate.withLock { $0.pass(probe, at: turn, of: request) }
-        if failed.isEmpty { return next }
-        let cycle = (probe.path + ["\(instance.id)"]).joined(separator: " -> ")
-        let error = HubError(.deadlock, "\(instance.id): the call closes a cycle: \(cycle)", outcome: .notExecuted)
+        if failed.isEmpty { return next.map { [$0] } ?? [] }
+        let error = HubError(.deadlock, closing: probe, at: instance.id)
         meters.count(.brokenCycle)
         for waiter in failed {
             switch waiter {
@@ -81,6 +82,14 @@ extension CallDriver {
             case .cast(let cast): drop(cast)  // No turn waits for a cast.
             }
         }
-        return nil
+        return []
+    }
+}
+
+extension HubError {
+    /// The error of the call to `id` that closes the cycle which a probe has followed.
+    init(_ code: Code, closing probe: CycleProbe, at id: ProcessID) {
+        let cycle = (probe.path + ["\(id)"]).joined(separator: " -> ")
+        self.init(code, "\(id): the call closes a cycle: \(cycle)", outcome: .notExecuted)
     }
 }

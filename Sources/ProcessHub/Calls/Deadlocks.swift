@@ -56,6 +56,7 @@ extension CallDriver {
                     guard let node = call.machine.sentTo else { continue }
                     if node != name { send(probe, after: call, to: node) }
                     if node == name, let arrival = call.arrival { turns += reach(arrival, stalled) }
+                case .operation: break
                 }
             }
         }
@@ -79,6 +80,10 @@ extension CallDriver {
         guard probe.hops < Limits.chainTurns, let stream = call.stream,
             let connection = switchboard?.connection(to: node)
         else { return }
+        send(probe, stream: stream, over: connection)
+    }
+
+    func send(_ probe: WaitProbe, stream: UInt64, over connection: PeerConnection) {
         var next = probe
         next.hops += 1
         connection.send(.calls) { writer, _ in (try? writer.frame(.waitProbe, stream: stream, next)) != nil }
@@ -102,10 +107,30 @@ extension CallDriver {
         return false
     }
 
-    /// Fails a waiting call once it blocks the instance that it waits for.
+    /// Fails a call that its process has turned away, if this node leaves and no member takes it. The registry
+    /// shows the old host until `terminate` has returned there.
+    func failIfNobodyTakes(_ call: RemoteCall) -> Bool {
+        guard table[call.id]?.isComing == false, home?.hasNoSuccessor(call.id) == true else { return false }
+        return fail(unrouted: call, with: nobodyTakes(call))
+    }
+
+    func nobodyTakes(_ call: RemoteCall) -> HubError {
+        HubError(.nodeStopped, "\(call.place): \(name) leaves, and no member takes the process", outcome: .notExecuted)
+    }
+
+    /// - Returns: `false` if the call does not wait for a route.
+    func fail(unrouted call: RemoteCall, with error: HubError) -> Bool {
+        guard case .fail(_, let outcome, _) = call.tell({ $0.blocksSuccessor() }) else { return false }
+        var error = error
+        error.outcome = outcome
+        end(call, .failure(error))
+        return true
+    }
+
+    /// Fails a waiting call once it blocks the instance that it waits for, or there will be none.
     func watchSuccessor(for call: RemoteCall) {
         let action: @Sendable () -> Void = {
-            if self.blocksSuccessor(of: call.id, call.chain) {
+            if !self.failIfNobodyTakes(call), self.blocksSuccessor(of: call.id, call.chain) {
                 self.perform(call.tell { $0.blocksSuccessor() }, for: call)
             }
             if !call.isEnded { self.watchSuccessor(for: call) }

@@ -162,7 +162,7 @@ extension CallDriver {
         }
         let now = Clock.elapsed()
         let deadline = limit ?? now.advanced(by: callDeadline)
-        let ticket = outer.map { waits.add(.queued(scope.id, instance, caller: $0.id), in: $0) }
+        let ticket = outer.map { note(.queued(scope.id, instance, caller: $0.id), in: $0) }
         let answer = await wait(for: scope.id, chain, of: instance, until: deadline, at: now)
         waits.remove(ticket)
         switch answer {

@@ -48,7 +48,7 @@ extension CallDriver {
         case .waitProbe:
             var reader = ByteReader(payload)
             let probe = try WaitProbe(from: &reader)
-            if let call = session.call(stream) { probed(call, by: probe) }
+            if let call = session.call(stream) { probed(call, by: probe) } else { probedTransitions(by: probe) }
         case .defineMethod: try session.define(payload, among: kinds)
         default: meters.count(.refusedFrame)  // Not supported here; a newer peer may send them.
         }

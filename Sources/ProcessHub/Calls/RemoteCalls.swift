@@ -65,7 +65,7 @@ extension CallDriver {
             oldestOpen: open.oldest, once: once)
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
         begin(call, known ?? routing(entry, for: call), at: now)
-        let ticket = caller.map { waits.add(.remote(call), in: $0) }
+        let ticket = caller.map { note(.remote(call), in: $0) }
         defer { waits.remove(ticket) }
         return try await result(of: call)
     }
@@ -123,9 +123,7 @@ extension CallDriver {
             if let hold = holds.vacancy(of: call.id, entry.kind) {
                 return absent(HubError(hold, call.place, outcome: .notExecuted))
             }
-            guard home?.hasNoSuccessor(call.id) == true else { return .noHost }
-            let why = "\(call.place): \(name) leaves, and no member takes the process"
-            return absent(HubError(.nodeStopped, why, outcome: .notExecuted))
+            return home?.hasNoSuccessor(call.id) == true ? absent(nobodyTakes(call)) : .noHost
         }
         return entry.isComing ? .coming(route) : .route(route)
     }

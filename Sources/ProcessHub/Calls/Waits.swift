@@ -1,26 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Synchronization
 
-/// The calls that this node's turns wait for, except those that already run on this node.
+/// The calls and operations that this node's turns wait for, except those that already run on this node.
 final class Waits: Sendable {
     enum Wait: Sendable {
         /// A call that is queued at a gate of this node.
         case queued(TurnID, Instance, caller: TurnID)
         case remote(RemoteCall)
+        /// A start, stop or restart.
+        case operation(@Sendable () -> WaitProbe.Awaited)
     }
 
     struct Ticket {
         fileprivate let number: UInt64
         fileprivate let turns: [TurnID]
+        /// The process whose transition is the first of `turns`.
+        fileprivate let transition: ProcessID?
     }
 
-    /// What an instance's gate is watched for.
+    /// What an instance's gate, or a transition, is watched for.
     enum Purpose { case callBacks, cycles }
 
     private struct Watch: Hashable {
-        let instance: ObjectIdentifier
+        let object: ObjectIdentifier
         let purpose: Purpose
     }
 
@@ -30,6 +35,7 @@ final class Waits: Sendable {
         let scope: TurnScope
         /// Whether that turn is certain to wait for it.
         let isAwaited: Bool
+        let since = Clock.elapsed()
     }
 
     private struct Entry {
@@ -42,15 +48,18 @@ final class Waits: Sendable {
     private struct State {
         var entries: [TurnID: Entry] = [:]
         var lastNumber: UInt64 = 0
-        /// The instances that have a timer for their next probe.
+        /// The instances and transitions that have a timer for their next probe.
         var watched: Set<Watch> = []
+        /// The transitions that have an entry.
+        var transitions: [ProcessID: Set<TurnID>] = [:]
+        var broadcasts = (until: Instant(nanoseconds: .min), names: 0)
     }
 
     private let state = Mutex(State())
 
     /// Records a wait for a turn and for the local turns that wait for it. Pass the result to ``remove(_:)``.
     func add(_ wait: Wait, in scope: TurnScope) -> Ticket {
-        let turns = scope.localChain
+        let (turns, transition) = (scope.localChain, scope.outermost.transition?.id)
         let wait = Waiting(wait: wait, scope: scope, isAwaited: scope.awaitsCurrentTask)
         return state.withLock { state in
             state.lastNumber += 1
@@ -59,7 +68,8 @@ final class Waits: Sendable {
                 state.entries[turn, default: Entry()].waits[number] = wait
                 state.entries[turn]?.newest = number
             }
-            return Ticket(number: number, turns: turns)
+            if let transition { state.transitions[transition, default: []].insert(turns[0]) }
+            return Ticket(number: number, turns: turns, transition: transition)
         }
     }
 
@@ -70,6 +80,21 @@ final class Waits: Sendable {
                 state.entries[turn]?.waits[ticket.number] = nil
                 if state.entries[turn]?.waits.isEmpty == true { state.entries[turn] = nil }
             }
+            guard let id = ticket.transition, state.entries[ticket.turns[0]] == nil else { return }
+            state.transitions[id]?.remove(ticket.turns[0])
+            if state.transitions[id]?.isEmpty == true { state.transitions[id] = nil }
+        }
+    }
+
+    /// The transitions of a process that wait for something.
+    func transitions(of id: ProcessID) -> [TurnID] { state.withLock { $0.transitions[id]?.sorted() ?? [] } }
+
+    /// Whether probes may name this many more processes to other nodes now.
+    func admitsBroadcast(of names: Int, at now: Instant) -> Bool {
+        state.withLock { state in
+            if now >= state.broadcasts.until { state.broadcasts = (now.advanced(by: ProbeLimits.broadcastRound), 0) }
+            defer { state.broadcasts.names += names }
+            return state.broadcasts.names < ProbeLimits.broadcastNames
         }
     }
 
@@ -78,10 +103,10 @@ final class Waits: Sendable {
 
     /// Like `visit`, but without the calls of tasks that the turn may not be waiting for.
     ///
-    /// - Returns: each wait with the local turns that lead to it, outermost first.
-    func visitAwaited(_ turn: TurnID, by probe: TurnID) -> [(Wait, [TurnScope])] {
+    /// - Returns: each wait with the local turns that lead to it, outermost first, and when it began.
+    func visitAwaited(_ turn: TurnID, by probe: TurnID) -> [(Wait, [TurnScope], Instant)] {
         waiting(in: turn, for: probe).compactMap { waiting in
-            waiting.isAwaited ? waiting.scope.awaitingTurns(from: turn).map { (waiting.wait, $0) } : nil
+            waiting.isAwaited ? waiting.scope.awaitingTurns(from: turn).map { (waiting.wait, $0, waiting.since) } : nil
         }
     }
 
@@ -98,12 +123,12 @@ final class Waits: Sendable {
         state.withLock { state in turns.compactMap { state.entries[$0]?.newest }.max() }
     }
 
-    /// - Returns: whether the instance was not watched yet.
-    func watch(_ instance: Instance, for purpose: Purpose) -> Bool {
-        state.withLock { $0.watched.insert(Watch(instance: ObjectIdentifier(instance), purpose: purpose)).inserted }
+    /// - Returns: whether the object was not watched yet.
+    func watch(_ object: AnyObject, for purpose: Purpose) -> Bool {
+        state.withLock { $0.watched.insert(Watch(object: ObjectIdentifier(object), purpose: purpose)).inserted }
     }
 
-    func unwatch(_ instance: Instance, for purpose: Purpose) {
-        state.withLock { _ = $0.watched.remove(Watch(instance: ObjectIdentifier(instance), purpose: purpose)) }
+    func unwatch(_ object: AnyObject, for purpose: Purpose) {
+        state.withLock { _ = $0.watched.remove(Watch(object: ObjectIdentifier(object), purpose: purpose)) }
     }
 }

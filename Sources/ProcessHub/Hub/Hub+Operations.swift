@@ -25,7 +25,7 @@ extension Hub {
     ) async throws(HubError) -> P {
         let child = Child(type, id: id, arguments, metadata: metadata, tags: tags, restart: restart)
         let record = runtime.start([child], options)
-        _ = try await record.outcome().started(resolver).get()
+        _ = try await outcome(of: record).started(resolver).get()
         return try process(id, as: type)
     }
 
@@ -69,7 +69,7 @@ extension Hub {
     public func stop(_ ids: [ChildID], options: StopOptions = StopOptions()) -> StopOperation {
         var replicas: [ChildID: [NodeName]] = [:]
         if runtime.mayHaveSeveralActive { for id in ids { replicas[id] = lookup(id)?.others.map(\.node) } }
-        return StopOperation(record: runtime.stop(ids, options), replicas: replicas)
+        return StopOperation(record: runtime.stop(ids, options), hub: self, replicas: replicas)
     }
 
     /// Moves a child to another member and waits until it runs there. A ``Handover`` process keeps its state.
@@ -103,7 +103,7 @@ extension Hub {
     /// and others.
     public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
         do throws(HubError) {
-            try await runtime.restart(id, deadline: deadline).outcome().check()
+            try await outcome(of: runtime.restart(id, deadline: deadline)).check()
         } catch {
             guard error.code == .deadlineExceeded, error.outcome == .unknown else { throw error }
             // A restart leaves no record, so this node cannot tell whether the owner has accepted it.
@@ -126,5 +126,9 @@ extension Hub {
         deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
         try await runtime.change(id, metadata: metadata, tags: tags, deadline: deadline).outcome().check()
+    }
+
+    func outcome(of record: OperationRecord) async throws(HubError) -> OperationOutcome {
+        try await record.outcome(in: runtime.id, runtime.calls)
     }
 }

@@ -393,7 +393,12 @@ extension HubRuntime {
     var isLeaving: Bool { state.withLock { $0.isLeaving } }
 
     func hasNoSuccessor(_ child: ChildID) -> Bool {
-        isLeaving && (isLast || handler.shutDown.withLock { $0.contains(child) })
+        guard isLeaving else { return false }
+        if isLast || handler.shutDown.withLock({ $0.contains(child) }) { return true }
+        return driver.look { machine -> Bool in
+            var asked = copy machine
+            return asked.hasNoTaker(for: child)
+        }
     }
 
     /// Whether no other member will keep running.

@@ -20,7 +20,7 @@ public struct StartOperation: Sendable {
     ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
     public var result: StartResult {
         get async throws(HubError) {
-            try await record.outcome().started(hub.resolver, replicas: hub.runtime.activeReplicas)
+            try await hub.outcome(of: record).started(hub.resolver, replicas: hub.runtime.activeReplicas)
         }
     }
 }
@@ -28,6 +28,7 @@ public struct StartOperation: Sendable {
 /// A stop in progress. It proceeds whether or not you await it.
 public struct StopOperation: Sendable {
     let record: OperationRecord
+    let hub: Hub
     /// The nodes of the children's active replicas when the stop was requested.
     let replicas: [ChildID: [NodeName]]
 
@@ -37,7 +38,7 @@ public struct StopOperation: Sendable {
     /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
     ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
     public var result: StopResult {
-        get async throws(HubError) { try await record.outcome().stopped(replicas: replicas) }
+        get async throws(HubError) { try await hub.outcome(of: record).stopped(replicas: replicas) }
     }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 internal import Synchronization
 
 /// Tracks an operation from the request until every child has an outcome.
@@ -22,6 +23,10 @@ final class OperationRecord: Sendable {
         /// The error for children that never got an outcome.
         var leftover: HubError?
         var isOver = false
+        /// The children with an answer; `nil` until a probe asks.
+        var answered: Set<ChildID>?
+        /// The index of the first child that may have none.
+        var firstOpen = 0
 
         /// Whether only children remain that are themselves waiting for this operation.
         var isDecided: Bool { !ownStops.isEmpty && answers.count + ownStops.count >= stopping }
@@ -72,6 +77,7 @@ final class OperationRecord: Sendable {
             // Reserve once, to avoid repeated reallocation for large operations.
             if state.answers.isEmpty { state.answers.reserveCapacity(children.count - state.refused.count) }
             state.answers.append(contentsOf: answers)
+            state.answered?.formUnion(answers.lazy.map(\.child))
             if !state.ownStops.isEmpty { for answer in answers { state.ownStops[answer.child] = nil } }
             return state.isDecided
         }
@@ -119,6 +125,30 @@ final class OperationRecord: Sendable {
     }
 
     // MARK: Outcome
+
+    /// Waits for the end of a start, stop or restart that a process may have asked for. Probes for cycles follow it.
+    func outcome(in hub: HubID, _ calls: CallDriver) async throws(HubError) -> OperationOutcome {
+        let ticket = CallFrame.current.turn.map { calls.note(.operation { self.awaited(in: hub) }, in: $0) }
+        defer { calls.waits.remove(ticket) }
+        return try await outcome()
+    }
+
+    /// The first children without an outcome. Later ones may not have begun.
+    private func awaited(in hub: HubID) -> WaitProbe.Awaited {
+        state.withLock { state in
+            let answered = state.answered ?? Set(state.answers.map(\.child))
+            state.answered = answered
+            var open: [ChildID] = []
+            for place in state.firstOpen..<children.count {
+                let child = children[place]
+                if state.refused[place] != nil || state.ownStops[child] != nil || answered.contains(child) { continue }
+                if open.isEmpty { state.firstOpen = place }
+                open.append(child)
+                if open.count == WaitProbe.Awaited.limit { break }
+            }
+            return WaitProbe.Awaited(open, of: hub)
+        }
+    }
 
     /// Waits for the end.
     func outcome() async throws(HubError) -> OperationOutcome {

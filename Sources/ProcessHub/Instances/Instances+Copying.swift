@@ -107,8 +107,10 @@ extension Instances {
         }
     }
 
-    func tell<P: HubProcess>(_ role: Role, to process: P, _ instance: Instance) async {
-        await code(.roleChange, of: instance).run { await process.whenLocal { await $0.roleChanged(to: role) } }
+    func tell<P: HubProcess>(_ role: Role, to process: P, _ instance: Instance, as turn: TurnID? = nil) async {
+        await code(.roleChange, of: instance).run(as: turn) {
+            await process.whenLocal { await $0.roleChanged(to: role) }
+        }
     }
 
     /// Retires a standby instance, so that a new instance can reuse its actor.

@@ -239,16 +239,13 @@ extension Instances {
         if instance.isHidden.load(ordering: .relaxed) || instance.info.facts.role == .passive {
             instance.info.update { $0.epoch = .none }
         }
+        let turn = instance.lastTurn ?? (end.closing == .stopped ? calls.mintTurn() : nil)
         let terminated = Latch()
         // The task ends when `terminate` returns, even if the wait below has timed out.
         _ = ImmediateTask.begin {
-            let scope = instance.lastTurn.map { TurnScope($0, inside: nil, limit: nil, of: nil, nil) }
-            await CallFrame.$current.withValue(scope.map(CallFrame.init(in:)) ?? CallFrame()) {
-                await Placement.$current.withValue(Placement(in: instance)) {
-                    await self.code(.termination, of: instance).run { await Self.terminate(process, end.reason) }
-                }
+            await Placement.$current.withValue(Placement(in: instance)) {
+                await self.code(.termination, of: instance).run(as: turn) { await Self.terminate(process, end.reason) }
             }
-            scope?.end()
             terminated.open()
         }
         if await !terminated.wait(atMost: end.shutdown) {

@@ -15,7 +15,7 @@ extension Instances {
     ///
     /// - Parameter isTimed: `false` if the caller keeps the time limit itself.
     func inTime<Value: Sendable>(
-        _ site: TrapSite, of instance: Instance, isTimed: Bool = true,
+        _ site: TrapSite, of instance: Instance, as turn: TurnID? = nil, isTimed: Bool = true,
         _ body: @escaping @Sendable () async throws -> Value
     ) async -> Result<Value, any Error> {
         if instance.husk != nil { return .failure(calls.holds.refusal(ofHusk: instance.id, instance.kind.kind)) }
@@ -23,8 +23,8 @@ extension Instances {
             return .failure(HubError(hold, site.name, outcome: .notExecuted))
         }
         let code = code(site, of: instance)
-        if isTimed { return await inTime { try await code.run(body) } }
-        do { return .success(try await code.run(body)) } catch { return .failure(error) }
+        if isTimed { return await inTime { try await code.run(as: turn, body) } }
+        do { return .success(try await code.run(as: turn, body)) } catch { return .failure(error) }
     }
 
     /// Applies a hub's new holds to its calls and instances.

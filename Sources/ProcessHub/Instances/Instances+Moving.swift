@@ -199,15 +199,18 @@ extension Instances {
         owner.report(.took(order.instance))
     }
 
+    /// - Parameter turn: set if a start waits for this.
     /// - Returns: the error text; `nil` on success.
-    func give(_ handed: HandedState, to instance: Instance) async -> String? {
+    func give(_ handed: HandedState, to instance: Instance, as turn: TurnID? = nil) async -> String? {
         if let husk = instance.husk {
             husk.state = handed
             return nil
         }
         guard let handover = instance.kind.handover else { return "the kind does not support handover on this node" }
         let (actor, codec) = (instance.actor, calls.stateCodec)
-        let result = await inTime(.givingState, of: instance) { try await handover.give(handed, actor, codec) }
+        let result = await inTime(.givingState, of: instance, as: turn) {
+            try await handover.give(handed, actor, codec)
+        }
         if case .failure(let error) = result { return Self.text(of: error) }
         return nil
     }

@@ -206,6 +206,8 @@ extension Instances {
         }
         var facts = InstanceInfo.Facts(start.order, child)
         if let copy = left.copy { facts.activation = .restored(version: copy.state.gate.version, age: copy.age) }
+        // During a move, calls go to the old instance and do not wait for this one.
+        let turn = start.order.isHidden ? nil : calls.mintTurn()
         let info: InstanceInfo
         let process: P
         if let standby = left.standby, let waiting = standby.actor as? P {
@@ -216,7 +218,7 @@ extension Instances {
             do {
                 let id = ProcessID(ProcessID(hub: start.owner.shownHub, child: start.order.child.id), info: info)
                 process = try await Placement.$current.withValue(Placement(id: id, type: type, of: start)) {
-                    try await code.run { try await P(arguments, actorSystem: self.actorSystem) }
+                    try await code.run(as: turn) { try await P(arguments, actorSystem: self.actorSystem) }
                 }
             } catch {
                 return fail(start, .initializerThrew(Self.text(of: error)))
@@ -230,7 +232,7 @@ extension Instances {
             return hide(instance, start)
         }
         if let handed = left.copy?.state ?? (left.dropsOwn ? nil : start.order.state) {
-            if let failure = await give(handed, to: instance) {
+            if let failure = await give(handed, to: instance, as: turn) {
                 info.update { $0.epoch = .none }  // `terminate` must not overwrite the state that it could not read.
                 begin(ending: instance, End(.failed(failure), instance), isReported: false)
                 return fail(start, .initializerThrew(failure))
@@ -239,7 +241,7 @@ extension Instances {
         } else if plan.record.isJournaled {
             _ = try? await restingState(of: instance)  // The journal begins with the state that the initializer made.
         }
-        if start.owner.signal.tells(start.order.role) { await tell(start.order.role, to: process, instance) }
+        if start.owner.signal.tells(start.order.role) { await tell(start.order.role, to: process, instance, as: turn) }
         guard admit(instance, start, fenced: left.fenced), start.order.role == .active else { return }
         await runBody(of: process, instance, in: start)
     }

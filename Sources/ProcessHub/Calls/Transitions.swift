@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import HubWire
+
+// Cycles through a transition: the code that starts or ends an instance. Calls to its process wait for it, and so do
+// starts, stops and restarts. A gate's probe passes through transitions. A cycle may have no gate, so a transition that
+// waits sends probes too, which fail the calls to its own process that they find.
+
+extension ProcessCode {
+    /// Runs this code as a transition.
+    ///
+    /// - Parameter turn: stands for it in call chains; `nil` if nothing waits for it.
+    @inline(__always)
+    func run<Value>(as turn: TurnID?, _ body: () async throws -> Value) async rethrows -> Value {
+        guard let turn, !owner.hub.isOfCopies else { return try await run(body) }
+        let scope = TurnScope(turn, transition: self)
+        defer { scope.end() }
+        return try await CallFrame.$current.withValue(CallFrame(in: scope)) { try await run(body) }
+    }
+}
+
+extension CallDriver {
+    /// Records a wait of the current task. Pass the result to `waits.remove`.
+    func note(_ wait: Waits.Wait, in scope: TurnScope) -> Waits.Ticket {
+        defer { watchTransition(scope.outermost) }
+        return waits.add(wait, in: scope)
+    }
+
+    /// Sends probes for as long as a transition waits.
+    private func watchTransition(_ scope: TurnScope, after time: Duration = ProbeLimits.interval.lowerBound) {
+        guard let code = scope.transition, waits.watch(scope, for: .cycles) else { return }
+        let action: @Sendable () -> Void = {
+            self.waits.unwatch(scope, for: .cycles)
+            guard !scope.hasEnded, self.waits.newest(of: [scope.id]) != nil else { return }
+            self.watchTransition(scope, after: min(time * 2, ProbeLimits.interval.upperBound))
+            var carrier = WaitProbe(id: self.mintTurn(), stalled: [])
+            carrier.source = .init(hub: code.owner.hub, child: code.child, isStart: code.site.code == .starting)
+            // With the lowest origin, it passes no queued call. The gate of such a call sends its own probes.
+            let lowest = TurnID(incarnation: Incarnation(rawValue: 0), sequence: 0)
+            self.chase(CycleProbe(origin: lowest), from: [scope.id], as: carrier)
+        }
+        _ = deadlines.add(.action(action), at: Clock.elapsed().advanced(by: time))
+    }
+
+    /// Follows a call that has no instance to go to.
+    ///
+    /// - Returns: the turns of this node that it waits for.
+    func follow(unrouted call: RemoteCall, with probe: CycleProbe, as carrier: WaitProbe) -> [TurnID] {
+        if call.isEnded || call.id.hub.isOfCopies || failIfNobodyTakes(call) { return [] }
+        guard let source = carrier.source, call.id == ProcessID(hub: source.hub, child: source.child) else {
+            return follow(WaitProbe.Awaited([call.id.child], of: call.id.hub), with: probe, as: carrier)
+        }
+        let error = HubError(source.isStart ? .deadlock : .processStopped, closing: probe, at: call.id)
+        if fail(unrouted: call, with: error) { meters.count(.brokenCycle) }
+        return []
+    }
+
+    /// Asks all peers about the processes that are not in transition here. The registry does not say where they are.
+    ///
+    /// - Returns: the turns of this node that are waited for.
+    func follow(_ awaited: WaitProbe.Awaited, with probe: CycleProbe, as carrier: WaitProbe) -> [TurnID] {
+        let local = transitions(of: awaited)
+        let others = zip(awaited.children, local).filter { $1.isEmpty }.map(\.0)
+        if !others.isEmpty, carrier.hops < Limits.chainTurns, let peers = switchboard?.connections,
+            waits.admitsBroadcast(of: others.count * peers.count, at: Clock.elapsed())
+        {
+            var next = carrier
+            (next.cycle, next.awaited) = (probe, WaitProbe.Awaited(others, of: awaited.hub))
+            for peer in peers { send(next, stream: 0, over: peer) }
+        }
+        return local.flatMap(\.self)
+    }
+
+    /// Handles a probe that follows no call.
+    func probedTransitions(by probe: WaitProbe) {
+        var carrier = probe
+        guard let cycle = probe.cycle, let awaited = carrier.awaited.take() else { return }
+        chase(cycle, from: transitions(of: awaited).flatMap(\.self), as: carrier)
+    }
+
+    /// For each child, the turns that hold up its start or end on this node.
+    private func transitions(of awaited: WaitProbe.Awaited) -> [[TurnID]] {
+        awaited.children.map { child in
+            let id = ProcessID(hub: awaited.hub, child: child)
+            return waits.transitions(of: id) + (home?.lastTurns(of: id) ?? [])
+        }
+    }
+}
