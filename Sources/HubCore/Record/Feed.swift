@@ -67,6 +67,8 @@ package struct Feed: Sendable {
     /// Set once the process is known to be stopped: until when its last events are waited for.
     private var stoppedUntil: Instant?
     package private(set) var hasEnded = false
+    /// Whether this side of the cluster may not run the process, so that its log may have gone on elsewhere.
+    package var isCutOff = false
 
     /// When to call ``timePassed(at:)``.
     package private(set) var wake: Instant?
@@ -128,6 +130,11 @@ extension Feed {
             if reader.request ?? 0 > answered { return .waits }
         }
         guard place == .after, !hasEnded else { return place == .before ? .fellBehind(cursor) : .rewound(cursor) }
+        if isCutOff || reset > answered {
+            reader.aheadSince = nil
+            Instant.lower(&wake, to: now.advanced(by: Limits.cursorPatience))
+            return .waits
+        }
         // The host may have been replaced by one that this node has not heard of.
         let end = (reader.aheadSince ?? now).advanced(by: Limits.cursorPatience)
         if reader.aheadSince == nil { reader.aheadSince = now }

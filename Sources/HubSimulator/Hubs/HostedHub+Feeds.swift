@@ -36,6 +36,7 @@ extension HostedHub {
     func change(feedOf child: ChildID, _ body: (inout Feed) -> Void) {
         guard var own = feeds[child] else { return }
         body(&own.feed)
+        own.feed.isCutOff = isPartitioned || isAuthorityLost
         own.feed.moved(to: source(of: child), at: now)
         guard read(&own, of: child) else { return feeds[child] = nil }
         let actions = own.feed.takeActions().actions

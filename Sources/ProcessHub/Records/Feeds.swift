@@ -95,7 +95,12 @@ extension Records {
 
     private func look(at feed: FeedDriver) {
         let source = source(of: feed.child)
-        change(feed) { $0.feed.moved(to: source, at: Clock.elapsed()) }
+        let instance = calls.table.instance(ProcessID(hub: hub, child: feed.child))
+        let isCutOff = calls.isPartitioned(hub) || instance?.gate.withLock { $0.isSuspended } == true
+        change(feed) { state in
+            state.feed.isCutOff = isCutOff
+            state.feed.moved(to: source, at: Clock.elapsed())
+        }
     }
 
     // MARK: What happens to feeds

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Testing
+
+@testable import HubCore
+
+@Suite("Feed")
+struct FeedTests {
+    @Test("a reader that is ahead of its log is told of a loss only by a node that can be sure")
+    func ahead() {
+        let cursor = EventCursor(history: 1, number: 5)
+        var (feed, now) = (Feed(id: 1, .store), Instant.zero)
+        let reader = feed.addReader(after: cursor, at: now)
+        func readTwice() -> [Feed.Read] {
+            (0..<2).map { _ in
+                now = now.advanced(by: Limits.cursorPatience)
+                return feed.read(reader, at: now)
+            }
+        }
+        feed.found(EventLog(), for: 1, at: now)
+        feed.isCutOff = true
+        #expect(readTwice() == [.waits, .waits])
+
+        feed.isCutOff = false
+        feed.moved(to: .noHost, at: now)
+        #expect(readTwice() == [.waits, .waits])
+
+        feed.moved(to: .store, at: now)
+        feed.found(EventLog(), for: 3, at: now)
+        #expect(readTwice() == [.waits, .rewound(cursor)])
+    }
+}
