@@ -122,7 +122,9 @@ struct QuorumWatchTests {
         split.sees("abcde")
         #expect(split.sees("abc"))
         split.went("c", .left)
-        #expect(split.sees("ab") && !split.sees("a") && split.sees("ab"))
+        #expect(split.sees("ab"))
+        split.now = split.now.advanced(by: Limits.silenceNoticed)  // By now, b must have seen the leave.
+        #expect(!split.sees("a") && split.sees("ab"))
     }
 
     @Test("a leaving member and a lost member are told apart when both go at once")

@@ -146,18 +146,7 @@ extension EnvelopeSample {
                 id: TurnID(incarnation: incarnation, sequence: 1),
                 stalled: [TurnID(incarnation: incarnation, sequence: 2)], hops: 3),
             "141122334455667788010301112233445566778802"),
-        EnvelopeSample(
-            "probe of transitions", transitionProbe,
-            "271122334455667788010000020c1122334455667788020101700305016801016304050168017001"),
     ]
-
-    private static var transitionProbe: WaitProbe {
-        var probe = WaitProbe(id: TurnID(incarnation: incarnation, sequence: 1), stalled: [])
-        probe.cycle = CycleProbe(origin: TurnID(incarnation: incarnation, sequence: 2), path: ["p"])
-        probe.awaited = .init([ChildID("c")], of: "h")
-        probe.source = .init(hub: "h", child: "p", isStart: true)
-        return probe
-    }
 
     private static let failures = [
         EnvelopeSample(

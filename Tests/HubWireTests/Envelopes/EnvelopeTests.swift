@@ -23,6 +23,20 @@ import Testing
         #expect(try envelope.isDecoded(from: envelope.encoded))
     }
 
+    @Test("a probe keeps its extension fields")
+    func transitionProbe() throws {
+        let incarnation = Incarnation(rawValue: 0x1122_3344_5566_7788)
+        var probe = WaitProbe(id: TurnID(incarnation: incarnation, sequence: 1), stalled: [])
+        probe.cycle = CycleProbe(origin: TurnID(incarnation: incarnation, sequence: 2), path: ["p"])
+        probe.awaited = .init([ChildID("c")], of: "h")
+        probe.source = .init(hub: "h", child: "p", isStart: true)
+        let sample = EnvelopeSample(
+            "probe", probe, "271122334455667788010000020c1122334455667788020101700305016801016304050168017001")
+        try golden(sample: sample)
+        try mutated(sample: sample)
+        truncated(sample: sample)
+    }
+
     @Test("what follows the envelope is left for the value", arguments: EnvelopeSample.all)
     func payload(sample: EnvelopeSample) throws {
         #expect(try sample.envelope.isDecoded(from: sample.bytes + [0xFF, 0, 0xFF], rest: 3))
