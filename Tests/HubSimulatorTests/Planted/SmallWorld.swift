@@ -24,7 +24,10 @@ struct SmallWorld {
     /// Looks for what breaks with a bug in it, and only with it.
     func finds(hasHubs: Bool, rule: (Plan) -> String?) async -> Bool {
         for seed in seed..<(seed + 60) {
-            if rule(plan(of: seed, hasHubs: hasHubs)) != nil { return true }
+            if rule(plan(of: seed, hasHubs: hasHubs)) != nil {
+                if seed != self.seed { print("A planted bug has moved to seed \(seed) in \(self): update Findings") }
+                return true
+            }
             await Task.yield()
         }
         return false
