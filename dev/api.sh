@@ -5,6 +5,7 @@
 #
 #   dev/api.sh [OPTION...]           the options go to `swift build`
 #   dev/api.sh --write [OPTION...]   if the check passes, records today's declarations as released
+#   dev/api.sh --skip-build          checks the last build, which must have had all traits
 set -euo pipefail
 cd "$(dirname "$0")/.."
 word=check
@@ -15,7 +16,7 @@ fi
 graphs=$(mktemp -d)
 trap 'rm -rf "$graphs"' EXIT
 
-swift build --traits Postgres,SQLite "$@" >&2
+if [ "${1:-}" = --skip-build ]; then shift; else swift build --traits Postgres,SQLite "$@" >&2; fi
 build=$(swift build --show-bin-path --traits Postgres,SQLite "$@")
 
 options=(-I "$build/Modules" -module-cache-path "$build/ModuleCache" -I "$(pkg-config --variable=includedir libpq)")
