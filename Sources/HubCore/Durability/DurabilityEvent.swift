@@ -115,23 +115,6 @@ package enum StandbyReport: Equatable, Sendable {
     case ended
 }
 
-package struct StoppedChild: Equatable, Sendable {
-    package var child: ChildID
-    /// Its states are erased up to here.
-    package var stamp: Stamp
-    /// `nil` if readers do not list the child, as when it is asleep.
-    package var kind: ProcessKind?
-    /// The node that recorded the stop.
-    package let writer: Incarnation
-
-    package init(_ child: ChildID, at stamp: Stamp, kind: ProcessKind?) {
-        self.child = child
-        self.stamp = stamp
-        self.kind = kind
-        writer = stamp.incarnation
-    }
-}
-
 /// An instance that is about to take calls.
 package struct Activating: Equatable, Sendable {
     package var child: Child
