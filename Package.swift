@@ -66,10 +66,16 @@ let package = Package(
     targets: [
         .target(
             name: "HubCore",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: [
+                .product(name: "DequeModule", package: "swift-collections"),
+                .product(name: "HeapModule", package: "swift-collections"),
+            ],
             swiftSettings: settings),
         .target(name: "HubWire", dependencies: ["CSwiftRuntime", "HubCore"], swiftSettings: settings),
-        .target(name: "HubSimulator", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
+        .target(
+            name: "HubSimulator",
+            dependencies: ["HubCore", "HubWire", .product(name: "HeapModule", package: "swift-collections")],
+            swiftSettings: settings),
         .executableTarget(
             name: "phub-sim",
             dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],

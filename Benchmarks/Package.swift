@@ -28,7 +28,10 @@ let package = Package(
     targets: [
         .target(
             name: "HubCore",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: [
+                .product(name: "DequeModule", package: "swift-collections"),
+                .product(name: "HeapModule", package: "swift-collections"),
+            ],
             swiftSettings: settings),
         .target(name: "HubWire", dependencies: ["CSwiftRuntime", "HubCore"], swiftSettings: settings),
         .target(

@@ -30,7 +30,10 @@ let package = Package(
     targets: [
         .target(
             name: "HubCore",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: [
+                .product(name: "DequeModule", package: "swift-collections"),
+                .product(name: "HeapModule", package: "swift-collections"),
+            ],
             swiftSettings: settings),
         .target(name: "CSwiftRuntime"),
         .target(name: "HubWire", dependencies: ["CSwiftRuntime", "HubCore"], swiftSettings: settings),

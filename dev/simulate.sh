@@ -33,11 +33,17 @@ let package = Package(
     targets: [
         .target(
             name: "HubCore",
-            dependencies: [.product(name: "DequeModule", package: "swift-collections")],
+            dependencies: [
+                .product(name: "DequeModule", package: "swift-collections"),
+                .product(name: "HeapModule", package: "swift-collections"),
+            ],
             swiftSettings: settings),
         .target(name: "CSwiftRuntime"),
         .target(name: "HubWire", dependencies: ["HubCore", "CSwiftRuntime"], swiftSettings: settings),
-        .target(name: "HubSimulator", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
+        .target(
+            name: "HubSimulator",
+            dependencies: ["HubCore", "HubWire", .product(name: "HeapModule", package: "swift-collections")],
+            swiftSettings: settings),
         .executableTarget(
             name: "phub-sim",
             dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],

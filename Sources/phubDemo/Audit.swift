@@ -12,7 +12,7 @@ struct Audit: Hashable, Sendable {
     /// - Parameters:
     ///   - updates: the outcomes per process, summed over the clients of all nodes, including departed ones.
     ///   - counts: for each node, the counts of its local processes.
-    init(_ plan: DemoPlan, _ updates: [Updates], _ counts: [[Int: Counter.Count]]) {
+    init(_ plan: DemoPlan, _ updates: [UpdateCounts], _ counts: [[Int: Counter.Count]]) {
         for (place, id) in plan.ids.enumerated() {
             let found = counts.compactMap { $0[place]?.sum }
             let answers = updates[place]

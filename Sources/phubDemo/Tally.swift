@@ -46,7 +46,7 @@ extension Tally.Failure {
 }
 
 /// The outcomes of the updates sent to one process, one update per call.
-struct Updates: Hashable, Sendable {
+struct UpdateCounts: Hashable, Sendable {
     var asked: Int64 = 0
     var acknowledged: Int64 = 0
     /// Failed with the outcome `notExecuted`.
@@ -55,8 +55,8 @@ struct Updates: Hashable, Sendable {
     /// May or may not have been applied.
     var unknown: Int64 { asked - acknowledged - absent }
 
-    static func + (left: Updates, right: Updates) -> Updates {
-        Updates(
+    static func + (left: UpdateCounts, right: UpdateCounts) -> UpdateCounts {
+        UpdateCounts(
             asked: left.asked + right.asked, acknowledged: left.acknowledged + right.acknowledged,
             absent: left.absent + right.absent)
     }
@@ -81,7 +81,7 @@ extension Tally {
     }
 }
 
-extension Updates {
+extension UpdateCounts {
     /// Sums the updates of one process over all clients.
     init(_ layout: TallyLayout, member: Int, cell: (_ index: Int) -> Int64) {
         for client in 0..<layout.clients {
@@ -90,7 +90,7 @@ extension Updates {
             }
             self =
                 self
-                + Updates(
+                + UpdateCounts(
                     asked: count(.asked), acknowledged: count(.acknowledged),
                     absent: count(.absent))
         }

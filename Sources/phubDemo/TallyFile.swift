@@ -27,8 +27,8 @@ final class TallyFile: Sendable {
     func read() -> Tally { Tally(layout) { cells[$0] } }
 
     /// The update outcomes of each process, in the order of the plan.
-    func updates() -> [Updates] {
-        (0..<layout.members).map { member in Updates(layout, member: member) { cells[$0] } }
+    func updates() -> [UpdateCounts] {
+        (0..<layout.members).map { member in UpdateCounts(layout, member: member) { cells[$0] } }
     }
 
     /// How many processes run on the node.

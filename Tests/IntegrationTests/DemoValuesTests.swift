@@ -52,9 +52,9 @@ struct TallyTests {
             cells[row + layout.cell(failure)] = 2
             cells[row + layout.cell(bucket: Histogram.buckets - 1)] = 4
         }
-        #expect(Updates(layout, member: 0) { cells[$0] } == Updates())
-        let updates = Updates(layout, member: 1) { cells[$0] }
-        #expect(updates == Updates(asked: 20, acknowledged: 12, absent: 4))
+        #expect(UpdateCounts(layout, member: 0) { cells[$0] } == UpdateCounts())
+        let updates = UpdateCounts(layout, member: 1) { cells[$0] }
+        #expect(updates == UpdateCounts(asked: 20, acknowledged: 12, absent: 4))
         #expect(updates.unknown == 4)
         let tally = Tally(layout) { cells[$0] }
         #expect(tally.failures == [failure: 4])
@@ -72,7 +72,7 @@ struct TallyTests {
         writer.row(client: 0).count(latency: .microseconds(5))
         writer.row(client: 0).count(failure)
         writer.share = 7
-        #expect(reader.updates() == [Updates(asked: 1), Updates()])
+        #expect(reader.updates() == [UpdateCounts(asked: 1), UpdateCounts()])
         #expect(reader.read().calls == 1 && reader.read().failed == 1)
         #expect(reader.share == 7)
     }
@@ -82,7 +82,7 @@ struct TallyTests {
 struct AuditTests {
     private let plan = DemoPlan(processes: 3, clients: 1)
     /// Of 10 asked for, 6 were acknowledged and 1 is known to be absent: between 6 and 9 is true.
-    private let updates = [Updates](repeating: Updates(asked: 10, acknowledged: 6, absent: 1), count: 3)
+    private let updates = [UpdateCounts](repeating: UpdateCounts(asked: 10, acknowledged: 6, absent: 1), count: 3)
 
     private func count(_ sum: Int) -> Counter.Count { Counter.Count(sum: sum, since: .none) }
 
@@ -161,7 +161,7 @@ struct DemoTextTests {
     func report() {
         let plan = DemoPlan(processes: 3, clients: 1)
         let zero = Counter.Count(sum: 0, since: .none)
-        let good = Audit(plan, Array(repeating: Updates(), count: 3), [[0: zero, 1: zero, 2: zero]])
+        let good = Audit(plan, Array(repeating: UpdateCounts(), count: 3), [[0: zero, 1: zero, 2: zero]])
         var report = DemoReport(afterDeploy: good, kill: tally(failed: 3), afterKill: good)
         #expect(report.isClean)
         #expect(report.lines(TextStyle(isColoured: false)).contains("calls failed: 0"))
@@ -170,7 +170,7 @@ struct DemoTextTests {
         let lines = report.lines(TextStyle(isColoured: false))
         #expect(lines.contains("calls failed: 2"))
         #expect(lines.contains("          2  HubError.connectionLost, outcome unknown"))
-        let bad = Audit(plan, Array(repeating: Updates(), count: 3), [])
+        let bad = Audit(plan, Array(repeating: UpdateCounts(), count: 3), [])
         report = DemoReport(afterDeploy: good, afterKill: bad)
         #expect(!report.isClean && report.lines(TextStyle(isColoured: false)).last == "  counter-2 runs on 0 nodes")
     }

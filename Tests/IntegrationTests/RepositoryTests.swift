@@ -66,9 +66,9 @@ struct RepositoryTests {
     @Test(
         "a target imports only what its layer may import",
         arguments: [
-            ("HubCore", ["DequeModule", "Synchronization"]),
+            ("HubCore", ["DequeModule", "HeapModule", "Synchronization"]),
             ("HubWire", ["CSwiftRuntime", "HubCore", "Synchronization"]),
-            ("HubSimulator", ["HubCore", "HubWire"]),
+            ("HubSimulator", ["HeapModule", "HubCore", "HubWire"]),
             (
                 "HubStores",
                 ["HubCore", "Dispatch", "Foundation", "Synchronization", "Glibc", "Musl", "Darwin"]

@@ -30,7 +30,7 @@ struct NamedStart: Sendable {
     }
 
     /// The arguments, once their type is known.
-    private struct Typed<Arguments: Decodable>: Decodable {
+    private struct StartArguments<Arguments: Decodable>: Decodable {
         var arguments: Arguments?
     }
 
@@ -84,8 +84,8 @@ struct NamedStart: Sendable {
 
     private func arguments<Arguments: Decodable>(_ type: Arguments.Type, _ decoder: JSONDecoder) throws -> Arguments? {
         isInCall
-            ? try decoder.decode(Call<Typed<Arguments>>.self, from: data).start.arguments
-            : try decoder.decode(Typed<Arguments>.self, from: data).arguments
+            ? try decoder.decode(Call<StartArguments<Arguments>>.self, from: data).start.arguments
+            : try decoder.decode(StartArguments<Arguments>.self, from: data).arguments
     }
 
     /// Rejects keys that the argument type does not have, so that a typo is not silently ignored.

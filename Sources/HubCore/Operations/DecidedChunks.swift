@@ -9,7 +9,7 @@ package struct DecidedChunks: Equatable, Sendable {
     private var chunks = ChunkTable()
     private var lastNumber: UInt32 = 0
     /// The items that wait for each slot to change. Bounded by the requesters' open chunks.
-    private var watches = NumberMap<UInt32, Watchers>()
+    private var watches: [UInt32: Watchers] = [:]
     /// Slots that lost their last watcher and have yet to be unpinned.
     private var unwatched: [Slot] = []
     /// Chunks in arrival order. The oldest is evicted first.
@@ -195,7 +195,7 @@ extension DecidedChunks {
 // MARK: - Watchers
 
 extension DecidedChunks {
-    package func isWatched(_ slot: Slot) -> Bool { watches.contains(slot.index) }
+    package func isWatched(_ slot: Slot) -> Bool { watches.keys.contains(slot.index) }
 
     package func watchers(of slot: Slot) -> Watchers {
         watches[slot.index] ?? Watchers()
@@ -203,11 +203,13 @@ extension DecidedChunks {
 
     /// - Returns: whether this is the slot's first watcher. Keep the slot pinned until ``takeUnwatched()`` returns it.
     package mutating func watch(_ slot: Slot, _ item: ItemPlace) -> Bool {
-        watches.change(slot.index, from: Watchers()) { $0.add(item) }
+        watches[slot.index, default: Watchers()].add(item)
     }
 
     package mutating func unwatch(_ slot: Slot, _ item: ItemPlace) {
-        if watches.reduce(slot.index, { $0.remove(item) }) { unwatched.append(slot) }
+        guard watches[slot.index]?.remove(item) == true else { return }
+        watches[slot.index] = nil
+        unwatched.append(slot)
     }
 
     /// Whether the start that made the child desired is waiting for its first instance. Other watchers, such as a move

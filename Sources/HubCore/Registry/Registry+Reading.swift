@@ -298,9 +298,6 @@ extension Registry {
         return routes
     }
 
-    /// The number of copies on this node.
-    package var ownCopies: Int { slices[Int(Slice.own)].count }
-
     func held(_ place: UInt32) -> KnownCopy {
         let hubRun = slices[Int(copies[place].slice)].hubRun
         return KnownCopy(node: hubRun.node, incarnation: hubRun.incarnation, copy: copy(place))

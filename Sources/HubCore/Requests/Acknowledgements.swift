@@ -9,11 +9,11 @@ struct Acknowledgements: Equatable, Sendable {
     /// How many of `awaitingHosts` to recheck after a new acknowledgement.
     var awaitingDue = 0
     /// The answers collected in this step.
-    private var said: [Said] = []
+    private var unsent: [UnsentAnswers] = []
 }
 
 /// Answers to one chunk that are not sent yet.
-private struct Said: Equatable, Sendable {
+private struct UnsentAnswers: Equatable, Sendable {
     var chunk: UInt32
     var key: ChunkKey
     var asker: NodeName
@@ -168,17 +168,17 @@ extension Acknowledgements {
         case .outdated: hub.decided.passOn(place)  // the requester retries with a newer stamp
         }
         let item = ItemAnswer(place: place.place, result: result)
-        if let last = said.last, last.chunk == place.chunk {
-            said[said.count - 1].items.append(item)
+        if let last = unsent.last, last.chunk == place.chunk {
+            unsent[unsent.count - 1].items.append(item)
         } else {
-            said.append(Said(chunk: place.chunk, key: key, asker: asker, items: [item]))
+            unsent.append(UnsentAnswers(chunk: place.chunk, key: key, asker: asker, items: [item]))
         }
     }
 
     /// Sends this step's answers, grouped by chunk.
     mutating func sendSaid(_ hub: inout HubContext) {
-        let all = said
-        said = []
+        let all = unsent
+        unsent = []
         for answer in all {
             hub.send(.answered(answer.key.operation, chunk: answer.key.chunk, answer.items), to: answer.asker)
         }
@@ -191,7 +191,7 @@ extension Acknowledgements {
     mutating func settleHeld(_ hosted: borrowing HostedChildren, _ hub: inout HubContext) -> Bool {
         if awaitingDue > 0 { settleAwaited(hosted, &hub) }
         if !holding.isEmpty { answerHeld(&hub) }
-        if said.isEmpty { return false }
+        if unsent.isEmpty { return false }
         sendSaid(&hub)
         return true
     }

@@ -8,7 +8,7 @@ extension Requests {
     ) {
         if node == hub.node { hub.decided.forgetAnswered(ChunkKey(operation: key, chunk: chunk)) }
         let number = key.sequence
-        guard asked.read(number, { $0?.key }) == key, var operation = asked.take(number) else { return }
+        guard asked.read(number, { $0.key }) == key, var operation = asked.removeValue(forKey: number) else { return }
         var isOutdated = false
         for item in items {
             switch item.result {
@@ -22,32 +22,32 @@ extension Requests {
                 isOutdated = true
             }
         }
-        asked.put(operation, number)
+        asked[number] = operation
         if isOutdated { askAnew(number, chunk, &hub) }
     }
 
     /// Retries a chunk with a new stamp, because the owner has a newer record.
     private mutating func askAnew(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
-        guard var operation = asked.take(number) else { return }
+        guard var operation = asked.removeValue(forKey: number) else { return }
         if operation.phase == .asking, hub.acts {
             operation.stamp = hub.registry.mint(at: hub.now)
             request(&operation, chunk, &hub)
         }
-        asked.put(operation, number)
+        asked[number] = operation
     }
 
     /// Answers callers as soon as the results are visible to this node's readers (S12).
     mutating func seeAnswers(_ hub: inout HubContext) -> Bool {
         guard unseen.count > 0, !(hub.registry.hasDirty) else { return false }
         while hub.budget > 0, let number = unseen.first?.operation {
-            guard var operation = asked.take(number) else {
+            guard var operation = asked.removeValue(forKey: number) else {
                 // The operation has ended.
                 _ = unseen.popFirst()
                 hub.budget -= 1
                 continue
             }
             let answers = seeAnswers(of: &operation, number, &hub)
-            asked.put(operation, number)
+            asked[number] = operation
             guard answers.didAny else { continue }
             hub.step.answer(number, answers.settled)
             progressed(number, &hub)
@@ -109,23 +109,23 @@ extension Requests {
 
     /// Advances an operation after a child was answered.
     private mutating func progressed(_ number: UInt64, _ hub: inout HubContext) {
-        if isAsked(number, { $0?.mustUndo }) { undo(number, &hub) }
-        if isAsked(number, { $0?.hasMore }) { runnable.append(number) }
+        if isAsked(number, { $0.mustUndo }) { undo(number, &hub) }
+        if isAsked(number, { $0.hasMore }) { runnable.append(number) }
         finishIfDone(number, &hub)
     }
 
     // MARK: - Completion
 
     private mutating func undo(_ number: UInt64, _ hub: inout HubContext) {
-        let end = asked.read(number, { $0?.deadline }) ?? hub.now
+        let end = asked.read(number, { $0.deadline }) ?? hub.now
         let deadline = max(end, hub.now.advanced(by: Limits.operationDeadline))
-        guard let undo = asked.update(number, { $0?.beginUndo(deadline: deadline) }) else { return }
+        guard let undo = asked[number]?.beginUndo(deadline: deadline) else { return }
         begin(undo, &hub)
     }
 
     mutating func finishIfDone(_ number: UInt64, _ hub: inout HubContext) {
-        if isAsked(number, { $0?.mustUndo }) { undo(number, &hub) }
-        switch asked.update(number, { $0?.complete() }) {
+        if isAsked(number, { $0.mustUndo }) { undo(number, &hub) }
+        switch asked[number]?.complete() {
         case .telling: runnable.append(number)
         case .over: finish(number, &hub)
         default: break
@@ -133,19 +133,19 @@ extension Requests {
     }
 
     private mutating func finish(_ number: UInt64, _ hub: inout HubContext) {
-        guard let operation = asked.take(number) else { return }
+        guard let operation = asked.removeValue(forKey: number) else { return }
         guard operation.work.isUndo else {
             hub.step.finish(number, isRolledBack: operation.isRolledBack)
             return
         }
         let undone = AskedOperation.undone(by: operation.key).sequence
-        asked.update(undone) { $0?.undoEnded() }
-        if isAsked(undone, { $0?.isEnding }) { runnable.append(undone) }
+        asked[undone]?.undoEnded()
+        if isAsked(undone, { $0.isEnding }) { runnable.append(undone) }
     }
 
     /// Reports the next batch of final results to the caller.
     mutating func tellEnd(_ number: UInt64, _ hub: inout HubContext) {
-        guard var operation = asked.take(number) else { return }
+        guard var operation = asked.removeValue(forKey: number) else { return }
         let key = operation.key
         var settled = operation.tell { .deadlinePassed(accepted: isAccepted($0, by: key, &hub)) }
         for place in settled.indices where settled[place].outcome == .failed(.rolledBack) {
@@ -155,7 +155,7 @@ extension Requests {
         if !awaited.isEmpty { for answer in settled { forget(answer.child, awaitedBy: number) } }
         if !operation.work.isUndo { hub.step.answer(number, settled) }  // a rollback has no caller
         let isOver = operation.phase == .over
-        asked.put(operation, number)
+        asked[number] = operation
         if isOver { finish(number, &hub) } else { runnable.append(number) }
     }
 
@@ -185,9 +185,9 @@ extension Requests {
 
     /// Handles an operation's deadline or retry timer.
     mutating func operationDue(_ number: UInt64, _ hub: inout HubContext) {
-        guard let deadline = asked.read(number, { $0?.deadline }) else { return }
+        guard let deadline = asked.read(number, { $0.deadline }) else { return }
         if hub.now >= deadline { return late(number, &hub) }
-        guard isAsked(number, { $0?.phase == .asking }), hub.acts else {
+        guard isAsked(number, { $0.phase == .asking }), hub.acts else {
             hub.due.add(.operation(number), at: hub.now.advanced(by: Limits.operationRetry))
             return
         }
@@ -195,23 +195,23 @@ extension Requests {
     }
 
     private mutating func late(_ number: UInt64, _ hub: inout HubContext) {
-        guard let (key, nodes) = asked.read(number, { $0.map { ($0.key, $0.askedNodes) } }) else { return }
+        guard let (key, nodes) = asked.read(number, { ($0.key, $0.askedNodes) }) else { return }
         for node in nodes where node != hub.node { hub.step.send(.operation(.abandoned(key)), to: node) }
         giveUp(number, &hub)
     }
 
     /// Fails the undecided children. A rollback still runs, but the caller does not wait for it.
     mutating func giveUp(_ number: UInt64, _ hub: inout HubContext) {
-        asked.update(number) { $0?.giveUp() }
-        if isAsked(number, { $0?.mustUndo }) {
+        asked[number]?.giveUp()
+        if isAsked(number, { $0.mustUndo }) {
             undo(number, &hub)
-            asked.update(number) { $0?.undoEnded() }
+            asked[number]?.undoEnded()
         }
         runnable.append(number)
     }
 
     mutating func giveUpAll(_ hub: inout HubContext) {
-        for number in asked.numbers.sorted() {
+        for number in asked.keys.sorted() {
             giveUp(number, &hub)
         }
     }

@@ -7,7 +7,7 @@ extension Requests {
         _ id: OperationID, _ work: AskedOperation.Work, deadline: Duration, chain: [TurnID] = [],
         _ hub: inout HubContext
     ) {
-        if asked.count >= Limits.operations || asked.contains(id.number) {
+        if asked.count >= Limits.operations || asked.keys.contains(id.number) {
             return refuse(id.number, work, .overloaded, &hub)
         }
         if hub.drain?.asksNoMore ?? false || hub.view?.standing == .left {
@@ -30,14 +30,14 @@ extension Requests {
     mutating func begin(_ operation: consuming AskedOperation, _ hub: inout HubContext) {
         let number = operation.key.sequence
         hub.due.add(.operation(number), at: operation.deadline)
-        asked.put(operation, number)
+        asked[number] = operation
         runnable.append(number)
     }
 
     /// Resumes the operations that waited until this node could send requests.
     mutating func wakeOperations(_ hub: inout HubContext) {
         guard hub.acts else { return }
-        for number in asked.numbers.sorted() where isAsked(number, { $0.map { $0.hasMore || $0.phase == .unplaced } }) {
+        for number in asked.keys.sorted() where isAsked(number, { $0.hasMore || $0.phase == .unplaced }) {
             runnable.append(number)
         }
     }
@@ -46,23 +46,23 @@ extension Requests {
     mutating func runOperation(queuedStarts: Int, _ hub: inout HubContext) -> Bool {
         guard let number = runnable.popFirst() else { return false }
         hub.budget -= 1
-        guard asked.contains(number) else { return true }
-        if isAsked(number, { $0?.isEnding }) {
+        guard asked.keys.contains(number) else { return true }
+        if isAsked(number, { $0.isEnding }) {
             tellEnd(number, &hub)
             return true
         }
-        if hub.acts, let due = asked.read(number, { $0?.dueChunk(at: hub.now) }) {
+        if hub.acts, let due = asked.read(number, { $0.dueChunk(at: hub.now) }) {
             askAgain(number, due, &hub)
             runnable.append(number)
             return true
         }
         if placeStart(number, &hub) { return true }
-        guard hub.acts, isAsked(number, { $0?.hasMore }) else {
+        guard hub.acts, isAsked(number, { $0.hasMore }) else {
             finishIfDone(number, &hub)
             return true
         }
         if queuedStarts >= hub.settings.parallelStarts, hasBacklog(number, &hub) { return true }
-        guard var operation = asked.take(number) else { return true }
+        guard var operation = asked.removeValue(forKey: number) else { return true }
         operation.stamp = hub.registry.mint(at: hub.now)  // each chunk gets a current stamp
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         let (chunk, duplicates) = operation.openChunk(retryAt: retryAt)
@@ -71,7 +71,7 @@ extension Requests {
         request(&operation, chunk, &hub)
         hub.due.add(.operation(number), at: retryAt)
         if operation.hasMore { runnable.append(number) }
-        asked.put(operation, number)
+        asked[number] = operation
         finishIfDone(number, &hub)
         return true
     }
@@ -81,14 +81,14 @@ extension Requests {
     private mutating func hasBacklog(_ number: UInt64, _ hub: inout HubContext) -> Bool {
         guard hub.candidates.isAlone else { return false }
         return isAsked(number) { operation in
-            guard let operation, !operation.open.isEmpty, case .start = operation.work else { return false }
+            guard !operation.open.isEmpty, case .start = operation.work else { return false }
             return true
         }
     }
 
     /// Whether the operation is pending and satisfies `isTrue`. Reads it in place, because it is expensive to copy.
     @inline(__always)
-    mutating func isAsked(_ number: UInt64, _ isTrue: (AskedOperation?) -> Bool?) -> Bool {
+    mutating func isAsked(_ number: UInt64, _ isTrue: (AskedOperation) -> Bool) -> Bool {
         asked.read(number, isTrue) ?? false
     }
 
@@ -210,20 +210,20 @@ extension Requests {
 
     /// Retries a chunk's unanswered items.
     private mutating func askAgain(_ number: UInt64, _ chunk: UInt32, _ hub: inout HubContext) {
-        guard var operation = asked.take(number) else { return }
+        guard var operation = asked.removeValue(forKey: number) else { return }
         let retryAt = hub.now.advanced(by: Limits.operationRetry)
         operation.setRetry(chunk, at: retryAt)
         hub.budget -= operation.chunk(chunk)?.items.count ?? 0
         request(&operation, chunk, &hub)
         hub.due.add(.operation(number), at: retryAt)
-        asked.put(operation, number)
+        asked[number] = operation
     }
 
     /// Retries starts of these kinds now, because a member cannot run them and their owner has changed.
     mutating func askElsewhere(for kinds: some Collection<ProcessKind>, _ hub: inout HubContext) {
         guard hub.acts else { return }
-        for number in asked.numbers.sorted() {
-            let mustAsk = asked.update(number) { $0?.hurry(at: hub.now, for: kinds) }
+        for number in asked.keys.sorted() {
+            let mustAsk = asked[number]?.hurry(at: hub.now, for: kinds)
             if mustAsk ?? false { runnable.append(number) }
         }
     }
@@ -231,8 +231,8 @@ extension Requests {
     /// Retries all open chunks after a view change, because their owners may be gone.
     mutating func askAgainElsewhere(_ hub: inout HubContext) {
         guard hub.acts else { return }
-        for number in asked.numbers.sorted() where isAsked(number, { $0.map { !$0.open.isEmpty } }) {
-            asked.update(number) { $0?.hurry(at: hub.now) }
+        for number in asked.keys.sorted() where isAsked(number, { !$0.open.isEmpty }) {
+            asked[number]?.hurry(at: hub.now)
             runnable.append(number)
         }
     }
@@ -242,8 +242,8 @@ extension Requests {
     mutating func wanted(_ request: OperationRequest, _ hub: inout HubContext) -> OperationRequest? {
         guard request.asker == hub.node else { return request }
         let work = asked.read(request.operation.sequence) { operation -> OperationRequest.Work? in
-            guard operation?.key == request.operation else { return nil }
-            return operation?.chunk(request.chunk)?.stillWaiting(request.work)
+            guard operation.key == request.operation else { return nil }
+            return operation.chunk(request.chunk)?.stillWaiting(request.work)
         }
         guard let work, work.count > 0 else { return nil }
         var request = request

@@ -7,10 +7,10 @@ extension Requests {
     ///
     /// - Returns: whether a query was sent.
     mutating func placeStart(_ number: UInt64, _ hub: inout HubContext) -> Bool {
-        guard hub.acts, !hub.candidates.isEmpty, asked.read(number, { $0?.phase }) == .unplaced,
-            case .start(let children, let options) = asked.read(number, { $0?.work })
+        guard hub.acts, !hub.candidates.isEmpty, asked.read(number, { $0.phase }) == .unplaced,
+            case .start(let children, let options) = asked.read(number, { $0.work })
         else { return false }
-        asked.update(number) { $0?.phase = .placing }
+        asked[number]?.phase = .placing
         hub.step.place(
             PlacementQuestion(
                 reason: .start(OperationID(number)), children: children, options: options, view: hub.candidates.view))
@@ -31,21 +31,23 @@ extension Requests {
     }
 
     mutating func placedStart(_ number: UInt64, _ answer: PlacementAnswer, _ hub: inout HubContext) {
-        guard asked.read(number, { $0?.phase }) == .placing, var operation = asked.take(number) else { return }
+        guard asked.read(number, { $0.phase }) == .placing, var operation = asked.removeValue(forKey: number) else {
+            return
+        }
         if answer == .refused { return hub.step.finish(number, isRolledBack: false) }
         operation.placements = answer.rows
         if case .nodes = answer { operation.isRecorded = true }
         operation.phase = .asking
-        asked.put(operation, number)
+        asked[number] = operation
         runnable.append(number)
     }
 
     mutating func placedElsewhere(_ number: UInt64, _ places: [Int], _ answer: PlacementAnswer, _ hub: inout HubContext)
     {
-        guard var operation = asked.take(number) else { return }
+        guard var operation = asked.removeValue(forKey: number) else { return }
         for (place, row) in zip(places, answer.rows) where !row.isEmpty { operation.placements[place] = row }
         operation.hurry(at: hub.now)
-        asked.put(operation, number)
+        asked[number] = operation
         runnable.append(number)
     }
 }

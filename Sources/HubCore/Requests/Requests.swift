@@ -2,7 +2,7 @@
 
 /// The pending operations of local callers. Each is sent to the owners, retried, and answered once.
 struct Requests: Equatable, Sendable {
-    var asked = NumberMap<UInt64, AskedOperation>()
+    var asked: [UInt64: AskedOperation] = [:]
     var runnable = PiecedQueue<UInt64>()
     var unseen = PiecedQueue<UnseenItem>()
     /// Answers that readers cannot see yet, by child. They are rechecked when the child is reconciled.

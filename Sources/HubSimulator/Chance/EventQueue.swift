@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HeapModule
 internal import HubCore
 
 /// Pending events, ordered by time and then by insertion.
 ///
-/// A binary heap of small keys. The elements are stored separately and never move.
+/// The heap holds small keys, so the elements never move. `DueQueue` would not be specialised in this module.
 struct EventQueue<Element> {
     /// Packs time, sequence number (38 bits) and slot (26 bits) into one word for a branchless comparison, since the
     /// result is unpredictable. No world exceeds these sizes.
-    private struct Key {
+    private struct Key: Comparable {
         private let word: UInt128
 
         init(time: Time, number: UInt64, place: Int) {
@@ -19,78 +20,28 @@ struct EventQueue<Element> {
         var time: Time { Time(bitPattern: UInt64(truncatingIfNeeded: word >> 64) ^ 1 << 63) }
         var place: Int { Int(truncatingIfNeeded: word) & (1 << 26 - 1) }
 
-        @inline(__always)
-        func precedes(_ other: Key) -> Bool { word < other.word }
+        static func < (left: Key, right: Key) -> Bool { left.word < right.word }
     }
 
-    private var heap: [Key] = []
+    private var heap = Heap<Key>()
     private var elements: [Element?] = []
     private var free: [Int] = []
     private var lastNumber: UInt64 = 0
 
     var count: Int { heap.count }
-    var nextTime: Time? { heap.first?.time }
+    var nextTime: Time? { heap.min?.time }
 
     mutating func add(_ element: Element, at time: Time) {
-        let place: Int
-        if let old = free.popLast() {
-            place = old
-            elements[old] = element
-        } else {
-            place = elements.count
-            elements.append(element)
-        }
+        let place = free.popLast() ?? elements.count
+        if place == elements.count { elements.append(element) } else { elements[place] = element }
         lastNumber += 1
-        heap.append(Key(time: time, number: lastNumber, place: place))
-        rise(heap.count - 1)
+        heap.insert(Key(time: time, number: lastNumber, place: place))
     }
 
     mutating func popFirst() -> (time: Time, element: Element)? {
-        guard let first = heap.first, let last = heap.popLast() else { return nil }
-        if !heap.isEmpty {
-            heap[0] = last
-            sink()
-        }
-        guard let element = elements[first.place].take() else { return nil }
+        guard let first = heap.popMin(), let element = elements[first.place].take() else { return nil }
         free.append(first.place)
         return (first.time, element)
-    }
-
-    private mutating func rise(_ start: Int) {
-        heap.withUnsafeMutableBufferPointer { heap in
-            var index = start
-            let key = heap[index]
-            while index > 0 {
-                let parent = (index - 1) / 2
-                guard key.precedes(heap[parent]) else { break }
-                heap[index] = heap[parent]
-                index = parent
-            }
-            heap[index] = key
-        }
-    }
-
-    /// Moves the gap to the bottom, then sifts the key up. The key came from the end of the heap, so this halves the
-    /// comparisons.
-    private mutating func sink() {
-        let end = heap.withUnsafeMutableBufferPointer { heap in
-            let key = heap[0]
-            var index = 0
-            var child = 1
-            while child + 1 < heap.count {
-                child += heap[child + 1].precedes(heap[child]) ? 1 : 0
-                heap[index] = heap[child]
-                index = child
-                child = 2 * index + 1
-            }
-            if child < heap.count {
-                heap[index] = heap[child]
-                index = child
-            }
-            heap[index] = key
-            return index
-        }
-        rise(end)
     }
 }
 

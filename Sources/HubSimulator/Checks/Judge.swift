@@ -11,8 +11,6 @@ final class Judge {
     @exclusivity(unchecked) private(set) var violation: Violation?
     /// When the last fault ends; `Time.max` during an open-ended fault.
     @exclusivity(unchecked) private(set) var calmSince: Time = 0
-    /// When the current faults began.
-    @exclusivity(unchecked) private var disturbedSince: Time = 0
     /// False deaths are tolerated until this time, because a node was unreachable.
     @exclusivity(unchecked) private(set) var excusedUntil: Time = 0
     /// The seat of each incarnation.
@@ -30,8 +28,6 @@ final class Judge {
     @exclusivity(unchecked) var falseDeaths = 0
     @exclusivity(unchecked) var marks = MarkCounts()
     @exclusivity(unchecked) private(set) var duties: [Duty] = []
-    /// The longest that it took to agree.
-    @exclusivity(unchecked) private(set) var slowestAgreement: Time = 0
 
     /// A condition that must hold by a deadline, unless another fault comes first.
     struct Duty {
@@ -59,9 +55,8 @@ final class Judge {
 
     // MARK: - Faults
 
-    func disturbed(at now: Time, until end: Time) {
+    func disturbed(until end: Time) {
         calmSince = max(calmSince, end)
-        disturbedSince = now
     }
 
     func healed(at now: Time) {

@@ -39,7 +39,6 @@ package final class World {
     @exclusivity(unchecked) var twins = 0
     /// When all faults except name clashes end.
     @exclusivity(unchecked) var troubledUntil: Time = 0
-    @exclusivity(unchecked) var isHealing = false
     @exclusivity(unchecked) var scratch = ByteWriter(capacity: 4_096)
     @exclusivity(unchecked) var read = ReadMessages()
 
@@ -153,7 +152,7 @@ package final class World {
     /// Records a fault that lasts until `time`, and schedules the convergence checks.
     func disturb(until time: Time) {
         disturbances += 1
-        judge.disturbed(at: now, until: max(now, time))
+        judge.disturbed(until: max(now, time))
         queue.add(.settled(disturbances), at: judge.calmSince + judge.bounds.agreement)
         if hubs != nil { queue.add(.hubsSettled(disturbances), at: judge.calmSince + judge.bounds.hubs) }
     }

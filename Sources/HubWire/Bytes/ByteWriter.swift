@@ -112,14 +112,7 @@ extension ByteWriter {
         }
     }
 
-    /// Reserves space for a `u32` that ``patch(_:at:)`` fills in.
-    package mutating func reserveLength() -> Int {
-        let mark = bytes.count
-        u32(0)
-        return mark
-    }
-
-    /// Fills in the space reserved by ``reserveLength()``.
+    /// Overwrites the `u32` that was written at `mark`.
     package mutating func patch(_ value: UInt32, at mark: Int) {
         guard mark >= 0, mark <= bytes.count - 4 else { return }
         bytes.withUnsafeMutableBytes { $0.storeBytes(of: value.bigEndian, toByteOffset: mark, as: UInt32.self) }

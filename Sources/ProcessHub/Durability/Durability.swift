@@ -8,7 +8,7 @@ internal import Synchronization
 /// Runs a hub's ``DurabilityMachine``: reports instances to it, and performs its effects. It decides nothing.
 final class Durability: Sendable {
     /// What the machine needs of the rest of the hub.
-    struct Outlets {
+    struct HubCallbacks {
         let send: @Sendable (CopyMessage, NodeName) -> Void
         let post: @Sendable (HubEvent) -> Void
         let tell: @Sendable (DurabilityNote) -> Void
@@ -44,7 +44,7 @@ final class Durability: Sendable {
     let driver: Driver<DurabilityMachine>
     let standbys: StandbyInstances
     let idle: IdleWatch
-    private let outlets: Outlets
+    private let callbacks: HubCallbacks
     private let log: DurabilityLog
     private let state = Mutex(State())
     private let lastNumber = Atomic<UInt64>(0)
@@ -56,13 +56,13 @@ final class Durability: Sendable {
 
     init(
         _ hub: HubID, _ settings: DurabilitySettings, _ storage: HubStorage?, _ instances: Instances,
-        _ records: any RecordKeeper, _ logger: Logger, _ outlets: Outlets
+        _ records: any RecordKeeper, _ logger: Logger, _ callbacks: HubCallbacks
     ) {
         self.hub = hub
         self.settings = settings
         self.storage = storage
         self.instances = instances
-        self.outlets = outlets
+        self.callbacks = callbacks
         isInUse = Atomic(settings.hasReplicas || storage != nil)
         let (calls, performer) = (instances.calls, Performer())
         log = DurabilityLog(logger, calls.meters)
@@ -275,11 +275,11 @@ extension Durability: CopyKeeper {
 extension Durability {
     private func perform(_ effect: DurabilityEffect) {
         switch effect {
-        case .send(let message, let peer): outlets.send(message, peer)
+        case .send(let message, let peer): callbacks.send(message, peer)
         case .sendStates(let states, let request, let peer):
             var writer = ByteWriter()
             guard (try? writer.storedStates(states)) != nil else { return }
-            outlets.send(.store(.states(request: request, writer.bytes)), peer)
+            callbacks.send(.store(.states(request: request, writer.bytes)), peer)
         case .store(let ticket, let request): storage?.perform(request, for: ticket)
         // The task only posts. Other threads add their questions to the batch until it runs.
         case .continueWork: Task.detached { self.post(.workContinued) }
@@ -293,16 +293,16 @@ extension Durability {
         case .giveStandby(let standby, let state): standbys.give(state, to: standby)
         case .endStandby(let standby, let isStopped): standbys.stop(standby, isStopped ? .stopped : .superseded(nil))
         case .promoted(let ticket, let standby): answer(ticket, .promoted(standby))
-        case .fenced(let instance, let isEmpty): outlets.post(.instanceFenced(instance, isEmpty: isEmpty))
-        case .outranked(let instance, let epoch): outlets.post(.instanceOutranked(instance, by: epoch))
-        case .outdated(let instance): outlets.post(.instanceOutdated(instance))
+        case .fenced(let instance, let isEmpty): callbacks.post(.instanceFenced(instance, isEmpty: isEmpty))
+        case .outranked(let instance, let epoch): callbacks.post(.instanceOutranked(instance, by: epoch))
+        case .outdated(let instance): callbacks.post(.instanceOutdated(instance))
         case .wake(let child): state.withLock { $0.wake }?(child)
         case .recovered(let ticket, let recovery): answer(ticket, .recovered(recovery))
         case .labelled(let ticket, let state): answer(ticket, .labelled(state))
         case .finished(let ticket, let fault): answer(ticket, .finished(fault))
         case .tell(let note):
             log.tell(note)
-            outlets.tell(note)
+            callbacks.tell(note)
         }
     }
 

@@ -59,12 +59,12 @@ final class HubEffectHandler: Sendable {
         let storage = configuration.store.map { HubStorage($0, of: hub, instances.calls, logger) }
         let settings = DurabilitySettings(
             configuration, kinds: kinds.compactMap(instances.calls.kinds.plan(of:)), margin: margin)
-        let outlets = Durability.Outlets(
+        let callbacks = Durability.HubCallbacks(
             send: { sender.send($0, to: $1) }, post: { state.post($0) },
             tell: { if case .setAside(let entry) = $0 { dispatcher.tell(.stateSetAside, SetAsideState(entry)) } })
         let records = Records(hub, instances, dispatcher, logger)
         self.records = records
-        let durability = Durability(hub, settings, storage, instances, records, logger, outlets)
+        let durability = Durability(hub, settings, storage, instances, records, logger, callbacks)
         let claimant = configuration.authority.map { authority in
             Claimant(authority, for: hub, instances.calls, logger) { state.post($0) }
         }

@@ -132,7 +132,7 @@ final class HubRuntime: NodeComponent {
                 _ = wakeIfPossible(ProcessID(hub: id, child: child), calledAt: Clock.elapsed())
             })
         handler.records.bind(
-            Records.Outlets(
+            Records.HubCallbacks(
                 send: { handler.sender.send(now: .record($0), to: $1) },
                 lookUp: { [weak self] in self?.lookUpEvents(of: $0, done: $1) },
                 replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },

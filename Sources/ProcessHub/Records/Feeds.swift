@@ -87,7 +87,7 @@ extension Records {
 
     private func source(of child: ChildID) -> Feed.Source {
         guard let entry = calls.table[ProcessID(hub: hub, child: child)] else {
-            return outlets?.isInformed() == true ? .store : .unknown
+            return callbacks?.isInformed() == true ? .store : .unknown
         }
         // The target of a move is followed at once. It answers when it is asked again, once it runs.
         return entry.route.map { .host($0, isComing: entry.isComing) } ?? .noHost
@@ -165,10 +165,10 @@ extension Records {
         switch action {
         case .follow(let follow, let node): send(.follow(feed.child, follow), to: node)
         case .followEverywhere(let follow):
-            for node in outlets?.members() ?? [] { send(.follow(feed.child, follow), to: node) }
+            for node in callbacks?.members() ?? [] { send(.follow(feed.child, follow), to: node) }
         case .lookUp(let request):
             // The feed asks again if the lookup fails.
-            outlets?.lookUp(feed.child) { result in
+            callbacks?.lookUp(feed.child) { result in
                 guard
                     let log = try? result.get().map({ try RecordContents($0.copy.state).library.events }) ?? EventLog()
                 else { return }

@@ -10,7 +10,7 @@ internal import Synchronization
 extension Records {
     @discardableResult
     func send(_ message: RecordMessage, to node: NodeName) -> SendResult {
-        guard node == calls.name else { return outlets?.send(message, node) ?? .closed }
+        guard node == calls.name else { return callbacks?.send(message, node) ?? .closed }
         received(message, from: node)
         return .queued
     }
@@ -89,7 +89,7 @@ extension Records {
 extension Records {
     /// What the target of a move lacks of a journal.
     private func journal(of child: ChildID, _ position: JournalPosition, for target: NodeName) -> HandedState? {
-        guard outlets?.handsOver(child, target) == true, let record = instance(of: child)?.info.record else {
+        guard callbacks?.handsOver(child, target) == true, let record = instance(of: child)?.info.record else {
             return nil
         }
         let journal = record.state.withLock { state in
@@ -102,7 +102,7 @@ extension Records {
 
     func catchUp(_ instance: Instance) async {
         guard let host = calls.table[instance.id]?.route?.node, host != calls.name else { return }
-        var known = outlets?.replica(instance.child)
+        var known = callbacks?.replica(instance.child)
         for round in 1...Limits.catchUpRounds {
             // Without it, the whole state comes in the pause.
             guard !Task.isCancelled,

@@ -9,7 +9,7 @@ internal import Synchronization
 /// Does what the records of a hub's instances ask: fires timers, delivers sends and sends events. It decides nothing.
 final class Records: Sendable {
     /// What it needs of the rest of the hub.
-    struct Outlets {
+    struct HubCallbacks {
         let send: @Sendable (RecordMessage, NodeName) -> SendResult
         let lookUp: @Sendable (ChildID, @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) -> Void
         /// The copy that this node has of a child that runs elsewhere.
@@ -20,7 +20,7 @@ final class Records: Sendable {
     }
 
     struct State {
-        var outlets: Outlets?
+        var callbacks: HubCallbacks?
         /// The records with events. Those of stopped processes stay a while, for readers that were between two hosts.
         var publishers: [ChildID: ProcessRecord] = [:]
         var stopped: [ChildID: ProcessRecord] = [:]
@@ -41,7 +41,7 @@ final class Records: Sendable {
     private let faults = LogRate()
 
     var calls: CallDriver { instances.calls }
-    var outlets: Outlets? { state.withLock { $0.outlets } }
+    var callbacks: HubCallbacks? { state.withLock { $0.callbacks } }
 
     init(_ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger) {
         self.hub = hub
@@ -51,7 +51,7 @@ final class Records: Sendable {
         alarms = Alarms(instances.calls)
     }
 
-    func bind(_ outlets: Outlets) { state.withLock { $0.outlets = outlets } }
+    func bind(_ callbacks: HubCallbacks) { state.withLock { $0.callbacks = callbacks } }
 
     /// Lets the sends of ended instances go on while they advance, for at most half of the time that the node has left.
     func untilSent(by end: Instant) async {

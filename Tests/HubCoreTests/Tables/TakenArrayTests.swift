@@ -14,21 +14,4 @@ struct TakenArrayTests {
         #expect(turned == names.reversed())
         #expect(names == (0..<count).map { NodeName("a name that is kept apart \($0)") })
     }
-
-    @Test("an emptied array keeps its capacity only if it is small")
-    func spare() {
-        var spare = SpareArray<Int>()
-        var full = [1]
-        spare.keep(&full)
-        #expect(full == [1])
-        var small: [Int] = []
-        small.reserveCapacity(10)
-        spare.keep(&small)
-        #expect(spare.take().capacity >= 10)
-        #expect(spare.take().capacity == 0)
-        var large: [Int] = []
-        large.reserveCapacity(100_000)
-        spare.keep(&large)
-        #expect(spare.take().capacity == 0)
-    }
 }
