@@ -37,6 +37,11 @@ extern bool _swift_stdlib_getCurrentStackBounds(uintptr_t *_Nonnull begin, uintp
 /// Where the caller is on the stack.
 static inline uintptr_t hub_frame_address(void) { return (uintptr_t)__builtin_frame_address(0); }
 
+/// The bounds of the stack that the caller is on; `false` if the runtime gives none, or those of another stack.
+static inline bool hub_stack_bounds(uintptr_t *_Nonnull begin, uintptr_t *_Nonnull end) {
+  return _swift_stdlib_getCurrentStackBounds(begin, end) && *begin <= hub_frame_address() && hub_frame_address() < *end;
+}
+
 /// Space for the name of a type that is written anew, in the image that the names of its types are in as well.
 enum { hub_type_name_length = 16384 };
 extern uint8_t *_Nullable hub_type_name_space(void);

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import ProcessHub
+
 /// The name under which items wait.
 enum Label {
     /// The maximum length of a hub tag.
@@ -17,8 +19,7 @@ enum Label {
 
     /// The type's qualified name without its module, so that moving the type to another module keeps the label.
     static func of(_ type: Any.Type) -> String {
-        // The full name of a private type includes a memory address, which differs between builds.
-        let name = String(reflecting: type).replacing(#/\(unknown context at \$[0-9a-f]+\)\./#, with: "")
+        let name = TypeText(type).description
         let words = name.split(separator: ".", maxSplits: 1)
         let isPlain = words.count == 2 && words[0].allSatisfy { $0.isLetter || $0.isNumber || $0 == "_" }
         return shortened(isPlain ? String(words[1]) : name)

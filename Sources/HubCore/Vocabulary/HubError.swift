@@ -115,7 +115,7 @@ extension HubError {
         public static let duplicateKind = Code(.duplicateKind)
         /// A kind has two distributed methods with one name and the same labels.
         public static let duplicateMethod = Code(.duplicateMethod)
-        /// The type cannot be a kind: it is generic.
+        /// The type cannot be a kind: it is generic, or this Swift runtime is not supported.
         public static let unsupportedKind = Code(.unsupportedKind)
         /// The method cannot be called through a reference: it is generic.
         public static let unsupportedMethod = Code(.unsupportedMethod)

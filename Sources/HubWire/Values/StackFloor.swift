@@ -24,9 +24,8 @@ struct StackFloor {
 
     private static func lowestAddress() -> UInt {
         var (begin, end): (UInt, UInt) = (0, 0)
-        let here = hub_frame_address()
-        // If the bounds are unavailable or belong to another stack, only the depth limit applies.
-        guard _swift_stdlib_getCurrentStackBounds(&begin, &end), begin <= here, here < end else { return 0 }
+        // Without the bounds, only the depth limit applies.
+        guard hub_stack_bounds(&begin, &end) else { return 0 }
         return begin + min(reserve, (end - begin) / 4)
     }
 }

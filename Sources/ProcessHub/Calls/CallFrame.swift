@@ -110,7 +110,7 @@ final class TurnScope: Sendable {
     /// Whether `outer` is certain to wait for this turn.
     private let isAwaited: Bool
     /// The task that runs the turn.
-    private let task = Atomic(hub_task_current())
+    private let task = Atomic(CurrentTask.address)
     /// Turns of other nodes that wait for this one.
     private let remote: [TurnID]
     private let isOver = Atomic<Bool>(false)
@@ -170,12 +170,12 @@ final class TurnScope: Sendable {
     }
 
     /// Whether the turn cannot end before the current task has. An unstructured task inherits the turn all the same.
-    var awaitsCurrentTask: Bool { task.load(ordering: .relaxed) == hub_task_current() || hub_task_is_child() }
+    var awaitsCurrentTask: Bool { CurrentTask.isAwaited(by: task.load(ordering: .relaxed)) }
 
     /// Call this in a task that was made to run the turn.
     func runsInCurrentTask() {
         hub_traps_prepare_thread()
-        task.store(hub_task_current(), ordering: .relaxed)
+        task.store(CurrentTask.address, ordering: .relaxed)
     }
 
     /// The local turns from `first` to this one; `nil` unless each is certain to wait for the next.

@@ -57,7 +57,7 @@ final class KindPlan: Sendable {
         let plans = names.map { name, function in
             MethodPlan(
                 kind: kind, name: name, identifier: function.identifier, isIdempotent: idempotent.contains(name),
-                execution: ExecutionPlan(of: function), fallback: fallback)
+                execution: RuntimeAssumption.readsSignatures ? ExecutionPlan(of: function) : nil, fallback: fallback)
         }
         self.kind = kind
         self.type = type

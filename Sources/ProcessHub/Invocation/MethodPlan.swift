@@ -65,9 +65,6 @@ final class MethodPlan: Sendable {
         if time > Self.slowTurn { quickTurns.store(0, ordering: .relaxed) }
     }
 
-    /// Whether the fast path is available. Without it, the runtime demangles the name on every call.
-    var hasExecutionPlan: Bool { execution != nil }
-
     /// Runs the method with the caller's own values, in the caller's task.
     @inline(__always)  // An extra async frame would cost several times as much as this body.
     func call(on actor: any DistributedActor, _ arguments: Arguments, into result: ResultPlace) async throws {

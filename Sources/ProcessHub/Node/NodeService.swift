@@ -43,6 +43,7 @@ extension Node {
         try validateCallDeadline()
         try validateTraits()
         try validateNetwork()
+        try await RuntimeAssumption.checkAll(logger: logger)
         let settings = try plan.settings(adding: addedSeeds.withLock { $0 }, rig: calls.rig)
         let names = try plan.names()
         try statusDirectory?.prepare()

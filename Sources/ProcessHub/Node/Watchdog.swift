@@ -53,11 +53,7 @@ final class Watchdog: Sendable {
         let stall = StallWatch(limit: containment?.endsWhenBlocked)
         state.withLock { $0.nodes.append(Watched(node: node, containment: containment, stall: stall)) }
         guard let containment else { return }
-        if !hasBegun.exchange(true, ordering: .relaxed) {
-            Thread.detachNewThread { self.run() }
-            // The task ends at once.
-            Task.detached { await ActorStatus.checkLayout() }
-        }
+        if !hasBegun.exchange(true, ordering: .relaxed) { Thread.detachNewThread { self.run() } }
         if containment.catchesTraps, !Self.catchesTraps {
             node.logger.notice("traps are not contained on this platform: a trap ends the node at once")
         }

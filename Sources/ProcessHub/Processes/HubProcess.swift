@@ -63,7 +63,7 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
 
 extension HubProcess {
     /// By default, the type's name without its module, so renaming the type changes the kind.
-    public static var kind: ProcessKind { ProcessKind(_typeName(Self.self, qualified: false)) }
+    public static var kind: ProcessKind { ProcessKind(TypeText.unqualified(Self.self)) }
     /// By default empty, so callers receive the kind's own errors as a ``RemoteError``.
     public static var errors: [any (Error & Codable & Sendable).Type] { [] }
     /// By default empty, so no method is taken as safe to run twice.

@@ -16,9 +16,10 @@ enum ActorStatus {
     }
 
     /// Needs the pool, so call it before that is blocked.
-    static func checkLayout() async {
+    static func checkLayout() async -> Bool {
         let witness = Witness()
         if !saysRunning(witness), await witness.isRunning() { isKnown.store(true, ordering: .relaxed) }
+        return isKnown.load(ordering: .relaxed)
     }
 
     /// `false` also if the layout is unknown, or the actor has an executor of its own.

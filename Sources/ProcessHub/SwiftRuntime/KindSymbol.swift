@@ -36,7 +36,7 @@ enum KindSymbol {
         case .hidden(let type):
             guard let actor = function.signature?.actor, actor == type else { return nil }
             symbol = MangledName(identifier)
-            start = symbol.method(ofClass: _typeName(type, qualified: false))
+            start = symbol.method(ofClass: TypeText.unqualified(type))
         }
         if let start, let count = function.parameterCount, let name = symbol.methodName(at: start, parameters: count) {
             return name

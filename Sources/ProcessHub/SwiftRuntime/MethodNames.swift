@@ -19,11 +19,10 @@ struct MethodNames {
                 .unsupportedKind, "\(TypeText(type)) is generic or inside a generic type; a kind must be one type",
                 outcome: .notExecuted)
         }
-        guard let all = DistributedFunction.all else {
-            throw HubError(
-                .unsupportedKind, "this platform has no readable table of distributed functions",
-                outcome: .notExecuted)
+        guard RuntimeAssumption.readsNames, let all = DistributedFunction.all else {
+            throw RuntimeAssumption.methodNames.error
         }
+        if case .hidden = kind, !RuntimeAssumption.readsSignatures { throw RuntimeAssumption.signatures.error }
         var methods: [MethodName: DistributedFunction] = [:]
         for function in all where function.identifier.hasSuffix("TE") {
             guard let name = try kind.name(of: function) else { continue }

@@ -72,7 +72,7 @@ struct MethodPlanTests {
             let planned = try await plan.call(on: process, bytes: bytes, codec: codec)
             let slow = try await slowly(plan, process, bytes)
             #expect(planned == slow, "\(name)")
-            #expect(plan.hasExecutionPlan, "\(name)")
+            #expect(plan.signature != nil, "\(name)")
         }
     }
 

@@ -3,10 +3,10 @@
 /// The full name of a type, as in `Shop.Cart`.
 ///
 /// Strips the addresses that the runtime prints for private contexts. They differ between nodes and are not useful.
-struct TypeText: CustomStringConvertible {
-    let description: String
+package struct TypeText: CustomStringConvertible {
+    package let description: String
 
-    init(_ type: any Any.Type) {
+    package init(_ type: any Any.Type) {
         var text = String(reflecting: type)
         while let start = text.firstRange(of: "(unknown context at $"),
             let end = text[start.upperBound...].firstRange(of: ").")
@@ -15,4 +15,7 @@ struct TypeText: CustomStringConvertible {
         }
         description = text
     }
+
+    /// The name alone, as in `Cart`.
+    static func unqualified(_ type: any Any.Type) -> String { _typeName(type, qualified: false) }
 }
