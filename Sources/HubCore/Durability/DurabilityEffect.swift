@@ -167,6 +167,7 @@ package enum StoreTicket: Equatable, Sendable {
     /// No answer is needed.
     case none
     case ownState(FlowID, Epoch, number: UInt64)
+    case recheck(FlowID, Epoch)
     case heldState(HeldState)
     case floor(Epoch)
     case reading(UInt64)

@@ -220,6 +220,7 @@ extension DurabilityMachine {
     mutating func stored(_ number: UInt64, _ answer: StoreAnswer, _ flow: inout Flow) {
         switch answer {
         case .done where recordsFences && flow.policy.isSynchronous:
+            flow.rechecks.unsavedTurns = min(flow.turns, .max - 1) + 1
             effects.append(.store(.ownState(flow.id, flow.epoch, number: number), .loadFence(flow.child.id)))
         case .fence(let epoch) where epoch > flow.epoch: outrank(&flow, by: epoch)
         case .done, .fence: flow.source.held(number, by: node)
@@ -248,7 +249,8 @@ extension DurabilityMachine {
         // The turn's snapshot is under way, or has been asked for.
         change(id) { _, flow in
             isHeld = !flow.isEnded
-            if isHeld { flow.replies.append((ticket, max(changed, flow.source.version))) }
+            let turns = max(changed, flow.source.version)
+            if isHeld { flow.replies.append((ticket, turns, flow.rechecks.number(forReplyAfter: turns))) }
         }
         if !isHeld { effects.append(.release(id, [ticket], .ended)) }
     }
@@ -364,9 +366,11 @@ extension DurabilityMachine {
             if !flow.isEnded { vault.dropAll(of: flow.child.id, coveredBy: latest) }
         }
         guard !flow.replies.isEmpty else { return }
-        guard let held = flow.source.heldVersion, flow.replies.contains(where: { $0.turns <= held }) else { return }
-        let ready = flow.replies.compactMap { $0.turns <= held ? $0.ticket : nil }
-        flow.replies.removeAll { $0.turns <= held }
+        recheck(&flow)
+        guard let held = flow.source.heldVersion, case let passed = flow.rechecks.passed else { return }
+        let ready = flow.replies.compactMap { $0.turns <= held && $0.recheck <= passed ? $0.ticket : nil }
+        if ready.isEmpty { return }
+        flow.replies.removeAll { $0.turns <= held && $0.recheck <= passed }
         effects.append(.release(flow.id, ready, nil))
     }
 

@@ -198,6 +198,7 @@ package struct DurabilityMachine: Machine {
         case .none: break
         case .ownState(let id, let epoch, let number):
             change(id) { if $1.epoch == epoch { $0.stored(number, answer, &$1) } }
+        case .recheck(let id, let epoch): change(id) { $0.rechecked(under: epoch, answer, &$1) }
         case .heldState(let held): written(held, answer)
         case .floor(let epoch): floorWritten(epoch, answer)
         case .reading(let number): finishReading(number, answer)

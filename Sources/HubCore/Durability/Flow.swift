@@ -63,7 +63,8 @@ struct Flow: Sendable {
     /// When the hub's machine is next reminded that the instance is outranked or outdated.
     var remindAt = Instant(nanoseconds: .min)
 
-    var replies: [(ticket: Ticket, turns: UInt64)] = []
+    var replies: [(ticket: Ticket, turns: UInt64, recheck: UInt64)] = []
+    var rechecks = Rechecks()
     /// The turns that replies may have shown.
     var acknowledged: UInt64
     var isEnded = false

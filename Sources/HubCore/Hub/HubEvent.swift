@@ -35,7 +35,8 @@ package enum HubEvent: Equatable, Sendable {
     /// Restart the child now, whether it is running or in backoff.
     case restartAsked(OperationID, ChildID, deadline: Duration)
     /// Ask the members for a child that readers do not know. Answered by ``HubNote/searched(_:_:)`` with this number.
-    case searchAsked(UInt64, ChildID)
+    /// Without a child, it only asks whether a majority answers.
+    case searchAsked(UInt64, ChildID?)
 
     // MARK: From instances; each order is answered once
 

@@ -12,7 +12,8 @@ struct Searches: Equatable, Sendable {
     }
 
     struct Search: Equatable, Sendable {
-        let child: ChildID
+        /// `nil` for a roll call, which only asks whether a majority answers, and then ends as `absent`.
+        let child: ChildID?
         let asker: Asker
         var result = SearchResult.absent
     }
@@ -33,7 +34,7 @@ struct Searches: Equatable, Sendable {
 
     var hasWork: Bool { unasked.count > 0 || !ended.isEmpty }
 
-    mutating func add(_ child: ChildID, for asker: Asker) { unasked.append(Search(child: child, asker: asker)) }
+    mutating func add(_ child: ChildID?, for asker: Asker) { unasked.append(Search(child: child, asker: asker)) }
 
     /// Begins a round for the next searches.
     ///
@@ -76,7 +77,7 @@ struct Searches: Equatable, Sendable {
     private mutating func ask(_ round: Round, as number: UInt64, _ hub: inout HubContext) {
         rounds[number] = round
         hub.budget -= round.searches.count
-        let children = round.searches.map(\.child)
+        let children = round.searches.compactMap(\.child)
         for peer in hub.registry.searchedMembers where !round.answered.contains(peer) {
             hub.step.send(.sought(number, children), to: peer)
         }
@@ -85,16 +86,21 @@ struct Searches: Equatable, Sendable {
 
     /// - Parameter isLate: whether a majority is enough. A start that is not acknowledged yet may be on one member only.
     private mutating func judge(_ number: UInt64, isLate: Bool, _ hub: inout HubContext) {
+        judgeRollCalls(number, &hub)
         guard var round = rounds[number], isLate || hub.registry.searchedMembers.allSatisfy(round.answered.contains)
         else { return }
         let doubt = doubt(about: round, &hub)
         hub.budget -= round.searches.count
         for var search in exchange(&round.searches, with: []) {
-            let found = hub.registry.find(search.child)
+            guard let child = search.child else {
+                round.searches.append(search)
+                continue
+            }
+            let found = hub.registry.find(child)
             let isRunning = hub.isRunning(found)
             if isRunning, let slot = found.slot, !hub.registry.isWithheld(slot) {
                 search.result = .listed
-            } else if doubt == nil, !isRunning, !round.listed.contains(search.child) {
+            } else if doubt == nil, !isRunning, !round.listed.contains(child) {
                 search.result = .absent
             } else if doubt == .noQuorum || doubt == .silent || round.end <= hub.now {
                 search.result = .unsure(doubt ?? .unreported)
@@ -107,13 +113,24 @@ struct Searches: Equatable, Sendable {
         rounds[number] = round.searches.isEmpty ? nil : round
     }
 
+    private mutating func judgeRollCalls(_ number: UInt64, _ hub: inout HubContext) {
+        guard var round = rounds[number], round.searches.contains(where: { $0.child == nil }) else { return }
+        let doubt = doubt(about: round, countsAllSilent: true, &hub)
+        guard doubt == nil || doubt == .noQuorum || doubt == .silent || round.end <= hub.now else { return }
+        for search in round.searches where search.child == nil {
+            ended.append(Search(child: nil, asker: search.asker, result: doubt.map { .unsure($0) } ?? .absent))
+        }
+        round.searches.removeAll { $0.child == nil }
+        rounds[number] = round.searches.isEmpty ? nil : round
+    }
+
     /// A member of a release that cannot be asked counts as having answered.
-    private func doubt(about round: Round, _ hub: inout HubContext) -> ViewDoubt? {
+    private func doubt(about round: Round, countsAllSilent: Bool = false, _ hub: inout HubContext) -> ViewDoubt? {
         if hub.isPartitioned { return .noQuorum }
         guard hub.registry.isReady else { return .joining }
         if hub.registry.isViewPartial { return .partial }
         // A node that has lost its lease does not wait for the silent members: they go on without it.
-        let (now, patience) = (hub.now, hub.isAuthorityLost ? nil : hub.settings.reunion)
+        let (now, patience) = (hub.now, hub.isAuthorityLost || countsAllSilent ? nil : hub.settings.reunion)
         let members = hub.otherMembers + 1
         let size = members + silent.values.count { since in patience.map { since.duration(to: now) < $0 } ?? true }
         if members * 2 <= size { return .silent }

@@ -270,6 +270,8 @@ package enum Limits {
     package static let storeAnswer: Duration = .seconds(15)
     /// How long a node waits for a shared store before it looks for members that know what runs.
     package static let storeBeforeJoining: Duration = .seconds(2)
+    /// How often a hub asks its database whether a failover is safe.
+    package static let setupCheck: Duration = .seconds(60)
     /// How long processes wait for the previous members after a full restart.
     package static let reunion: Duration = .seconds(30)
     /// Claims per request to an authority, and concurrent requests.

@@ -26,7 +26,7 @@ extension TraceBytes {
             text(node.rawValue)
             traced(deadline)
         case .timePassed, .workContinued, .clusterSizeReset: break
-        case .searchAsked(_, let child): text(child.rawValue)
+        case .searchAsked(_, let child): text(child?.rawValue ?? "")
         case .recalled(let records, let members):
             for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }
             for member in members { text(member.rawValue) }

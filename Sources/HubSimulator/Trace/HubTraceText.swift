@@ -15,7 +15,7 @@ extension HubEvent {
         case .emptyAsked: "asked to become empty"
         case .moveAsked(let id, let child, let node, _): "asked \(id.number): move \(child) to \(node)"
         case .clusterSizeReset: "nobody is missing"
-        case .searchAsked(let number, let child): "search \(number) for \(child)"
+        case .searchAsked(let number, let child): "search \(number) for \(child?.rawValue ?? "a majority")"
         case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
         case .timePassed: "time passed"
         case .workContinued: "goes on"

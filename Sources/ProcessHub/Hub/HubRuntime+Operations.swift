@@ -149,11 +149,14 @@ extension HubRuntime {
         letGo(accepted, before: record)
         var options = options
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
-        if !accepted.contains(where: mayBeUnlisted) { return stop(accepted, options, as: record) }
+        let needsMajority = storage?.isShared == true && !accepted.isEmpty
+        if !needsMajority, !accepted.contains(where: mayBeUnlisted) { return stop(accepted, options, as: record) }
         return prepare(record, within: options.deadline) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
             let unlisted = accepted.filter { !self.isKnown($0) }
-            return try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
+            let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
+            if needsMajority { try await self.confirmMajorityForStop() }
+            return sleepers
         } then: { [accepted, options] sleepers, time in
             var options = options
             options.deadline = time

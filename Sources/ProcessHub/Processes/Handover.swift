@@ -32,6 +32,8 @@ public protocol Handover: HubProcess {
     /// For a ``Replicated`` kind, the default is its `replication`.
     static var saving: CopyPace { get }
     /// The methods that change nothing, so that no state is taken after them. None by default.
+    ///
+    /// With `.synchronous` saving to a shared store, a replaced instance does not answer them.
     static var reads: Set<MethodName> { get }
 
     /// Returns the state. In a move, it is called on the old instance after its turns and ``HubProcess/run()`` end.

@@ -121,7 +121,7 @@ struct HubPartitionTests {
         #expect(cluster.faults == [])
     }
 
-    private func search(_ child: ChildID, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
+    private func search(_ child: ChildID?, on name: NodeName, in cluster: HubCluster) -> SearchResult? {
         let number = UInt64(cluster[name].notes.count)
         cluster.post(.searchAsked(number, child), to: name)
         cluster.run(Limits.search * 2)
@@ -145,6 +145,23 @@ struct HubPartitionTests {
         cluster.heal()
         cluster.view(of: ["a", "b", "c"])
         #expect(search("new", on: "c", in: cluster) == .listed)
+    }
+
+    @Test("a roll call fails from the moment of a cut, for as long as it lasts", arguments: [false, true])
+    func rollCall(hasQuorum: Bool) {
+        let cluster = cluster(["a", "b", "c"], hasQuorum ? MajorityQuorum() : Divergence(), children: false)
+        #expect(search(nil, on: "c", in: cluster) == .absent)
+        for other in ["a", "b"] as [NodeName] { cluster.cut("c", other) }
+        #expect(search(nil, on: "a", in: cluster) == .absent)
+        #expect(search(nil, on: "c", in: cluster) == .unsure(.noMajority))
+        cluster.view(of: ["a", "b"])
+        cluster.view(of: ["c"])
+        cluster.run(.seconds(120))
+        #expect(search(nil, on: "a", in: cluster) == .absent)
+        #expect(search(nil, on: "c", in: cluster) == .unsure(hasQuorum ? .noQuorum : .silent))
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        #expect(search(nil, on: "c", in: cluster) == .absent)
     }
 
     @Test("a process that cannot start for ten seconds is stalled, and says what it waits for")

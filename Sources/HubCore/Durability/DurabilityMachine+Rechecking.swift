@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The reads of a child's fence in a shared store, for replies that no save vouches for.
+///
+/// A successor records its epoch before it answers. So a reply is current if a read that began after its turn finds no
+/// higher epoch. One read is under way at a time, and the replies that come meanwhile share the next.
+struct Rechecks: Sendable {
+    /// A reply with at least these turns waits for a save whose read of the fence has yet to begin.
+    var unsavedTurns: UInt64 = 0
+    /// The numbers of the last read that a reply needs, that has begun, and that found no successor.
+    var needed: UInt64 = 0
+    var begun: UInt64 = 0
+    var passed: UInt64 = 0
+    var isReading = false
+
+    /// The number of the read that a reply must wait for. No reply overtakes an earlier one.
+    mutating func number(forReplyAfter turns: UInt64) -> UInt64 {
+        if turns < unsavedTurns { needed = begun + 1 }
+        return needed
+    }
+}
+
+extension DurabilityMachine {
+    mutating func recheck(_ flow: inout Flow) {
+        guard flow.rechecks.needed > flow.rechecks.passed, !flow.rechecks.isReading else { return }
+        flow.rechecks.begun += 1
+        flow.rechecks.isReading = true
+        effects.append(.store(.recheck(flow.id, flow.epoch), .loadFence(flow.child.id)))
+    }
+
+    mutating func rechecked(under epoch: Epoch, _ answer: StoreAnswer, _ flow: inout Flow) {
+        flow.rechecks.isReading = false
+        guard flow.epoch == epoch else { return }
+        switch answer {
+        case .fence(let highest) where highest > epoch: outrank(&flow, by: highest)
+        case .fence: flow.rechecks.passed = flow.rechecks.begun
+        case .failed(let why): failReplies(&flow, .notStored("the store cannot be read: \(why)"))
+        default: break
+        }
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import TestSupport
+import Testing
+
+distributed actor CutOffTill: Handover {
+    static var saving: CopyPace { .synchronous }
+    static var reads: Set<MethodName> { ["total()"] }
+    private var sum = 0
+
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func add(_ amount: Int) { sum += amount }
+    distributed func total() -> Int { sum }
+    distributed func close() -> Int {
+        context.stop()
+        return sum
+    }
+
+    func prepareHandoverState() -> Int { sum }
+    func alterHandoverState(_ received: Int) { sum = received }
+}
+
+@Suite("A node that is cut off but reaches the shared store", .live)
+struct CutOffTests {
+    /// Gives `body` the hub of an instance that has 1, while its successor has acknowledged 3.
+    private func withReplacedInstance(
+        idle: Duration? = nil, _ body: @escaping @Sendable (Hub, CutOffTill) async throws -> Void
+    ) async throws {
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [CutOffTill.self]
+        } body: { cluster in
+            let till = try cluster.hub.process("t", as: CutOffTill.self, orStart: .init(), idle: idle)
+            try await till.add(1)
+            let host = try cluster.host(of: "t")
+            try await cluster.partition([host])
+            try await till.add(2)
+            try await body(cluster.hub(on: host), cluster.hub(on: host).process("t", as: CutOffTill.self))
+            try await cluster.heal()
+            #expect(try await till.total() == 3)
+            try await cluster.restartAll(crashing: true)
+            #expect(try await till.total() == 3)
+        }
+    }
+
+    @Test("a replaced instance answers no read with its old state")
+    func read() async throws {
+        try await withReplacedInstance { _, old in
+            let total = try? await old.total()
+            #expect(total != 1)
+        }
+    }
+
+    @Test("a replaced instance that stops itself erases nothing", arguments: [nil, Duration.seconds(600)])
+    func ownStop(idle: Duration?) async throws {
+        try await withReplacedInstance(idle: idle) { _, old in
+            let total = try? await withDeadline(.seconds(2)) { try await old.close() }
+            #expect(total == nil)
+        }
+    }
+
+    @Test("a node that is cut off refuses a stop")
+    func requestedStop() async throws {
+        try await withReplacedInstance { hub, _ in
+            let error = await hubError { try await hub.stop("t") }
+            #expect(error?.code == .partitioned && error?.outcome == .notExecuted)
+        }
+    }
+
+    @Test("the majority stops processes, and so does the rest once the size is reset")
+    func allowedStops() async throws {
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [CutOffTill.self]
+        } body: { cluster in
+            for id: ChildID in ["t", "u"] { try await cluster.hub.start(CutOffTill.self, id: id) }
+            try await cluster.partition(["a"])
+            try await cluster.hub.stop("t")
+            try cluster.hub(on: "a").resetClusterSize()
+            try await cluster.hub(on: "a").stop("u")
+        }
+    }
+
+    @Test("a read fails while the store is away, and works afterwards")
+    func outage() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [CutOffTill.self]
+        } body: { cluster in
+            let till = try await cluster.hub.start(CutOffTill.self, id: "t")
+            try await till.add(1)
+            try await cluster.setStore(.unavailable)
+            #expect(await hubError { try await till.total() }?.code == .notStored)
+            try await cluster.setStore(.working)
+            #expect(try await till.total() == 1)
+        }
+    }
+}
