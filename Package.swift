@@ -172,6 +172,7 @@ let package = Package(
                 .product(name: "HummingbirdCore", package: "hummingbird", condition: admin),
                 .product(name: "HummingbirdTLS", package: "hummingbird", condition: admin),
                 .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
+                .product(name: "Instrumentation", package: "swift-distributed-tracing"),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "NIOCore", package: "swift-nio"),
@@ -188,7 +189,7 @@ let package = Package(
         .target(
             name: "HubCommand",
             dependencies: [
-                "ProcessHub", "HubAdmin", "HubMetrics",
+                "ProcessHub", "HubAdmin", "HubMetrics", "HubPostgres",
                 .product(name: "Configuration", package: "swift-configuration", condition: admin),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
@@ -299,7 +300,7 @@ let package = Package(
             dependencies: [
                 "phub", "body-program", "handoff-program", "Handoff", "ProcessHub", "HubAdmin", "HubCommand",
                 "HubMetrics", "HubTesting", "DemoProcesses", "phub-demo", "phubDemo", "phubSupport", "trap-program",
-                "TestSupport",
+                "TestPostgres", "TestSupport",
                 .product(name: "Instrumentation", package: "swift-distributed-tracing"),
                 .product(name: "Tracing", package: "swift-distributed-tracing"),
                 .product(name: "InMemoryTracing", package: "swift-distributed-tracing"),

@@ -88,14 +88,14 @@ struct RepositoryTests {
                 [
                     "ProcessHub", "CoreMetrics", "Distributed", "Foundation", "HTTPTypes", "Hummingbird",
                     "HummingbirdCore", "HummingbirdTLS", "Logging", "NIOCore", "NIOFoundationCompat", "NIOHTTPTypes",
-                    "NIOPosix", "NIOSSL", "Synchronization",
+                    "Instrumentation", "NIOPosix", "NIOSSL", "Synchronization",
                 ]
             ),
             (
                 "HubCommand",
                 [
                     "HubAdmin", "HubMetrics", "ProcessHub", "ArgumentParser", "Configuration", "CoreMetrics",
-                    "Foundation", "Logging",
+                    "Foundation", "HubPostgres", "Logging",
                 ]
             ),
             ("DemoProcesses", ["ProcessHub", "Distributed", "Foundation"]),

@@ -4,6 +4,7 @@ import Distributed
 import HubTesting
 import InMemoryTracing
 import Instrumentation
+import NIOHTTP1
 import ProcessHub
 import TestSupport
 import Testing
@@ -89,6 +90,34 @@ struct TracingContextTests {
         }
     }
 
+    @Test("a call over HTTP goes on in the trace of its headers")
+    func overHTTP() async throws {
+        _ = Self.tracer
+        try await AdminCluster.run(configure: { $0.processes = [Traced.self] }) { cluster in
+            try await cluster.hubs[0].start(Traced.self, id: "t")
+            let (path, call) = ("/v1/processes/t/call", #"{"method": "seen"}"#)
+            let traced = try await cluster.send(.POST, path, call, headers: ["TraceParent": "t-1"])
+            #expect(traced.text.contains(#"{"traceparent":"t-1"}"#))
+            #expect(try await cluster.send(.POST, path, call).text.contains(#""result":{}"#))
+        }
+    }
+
+    @Test("an operator can opt in to the stable names alone, or to both", arguments: ["rpc", "http, rpc/dup,rpc"])
+    func stableNames(optIn: String) async throws {
+        let (tracer, id) = (Self.tracer, "absent-\(optIn.count)")
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Traced.self]
+            $0.interceptors = [TracingInterceptor(optIn: optIn)]
+        } body: { cluster in
+            _ = try? await cluster.hub.process(ChildID(id), as: Traced.self).note()
+        }
+        let spans = tracer.finishedSpans.filter { $0.kind == .client }.map(\.attributes)
+        let span = try #require(spans.first { $0.get("process_hub.child") == .string(id) })
+        #expect(span.get("rpc.method") == .string("Traced/note()"))
+        #expect(span.get("rpc.status_code") == .string("unknownProcess"))
+        #expect((span.get("rpc.service") == nil) == (optIn == "rpc"))
+    }
+
     @Test("a call has a span on each node, a wake one inside the call's, and a move one on its source")
     func spans() async throws {
         let tracer = Self.tracer
@@ -108,6 +137,7 @@ struct TracingContextTests {
             #expect(server.traceID == client.traceID && server.parentSpanID == client.spanID)
             let names = ["rpc.system", "rpc.service", "rpc.method"].map(server.attributes.get)
             #expect(names == [.string("process_hub"), .string("Traced"), .string("note()")])
+            #expect(server.attributes.get("rpc.system.name") == .string("process_hub"))
             try await until("the wake has ended") { !spans("process_hub wake").isEmpty }
             #expect(spans("process_hub wake").map(\.parentSpanID) == [client.spanID])
 

@@ -93,7 +93,7 @@ package enum ShownTime {
         date(text).flatMap { Int64(exactly: ($0.timeIntervalSince1970 * 1_000).rounded()) }
     }
 
-    private static func date(_ text: String) -> Date? {
+    static func date(_ text: String) -> Date? {
         (try? style.parse(text)) ?? (try? Date.ISO8601FormatStyle().parse(text))
     }
 

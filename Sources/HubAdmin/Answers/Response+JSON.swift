@@ -40,10 +40,16 @@ extension JSONEncoder {
 }
 
 extension JSONDecoder {
-    /// Reads what ``JSONEncoder/admin`` writes.
+    /// Reads what ``JSONEncoder/admin`` writes, and dates with fractions of a second.
     static var admin: JSONDecoder {
         let decoder = JSONDecoder()
-        decoder.dateDecodingStrategy = .iso8601
+        // Whether `.iso8601` takes fractions depends on the version of Foundation.
+        decoder.dateDecodingStrategy = .custom { decoder in
+            let value = try decoder.singleValueContainer()
+            if let date = ShownTime.date(try value.decode(String.self)) { return date }
+            throw DecodingError.dataCorruptedError(
+                in: value, debugDescription: "expected a date such as 2030-01-31T12:00:00.250Z")
+        }
         decoder.nonConformingFloatDecodingStrategy = .convertFromString(
             positiveInfinity: "Infinity", negativeInfinity: "-Infinity", nan: "NaN")
         return decoder

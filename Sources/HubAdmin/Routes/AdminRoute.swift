@@ -51,7 +51,7 @@ extension [AdminRoute] {
         let router = Router(context: AdminContext.self, options: .autoGenerateHeadEndpoints)
         router.add(middleware: FaultGuard())
         router.add(middleware: HostGuard(names: names))
-        let inner = router.group().add(middleware: TokenGuard(tokens))
+        let inner = router.group().add(middleware: TokenGuard(tokens)).add(middleware: TraceContinuation())
         for route in self {
             let answer: @Sendable (Request, AdminContext) async throws -> Response = { request, context in
                 if let grant = context.grant, !route.takesScopedTokens {

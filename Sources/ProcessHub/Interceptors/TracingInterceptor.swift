@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import HubCore
 internal import Tracing
 
@@ -8,8 +9,19 @@ internal import Tracing
 /// A call has a client span and a server span, named like `Cart/add(_:)`, with OpenTelemetry's `rpc.*` attributes. See
 /// <doc:OperatingACluster>.
 public struct TracingInterceptor: CallInterceptor {
-    /// Creates the interceptor that `.tracing` returns.
-    public init() {}
+    /// The names of attributes before and after version 1.37 of OpenTelemetry's conventions. Both have `rpc.method`,
+    /// with different values, so the earlier value stays until the operator opts in.
+    private let hasEarlierNames: Bool
+    private let qualifiesMethod: Bool
+
+    /// Creates the interceptor that `.tracing` returns. It reads `OTEL_SEMCONV_STABILITY_OPT_IN`.
+    public init() { self.init(optIn: ProcessInfo.processInfo.environment["OTEL_SEMCONV_STABILITY_OPT_IN"] ?? "") }
+
+    package init(optIn: String) {
+        let choices = optIn.split { $0 == "," || $0.isWhitespace }
+        hasEarlierNames = choices.contains("rpc/dup") || !choices.contains("rpc")
+        qualifiesMethod = choices.contains("rpc/dup") || choices.contains("rpc")
+    }
 
     /// Runs the call in a span, and records and rethrows its error. A cast has a producer and a consumer span.
     public func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws {
@@ -18,17 +30,21 @@ public struct TracingInterceptor: CallInterceptor {
             case .caller: call.isCast ? .producer : .client
             case .process: call.isCast ? .consumer : .server
             }
-        let span = startSpan("\(call.kind)/\(call.method)", ofKind: kind)
+        let name = "\(call.kind)/\(call.method)"
+        let span = startSpan(name, ofKind: kind)
         defer { span.end() }
         span.describe(call.id, on: call.node) {
+            $0["rpc.system.name"] = "process_hub"
+            $0["rpc.method"] = qualifiesMethod ? name : call.method.rawValue
+            guard hasEarlierNames else { return }
             $0["rpc.system"] = "process_hub"
             $0["rpc.service"] = call.kind.rawValue
-            $0["rpc.method"] = call.method.rawValue
         }
         do {
             try await ServiceContext.$current.withValue(span.context) { try await next() }
         } catch {
             span.fail(error)
+            if let error = error as? HubError { span.attributes["rpc.status_code"] = error.code.description }
             throw error
         }
     }
