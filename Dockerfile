@@ -3,22 +3,28 @@
 #
 #   docker build -t phub .
 #
-# For a program of your own copy this file and name its product.
+# For a program of your own copy this file, name its product, and move the trait to your dependency on this package.
 
 FROM swift:6.2-bookworm AS build
+RUN apt-get update && apt-get install -y --no-install-recommends libpq-dev pkg-config
 WORKDIR /build
 COPY Package.* ./
 RUN swift package resolve
 COPY . .
-RUN swift build -c release --static-swift-stdlib --product phub \
-    && install -D -s "$(swift build -c release --static-swift-stdlib --show-bin-path)/phub" /image/phub
+# The symbols stay, so that a crash report names functions.
+RUN swift build -c release --static-swift-stdlib --traits Postgres --product phub \
+    && install -D "$(swift build -c release --static-swift-stdlib --show-bin-path)/phub" /image/phub \
+    && strip --strip-debug /image/phub \
+    && install /usr/libexec/swift/linux/swift-backtrace-static /image/
 
 FROM debian:bookworm-slim
-# The system's trust roots, for https to etcd and to whatever your processes call.
-RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates && rm -rf /var/lib/apt/lists/*
+# The system's trust roots, for https to etcd and to whatever your processes call, and PostgreSQL's client.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libpq5 && rm -rf /var/lib/apt/lists/*
 # A number, so that Kubernetes can see that it is not root.
 USER 10001:10001
-COPY --from=build /image/phub /usr/local/bin/phub
+COPY --from=build /image/ /usr/local/bin/
+# Swift's crash report. It leaves out the registers, because it would show the memory that they point to.
+ENV SWIFT_BACKTRACE=enable=yes,interactive=no,threads=crashed,registers=none,swift-backtrace=/usr/local/bin/swift-backtrace-static
 # 7946: other nodes. 7980: the admin API, its probes and metrics.
 EXPOSE 7946 7980
 # The program itself is the first process: SIGTERM reaches it, and it moves its processes before it ends.

@@ -37,3 +37,23 @@ groups:
         annotations:
           summary: "{{ $value }} processes on {{ $labels.instance }} cannot start or commit"
           description: "`phub top` names them, and `phub why` says what each waits for."
+      - alert: ProcessHubProcessTrapped
+        expr: increase(process_hub_traps_total[5m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} saw a process trap"
+          description: The log of the node that ended names the process. Fix the bug and deploy.
+      - alert: ProcessHubTargetMissing
+        expr: up{job="phub"} == 0 or absent(up{job="phub"})
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Prometheus cannot scrape {{ or $labels.instance \"any node\" }}"
+          description: Check that the node runs, and the token and certificate of the scrape job.
+      - alert: ProcessHubSavesFail
+        expr: increase(process_hub_failed_store_writes_total[2m]) > 0
+        for: 3m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write to its store"
+          description: The log has the error. Keep the nodes running, because unsaved changes are only in their memory.

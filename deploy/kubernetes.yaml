@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three nodes that form a cluster. The guide "Kubernetes" says how to make the two secrets, and what each setting is for.
+# Three nodes that keep their state in PostgreSQL. The guide "Kubernetes" explains the three secrets and each setting.
 # Replace the image with your own. Its placeholder cannot be pulled, whereas a bare name would be fetched from Docker Hub.
 apiVersion: v1
 kind: Service
@@ -64,12 +64,14 @@ spec:
               app: phub
       initContainers:
         # All nodes take the same tokens. Such a file has to belong to the node's user alone, which a mounted secret does not.
+        # Each key NAME.json of the secret is a scoped token.
         - name: token
           image: registry.invalid/phub:1
           command:
             - sh
             - -c
-            - mkdir -p -m 700 /tmp/phub-10001 && install -m 600 /admin/* /tmp/phub-10001/
+            - mkdir -p -m 700 /tmp/phub-10001 /tmp/phub-10001/tokens && install -m 600 /admin/*token /tmp/phub-10001/
+              && find /admin/ -maxdepth 1 -name '*.json' -exec install -m 600 {} /tmp/phub-10001/tokens/ ';'
           securityContext: &confined
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -92,11 +94,17 @@ spec:
             - --key=/tls/$(POD_NAME).phub-nodes.key
             - --ca=/tls/ca.pem
             - --admin=0.0.0.0:7980
+            - --partition=majority:3
           env:
             - name: POD_NAME
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            - name: PHUB_STORE
+              valueFrom:
+                secretKeyRef:
+                  name: phub-database
+                  key: address
           ports:
             - name: cluster
               containerPort: 7946

@@ -3,10 +3,10 @@
 #
 # Tests the image and manifest without Docker or Kubernetes. Replaces three pods in turn, like a StatefulSet, while
 # counters are called; no call may fail and no count be lost. Each pod has a new address, a read-only root, the image's
-# user and phub as PID 1. Needs root, ip, dnsmasq and curl.
+# user and phub as PID 1. Needs root, ip, dnsmasq, curl and Debian's PostgreSQL.
 #
-#   swift build -c release --static-swift-stdlib --product phub
-#   debootstrap --variant=minbase bookworm ROOT
+#   swift build -c release --static-swift-stdlib --traits Postgres --product phub
+#   debootstrap --variant=minbase --include=libpq5 bookworm ROOT
 #   dev/kubernetes.sh ROOT PROGRAM [NEXT]        NEXT is the program to upgrade to, the same by default
 set -euo pipefail
 
@@ -17,6 +17,9 @@ source "$here/dev/namespaces.sh"
 
 manifest() { sed -n "s/^ *$1/\1/p" "$here/deploy/kubernetes.yaml"; }
 user=$(sed -n 's/^USER //p' "$here/Dockerfile")
+crashes=$(sed -n 's/^ENV //p' "$here/Dockerfile")
+store=postgresql://phub:$(openssl rand -hex 16)@$(address 1)/postgres
+export crashes store
 domain=default.svc.cluster.local
 # How many seconds CoreDNS may cache an answer.
 cached=30
@@ -29,7 +32,7 @@ first_process() { pgrep -P "${pids[$1]}"; }
 ask() { # pod, path, options of curl
     local name=phub-$1.phub-nodes
     ip netns exec "$(space 1)" curl -sS --fail-with-body --noproxy '*' -m 10 --cacert "$work/tls/ca.pem" \
-        --resolve "$name:7980:$(< "$work/address-$1")" -H "Authorization: Bearer $(< "$work/admin/token")" \
+        --resolve "$name:7980:$(< "$work/address-$1")" -H "Authorization: Bearer ${bearer:-$(< "$work/admin/token")}" \
         "${@:3}" "https://$name:7980$2"
 }
 
@@ -40,6 +43,19 @@ start_name_server() {
     disown
     published=$((SECONDS - cached))
     sleep 1
+}
+
+start_database() {
+    local programs=(/usr/lib/postgresql/*/bin) password=${store##*:}
+    local run=(ip netns exec "$(space 1)" setpriv --reuid=nobody --regid=65534 --clear-groups env -C "$work/database")
+    chmod a+x "$work"
+    install -d -m 700 -o nobody "$work/database"
+    echo "${password%@*}" > "$work/database/password"
+    "${run[@]}" "${programs[-1]}/initdb" -N -U phub -A scram-sha-256 --pwfile=password data > /dev/null
+    echo "host all all samenet scram-sha-256" >> "$work/database/data/pg_hba.conf"
+    "${run[@]}" "${programs[-1]}/postgres" -D data -h "$(address 1)" -k '' 2> "$work/database.log" &
+    pids[database]=$!
+    disown
 }
 
 # Waits a second. DNS records are updated as late as the cache allows.
@@ -60,7 +76,8 @@ container() { # root, work, folder of the pod, program, user, init command, argu
     mount --bind "$4" "$1/usr/local/bin/phub"
     mount --bind "$2/resolv.conf" "$1/etc/resolv.conf"
     for secret in tls admin; do mount --bind "$2/$secret" "$1/$secret"; done
-    exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin chroot --userspec="$5" "$1" sh -c "$6"' && exec phub "$@"' sh "${@:7}"
+    exec env -i PATH=/usr/local/bin:/usr/sbin:/usr/bin "$crashes" PHUB_STORE="$store" \
+        chroot --userspec="$5" "$1" sh -c "$6"' && exec phub "$@"' sh "${@:7}"
 }
 export -f container
 
@@ -70,7 +87,7 @@ create() { # pod
     address "$last_host" > "$work/address-$1"
     mkdir -m 777 "$work/tmp-$last_host"
     ip netns exec "$(space "$last_host")" unshare --mount --pid --kill-child bash -ec 'container "$@"' bash \
-        "$root" "$work" "$work/tmp-$last_host" "$program" "$user" "$(manifest '- \(mkdir .*\)')" \
+        "$root" "$work" "$work/tmp-$last_host" "$program" "$user" "$(manifest '- \(mkdir .*\)') $(manifest '\(&& .*\)')" \
         node $(manifest '- \(--.*\)' | sed "s/\$(POD_NAME)/phub-$1/") >> "$work/phub-$1.log" 2>&1 &
     pids[$1]=$!
     created[$1]=$SECONDS
@@ -106,7 +123,7 @@ delete() { # pod
 
 # Each round adds one to each counter, through any pod that is ready.
 call() {
-    local round=0 ready answer
+    local round=0 bearer=$scoped ready answer
     until [ -e "$work/enough" ]; do
         round=$((round + 1))
         for counter in $(seq "$counters"); do
@@ -124,9 +141,13 @@ mkdir -p "$root"/{tls,admin} "$work/admin"
 touch "$root/usr/local/bin/phub" "$work/hosts"
 "$program" certs "$work/tls" phub-{0,1,2}.phub-nodes > /dev/null
 for token in token read-token; do printf %s "$(openssl rand -hex 32)" > "$work/admin/$token"; done
+scoped=$("$program" token shop --call counter --status "$work/access")
+cp "$work"/access/tokens/* "$work/admin"
+install "$(dirname "$(realpath "$(command -v swift)")")/../libexec/swift/linux/swift-backtrace-static" "$root/usr/local/bin"
 printf 'search %s svc.cluster.local cluster.local\nnameserver %s\noptions ndots:5\n' "$domain" "$(address 1)" > "$work/resolv.conf"
 chmod -R a+rX "$work"/{tls,admin,resolv.conf}
 add_host 1
+start_database
 start_name_server
 
 echo "three pods start"
@@ -155,4 +176,9 @@ wait "${pids[calls]}"
 unset 'pids[calls]'
 # What `kubectl exec` does.
 env -i nsenter -t "$(first_process 0)" --mount --net --pid --root --wd -S "${user%:*}" -G "${user#*:}" /usr/local/bin/phub nodes
-for pod in 2 1 0; do delete "$pod"; done
+
+echo "one crashes"
+disown "${pids[2]}"
+kill -SEGV "$(first_process 2)"
+timeout 60 sh -c 'until grep -q "Backtrace took" "$0"; do sleep 1; done' "$work/phub-2.log" || fail "phub-2 prints no crash report"
+for pod in 1 0; do delete "$pod"; done

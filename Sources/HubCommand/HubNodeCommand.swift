@@ -18,8 +18,8 @@ public enum HubNodeCommand {
     ///
     /// - Parameters:
     ///   - hub: the hub's id, the same on all nodes.
-    ///   - configure: configures the hub; it must at least register the kinds. A store, replicas or a partition
-    ///     strategy from the command line replace those that it sets.
+    ///   - configure: configures the hub; it must at least register the kinds. A store, ownership, replicas or a
+    ///     partition strategy from the command line replace those that it sets.
     public static func main(
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void
     ) async {

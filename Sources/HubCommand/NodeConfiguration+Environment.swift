@@ -18,6 +18,7 @@ extension NodeConfiguration {
         (zone, status, logLevel) = (variables.text("zone"), variables.text("status"), variables.text("logLevel"))
         (admin, adminHosts) = (variables.text("admin"), variables.list("adminHosts", "adminHost"))
         (store, partition) = (variables.text("store"), variables.text("partition"))
+        ownership = variables.text("ownership")
         weight = try variables.number("weight", "a number")
         replicas = try variables.number("replicas", "a whole number")
         if let pairs = variables.list("labels", "label") { labels = try Self.labels(pairs, from: "PHUB_LABELS") }

@@ -1,30 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import Foundation
 package import ProcessHub
 
 extension NodeConfiguration {
     package static let partitions = "divergence, majority, majority:NODES, static:NODES or dynamic"
 
-    /// The change that the store, the replicas and the partition strategy make to the program's own settings.
+    /// The change that the store, ownership, replicas and partition strategy make to the program's own settings.
     ///
     /// - Throws: ``Fault`` if one of them is invalid.
     package func hubSettings() throws(Fault) -> @Sendable (inout HubConfiguration) -> Void {
         let strategy = try partitionStrategy()
         if let replicas, replicas < 1 { throw Fault(description: "replicas must be at least 1, not \(replicas)") }
-        if let store {
-            guard !store.isEmpty, !store.contains("://") else {
-                throw Fault(description: "store: expected the path of a directory")
-            }
-            var isDirectory: ObjCBool = false
-            if FileManager.default.fileExists(atPath: store, isDirectory: &isDirectory), !isDirectory.boolValue {
-                throw Fault(description: "store: \(store) is a file, not a directory")
-            }
-        }
+        let place = try store.map(StoreSetting.init)
+        let authority = try authority(in: place)
         return { hub in
-            if let store { hub.store = .directory(store) }
+            if let place { hub.store = place.makeStore() }
+            if ownership != nil { hub.authority = authority }
             if let replicas { hub.redundancy = replicas == 1 ? SingleInstance.single : .replicated(replicas) }
             if let strategy { hub.partition = strategy }
+        }
+    }
+
+    private func authority(in store: StoreSetting?) throws(Fault) -> (any Authority)? {
+        switch (ownership, store?.authority) {
+        case (nil, _), ("nodes", _): return nil
+        case ("store", let authority?): return authority
+        case ("store", nil): throw Fault(description: "ownership: set --store or PHUB_STORE to a postgresql:// address")
+        // It is not quoted, because it may be an address.
+        default: throw Fault(description: "ownership must be nodes or store")
         }
     }
 

@@ -30,8 +30,10 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
     package var admin: String?
     /// Host names that the admin API accepts besides the node's own.
     package var adminHosts: [String]?
-    /// The directory of the hub's store.
+    /// The hub's store: a directory, or the address of a database, which may contain a password.
     package var store: String?
+    /// Who decides which node owns a process: `nodes` or `store`.
+    package var ownership: String?
     /// The number of instances of each process.
     package var replicas: Int?
     /// The name of a partition strategy.
@@ -44,7 +46,7 @@ package struct NodeConfiguration: Hashable, Sendable, Codable {
 
     private enum CodingKeys: String, CodingKey, CaseIterable {
         case name, listen, advertise, seeds, dns, cluster, certificate, key, authority, zone, weight, labels, status,
-            logLevel, admin, adminHosts, store, replicas, partition
+            logLevel, admin, adminHosts, store, ownership, replicas, partition
     }
 
     /// A configuration error.
@@ -79,9 +81,8 @@ extension NodeConfiguration {
         }
         var settings = self
         (settings.certificate, settings.key) = (certificate.map(found), key.map(found))
-        (settings.authority, settings.status, settings.store) = (
-            authority.map(found), status.map(found), store.map(beside)
-        )
+        (settings.authority, settings.status) = (authority.map(found), status.map(found))
+        settings.store = store.map { StoreSetting.isAddress($0) ? $0 : beside($0) }
         return settings
     }
 
@@ -154,6 +155,7 @@ extension NodeConfiguration {
         admin = flags.admin ?? admin
         adminHosts = (adminHosts ?? []) + (flags.adminHosts ?? [])
         store = flags.store ?? store
+        ownership = flags.ownership ?? ownership
         replicas = flags.replicas ?? replicas
         partition = flags.partition ?? partition
     }
@@ -204,6 +206,10 @@ extension NodeConfiguration {
     }
 
     private func tls() throws(Fault) -> TLS? {
+        // An error about the file would show the password.
+        if authority?.contains("://") == true {
+            throw Fault(description: "authority is the file of a CA; for a database, set ownership to store")
+        }
         switch (certificate, key, authority) {
         case (nil, nil, nil): return nil
         case (let certificate?, let key?, let authority?):

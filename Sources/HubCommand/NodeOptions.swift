@@ -35,8 +35,10 @@ package struct NodeOptions: ParsableArguments {
     @Option(
         name: .customLong("admin-host"), help: "An additional Host name that the admin API accepts; may be repeated.")
     package var adminHosts: [String] = []
-    @Option(help: "A directory of this node's own, in which processes and their states outlast all nodes.")
+    @Option(help: "Where processes outlast all nodes: a postgresql:// address, or a directory of this node's own.")
     package var store: String?
+    @Option(help: "Who decides where a process runs: nodes, or store to make PostgreSQL the authority. Default: nodes.")
+    package var ownership: String?
     @Option(help: "On how many nodes each process has an instance, so that a crash loses no state. Default: 1.")
     package var replicas: Int?
     @Option(help: "Which side of a partition runs: \(NodeConfiguration.partitions). Default: divergence.")
@@ -49,8 +51,10 @@ package struct NodeOptions: ParsableArguments {
         gracefully. Without certificates every address must be a loopback address; `phub certs` creates them.
 
         The file is a JSON object with the keys name, listen, advertise, seeds, dns, cluster, certificate, key, \
-        authority, zone, weight, labels, status, logLevel, admin, adminHosts, store, replicas and partition. Its paths \
-        are relative to it. Each key is also a variable, such as PHUB_NAME, PHUB_LOG_LEVEL or PHUB_SEEDS, with commas \
+        authority, zone, weight, labels, status, logLevel, admin, adminHosts, store, ownership, replicas and \
+        partition. Its paths are relative to it.
+
+        Each key is also a variable, such as PHUB_NAME, PHUB_LOG_LEVEL or PHUB_SEEDS, with commas \
         in lists; PHUB_CONFIG names the file. Variables replace what the file says. Flags replace single values, and \
         add to lists.
 
@@ -79,7 +83,7 @@ package struct NodeOptions: ParsableArguments {
         settings.replace(with: try NodeConfiguration(environment: environment))
         var flags = NodeConfiguration()
         (flags.name, flags.listen, flags.seeds, flags.dns, flags.cluster) = (name, listen, seeds, dns, cluster)
-        flags.advertise = advertise
+        (flags.advertise, flags.ownership) = (advertise, ownership)
         (flags.certificate, flags.key, flags.authority) = (certificate, key, authority)
         (flags.zone, flags.weight, flags.status, flags.logLevel) = (zone, weight, status, logLevel)
         (flags.admin, flags.adminHosts) = (admin, adminHosts)

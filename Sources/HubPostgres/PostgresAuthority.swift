@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
+internal import HubStores
 
 /// An authority that records the owner of each child in PostgreSQL.
 ///
@@ -42,6 +43,10 @@ public struct PostgresAuthority: Authority {
         try validate()
         return try await PostgresLease(for: hub, in: cluster, to: node, time: leaseTime, database)
     }
+}
+
+extension PostgresAuthority: SetupChecking {
+    package func risks() async throws -> [String] { try await Standbys.risks(askedThrough: database.driver) }
 }
 
 extension Authority where Self == PostgresAuthority {

@@ -88,6 +88,10 @@ public struct PostgresStore: HubStore {
     }
 }
 
+extension PostgresStore: SetupChecking {
+    package func risks() async throws -> [String] { try await Standbys.risks(askedThrough: database.driver) }
+}
+
 extension HubStore where Self == PostgresStore {
     /// A store in PostgreSQL, through a driver of your choice.
     public static func postgres(_ driver: any PostgresDriver) -> PostgresStore { PostgresStore(driver) }

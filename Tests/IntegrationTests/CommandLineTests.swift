@@ -23,12 +23,12 @@ struct CommandLineTests {
             {"name": "a", "listen": "h:1", "advertise": "h:2", "seeds": ["h:3", "h:4"], "dns": ["h:5"], "cluster": "c",
              "certificate": "/a.pem", "key": "/a.key", "authority": "/ca.pem", "zone": "z", "weight": 2.5,
              "labels": {"k": "v", "l": "w=x"}, "status": "/s", "logLevel": "debug", "admin": "off", "adminHosts": ["x"],
-             "store": "/d", "replicas": 2, "partition": "majority"}
+             "store": "/d", "replicas": 2, "partition": "majority", "ownership": "nodes"}
             """
         let variables = """
             NAME=a LISTEN=h:1 ADVERTISE=h:2 SEEDS=h:3,h:4, DNS=h:5 CLUSTER=c CERTIFICATE=/a.pem KEY=/a.key AUTHORITY=/ca.pem \
             ZONE=z WEIGHT=2.5 LABELS=k=v,l=w=x STATUS=/s LOG_LEVEL=debug ADMIN=off ADMIN_HOSTS=x STORE=/d REPLICAS=2 \
-            PARTITION=majority
+            PARTITION=majority OWNERSHIP=nodes
             """
         let pairs = variables.split(separator: " ").map { $0.split(separator: "=", maxSplits: 1) }
         let environment = Dictionary(uniqueKeysWithValues: pairs.map { ("PHUB_\($0[0])", "\($0[1])\r") })
@@ -64,8 +64,8 @@ struct CommandLineTests {
             ("PHUB_WEIGHT", "much", "PHUB_WEIGHT"), ("PHUB_REPLICAS", "1.5", "PHUB_REPLICAS"),
             ("PHUB_REPLICAS", "0", "at least 1"), ("PHUB_LABELS", "k", "PHUB_LABELS"),
             ("PHUB_PARTITION", "static", "static:NODES"), ("PHUB_PARTITION", "majority:0", "majority:NODES"),
-            ("PHUB_STORE", "postgres://db", "directory"), ("PHUB_STORE", #filePath, "is a file"),
-            ("PHUB_CONFIG", "/nowhere.json", "/nowhere.json"),
+            ("PHUB_STORE", "mysql://db", "directory"), ("PHUB_STORE", #filePath, "is a file"),
+            ("PHUB_CONFIG", "/nowhere.json", "/nowhere.json"), ("PHUB_OWNERSHIP", "store", "postgresql://"),
         ])
     func wrong(name: String, value: String, word: String) {
         let fault = #expect(throws: NodeConfiguration.Fault.self) { try settings([], [name: value]).hubSettings() }

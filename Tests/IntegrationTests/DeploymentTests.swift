@@ -81,6 +81,34 @@ struct DeploymentTests {
     func user() throws {
         let user = try #require(values("runAsUser").first)
         #expect(image.contains("\nUSER \(user):\(user)\n"))
-        #expect(manifest.contains("install -m 600 /admin/* /tmp/phub-\(user)/\n"))
+        #expect(manifest.contains("install -m 600 /admin/*token /tmp/phub-\(user)/\n"))
+        #expect(manifest.contains("install -m 600 {} /tmp/phub-\(user)/tokens/ "))
+    }
+
+    @Test("the image has the driver for PostgreSQL and the program that reports a crash")
+    func contents() {
+        #expect(["--traits Postgres", " libpq-dev ", " libpq5 "].allSatisfy { image.contains($0) })
+        #expect(image.contains("/swift-backtrace-static /image/") && image.contains(" /image/ /usr/local/bin/\n"))
+        #expect(image.contains("swift-backtrace=/usr/local/bin/swift-backtrace-static\n"))
+    }
+
+    @Test("the guide makes each secret that the manifest needs")
+    func secrets() throws {
+        let guide = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/Kubernetes.md")
+        let store = try #require(manifest.firstMatch(of: #/(?s)PHUB_STORE.*?name: (\S+)\s+key: (\S+)/#)).output
+        for secret in values("secretName") + ["\(store.1) --from-literal=\(store.2)="] {
+            #expect(guide.contains("create secret generic \(secret)"))
+        }
+    }
+
+    @Test("the nodes of the Compose file know each other, and have the settings of the manifest")
+    func compose() throws {
+        let file = try Repository.text(of: "deploy/compose.yaml")
+        let pairs = file.matches(of: #/(PHUB_\w+): (.*)/#).map { (String($0.output.1), String($0.output.2)) }
+        let settings = try NodeConfiguration(environment: Dictionary(uniqueKeysWithValues: pairs))
+        let pod = try NodeOptions.parse(arguments()).settings()
+        #expect(settings.partition == pod.partition && settings.listen == pod.listen)
+        #expect(settings.authority == pod.authority && settings.store?.hasPrefix("postgresql://") == true)
+        #expect(settings.seeds == file.matches(of: #/--name=(\w+)/#).map { "\($0.output.1):7946" })
     }
 }

@@ -121,6 +121,13 @@ public final class PostgresServer: Sendable {
         try output(of: [program("psql"), "-XAtq", "-c", sql, address(of: database)])
     }
 
+    /// Streams the log to a client that the server takes for a standby.
+    public func attachStandby() throws {
+        let source = address() + "?application_name=standby"
+        let process = try launch([program("pg_receivewal"), "--no-loop", "--synchronous", "-D", ".", "-d", source])
+        poolers.withLock { $0.append(process) }
+    }
+
     public func program(_ name: String) -> String { "\(Self.programs ?? "")/\(name)" }
 
     /// Runs a command, and returns what it prints.

@@ -42,6 +42,7 @@ final class HubRuntime: NodeComponent {
     let handler: HubEffectHandler
     private let distribution: HubDistribution
     private let recall: StoreRecall?
+    private let setup: SetupWatch
     /// Whether children are placed by hashing unless explicitly moved. Hashing would ignore a child's preferred nodes.
     let isHashed: Bool
     /// Whether replicas may be active too, so that lookups must list them.
@@ -100,6 +101,7 @@ final class HubRuntime: NodeComponent {
         self.handler = handler
         self.hooks = hooks
         self.distribution = distribution
+        setup = SetupWatch(configuration.store, configuration.authority, logger)
         recall = handler.storage.map { StoreRecall($0, for: handler.durability, calls.deadlines, logger) }
         isHashed = configuration.distribution is RendezvousHashing
         wakes = Wakes(of: id, calls)
@@ -180,6 +182,7 @@ extension HubRuntime {
             state.hasBegun = true
             return state.early
         }
+        setup.start()
         let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         durability.driver.start()
         driver.start(with: recalled.map { [$0] } ?? [])
@@ -444,6 +447,7 @@ extension HubRuntime {
         for task in state.withLock({ $0.timerTasks }) { task.cancel() }
         handler.records.end()
         recall?.end()
+        setup.end()
         handler.traps.end()
         distribution.end()
         durability.end()

@@ -1,11 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import Distributed
 import HubPostgres
 import ProcessHub
 import Testing
 
 enum PostgreSQLGuide {
-    typealias Invoice = KeepingStateGuide.Invoice
+    // Doc: UsingPostgreSQL.md
+    distributed actor Invoice: Handover {
+        static var saving: CopyPace { .synchronous }
+        static var reads: Set<MethodName> { ["count()"] }
+        private var lines: [String] = []
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed func add(_ line: String) { lines.append(line) }
+        distributed func count() -> Int { lines.count }
+
+        func prepareHandoverState() -> [String] { lines }
+        func alterHandoverState(_ received: [String]) { lines = received }
+    }
+    // Doc: end
 
     #if Postgres
         static func hub(on node: Node) throws -> Hub {
@@ -13,7 +28,7 @@ enum PostgreSQLGuide {
             let hub = try Hub("invoices", on: node) {
                 $0.processes = [Invoice.self]
                 $0.store = .postgres("postgresql://shop@db/shop")
-                $0.authority = .postgres("postgresql://shop@db/shop")
+                $0.partition = .majority(initialSize: 3)
             }
             // Doc: end
             return hub
@@ -21,6 +36,7 @@ enum PostgreSQLGuide {
 
         static func tune(_ configuration: inout HubConfiguration) {
             // Doc: UsingPostgreSQL.md
+            configuration.authority = .postgres("postgresql://shop@db/shop")
             let driver = LibpqDriver("postgresql://shop@db/shop", connections: 8, timeLimit: .seconds(60))
             configuration.store = .postgres(driver)
             // Doc: end

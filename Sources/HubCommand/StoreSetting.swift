@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HubPostgres
+internal import ProcessHub
+
+/// What `--store` names. No error quotes an address, because it may contain a password.
+struct StoreSetting: Sendable {
+    typealias Fault = NodeConfiguration.Fault
+
+    let makeStore: @Sendable () -> any HubStore
+    /// The authority in the same database; `nil` for a directory.
+    let authority: (any Authority)?
+
+    /// Also true of a mistyped address, which must not become the name of a directory.
+    static func isAddress(_ text: String) -> Bool {
+        ["://", "password=", "dbname="].contains { text.contains($0) }
+            || ["postgres:", "postgresql:", "host="].contains { text.hasPrefix($0) }
+            || text.contains(#/:[^\/]*@/#)
+    }
+
+    init(_ text: String) throws(Fault) {
+        if text.hasPrefix("postgresql://") || text.hasPrefix("postgres://") {
+            // Each has its own connections, so that no lease renewal waits behind a large state.
+            let store = PostgresStore(try Self.driver(for: text))
+            authority = PostgresAuthority(try Self.driver(for: text))
+            makeStore = { store }
+            return
+        }
+        guard !text.isEmpty, !Self.isAddress(text) else {
+            throw Fault(description: "store: expected postgresql://user@host/database or the path of a directory")
+        }
+        var isDirectory: ObjCBool = false
+        if FileManager.default.fileExists(atPath: text, isDirectory: &isDirectory), !isDirectory.boolValue {
+            throw Fault(description: "store: \(text) is a file, not a directory")
+        }
+        makeStore = { .directory(text) }
+        authority = nil
+    }
+
+    private static func driver(for address: String) throws(Fault) -> any PostgresDriver {
+        #if Postgres
+            let driver = LibpqDriver(address)
+            do { try driver.validate() } catch { throw Fault(description: "store: \(error.message)") }
+            return driver
+        #else
+            throw Fault(
+                description: """
+                    store: this program was built without PostgreSQL. Install libpq (libpq-dev on Debian), and add \
+                    traits: ["Postgres"] to the dependency on swift-process-hub, or build phub with --traits Postgres
+                    """)
+        #endif
+    }
+}

@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import Logging
+internal import Synchronization
+
+/// Warns once of each risk that a hub's store or authority finds in its server, and again if the risk comes back.
+final class SetupWatch: Sendable {
+    private let servers: [any SetupChecking]
+    private let logger: Logger
+    private let state = Mutex<(task: Task<Void, Never>?, isOver: Bool)>((nil, false))
+
+    init(_ store: (any HubStore)?, _ authority: (any Authority)?, _ logger: Logger) {
+        servers = [store as? any SetupChecking, authority as? any SetupChecking].compactMap(\.self)
+        self.logger = logger
+    }
+
+    /// Idempotent.
+    func start() {
+        state.withLock { state in
+            guard !servers.isEmpty, state.task == nil, !state.isOver else { return }
+            // The task ends with the hub.
+            state.task = Task.detached { await self.watch() }
+        }
+    }
+
+    func end() { state.withLock { exchange(&$0, with: (nil, true)) }.task?.cancel() }
+
+    private func watch() async {
+        var known = servers.map { _ in [String]() }
+        while !Task.isCancelled {
+            for (place, server) in servers.enumerated() {
+                // Saves and leases report a server that does not answer.
+                guard let risks = try? await server.risks() else { continue }
+                for risk in risks where !known.joined().contains(risk) { logger.warning("\(risk)") }
+                known[place] = risks
+            }
+            try? await Task.sleep(for: Limits.setupCheck)
+        }
+    }
+}
