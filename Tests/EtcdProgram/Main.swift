@@ -34,8 +34,9 @@ struct EtcdProgram {
             try await Costs(children: arguments.dropFirst().first.flatMap { Int($0) } ?? 10_000).run()
         #if Postgres
             case "rate": try await Rate.run()
+            case "wakes": try await Wakes.run()
         #endif
-        default: say("usage: etcd-program faults MINUTES [SEED] [FAULT…] | costs [CHILDREN] | rate")
+        default: say("usage: etcd-program faults MINUTES [SEED] [FAULT…] | costs [CHILDREN] | rate | wakes")
         }
     }
 

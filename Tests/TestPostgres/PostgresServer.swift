@@ -6,8 +6,9 @@ internal import TestEtcd
 
 /// A PostgreSQL of a test's own: on a free port of 127.0.0.1, with its data in a temporary folder, gone with this object.
 public final class PostgresServer: Sendable {
-    /// The folder of its programs, if it is installed.
+    /// The folder of its programs, if it is installed. `POSTGRES_BIN` chooses another.
     public static let programs: String? = {
+        if let chosen = ProcessInfo.processInfo.environment["POSTGRES_BIN"] { return chosen }
         let debian = (try? FileManager.default.contentsOfDirectory(atPath: "/usr/lib/postgresql")) ?? []
         return folder(of: "initdb", also: debian.sorted().reversed().map { "/usr/lib/postgresql/\($0)/bin" })
     }()

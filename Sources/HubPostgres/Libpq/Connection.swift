@@ -15,6 +15,8 @@
         private var isUnconfirmed = false
         /// Whether the last read may have left the rest of a TLS record in OpenSSL, where `poll` does not see it.
         private var mayHaveMore = false
+        /// Whether a statement may leave a transaction open, as those of a test do to interleave them.
+        var allowsTransactions = false
         let made = ContinuousClock.now
 
         init(to address: ConnectionString) throws(PostgresFailure) {
@@ -92,7 +94,7 @@
                 if case .success = outcome { outcome = read(result) }
             }
             isRunning = false
-            isUsable = !isClosed && PQtransactionStatus(handle) == PQTRANS_IDLE
+            isUsable = !isClosed && (allowsTransactions || PQtransactionStatus(handle) == PQTRANS_IDLE)
             return outcome
         }
 

@@ -28,16 +28,18 @@ final class Database: Sendable {
 
     /// Looks before it creates, so a role that may not create tables can use existing ones.
     private func prepare() async throws {
-        var version = 0
+        var (version, revision) = (0, 0)
         if try await !driver.rows(of: Schema.exists, []).isEmpty {
-            let text = try await driver.rows(of: Schema.version, []).first?.first ?? []
-            version = Int(String(decoding: text, as: UTF8.self)) ?? 0
+            let row = try await driver.rows(of: Schema.version, []).first ?? []
+            let numbers = row.map { Int(String(decoding: $0, as: UTF8.self)) ?? 0 }
+            (version, revision) = (numbers.first ?? 0, numbers.last ?? 0)
         }
         guard version <= Schema.steps.count else {
             throw PostgresFailure(
                 "the hub's tables have version \(version), and this release knows only \(Schema.steps.count)")
         }
         if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
+        if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
         isPrepared.store(true, ordering: .relaxed)
     }
 }

@@ -5,15 +5,26 @@
 /// Each change is one call of a function. A node that is paused therefore never holds a lock, and a pooler may give
 /// each statement another session.
 ///
-/// A hub has one advisory lock. Grants take it exclusively and state writes share it, so a write is either committed
-/// before a grant, and read by the new owner, or sees the grant and is refused.
+/// Grants and releases take the hub's advisory lock exclusively, and change the owners' rows. A write of states shares
+/// the locks of their owners' rows, or else the hub's lock. So it is either committed before a grant, and read by the
+/// new owner, or sees the grant and is refused.
 enum Schema {
     /// Step `n` leads from version `n` to the next. A step that was released never changes. Functions outlast
     /// `drop table`, so they are replaced.
-    static let steps = [[tables, helpers, reads, write, leases, claim, release].joined(separator: "\n")]
+    static let steps = [
+        [tables, helpers, reads, write(after: hubLocks), leases, claim, release].joined(separator: "\n")
+    ]
+
+    /// Changes that every release can work with, and without. Revision `n` is recorded as the version `-n`, because a
+    /// release refuses tables whose highest version it does not know.
+    static let revisions = [write(after: ownerLocks)]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
-    static let version = "select convert_to(max(version)::text, 'UTF8') from process_hub_schema having count(*) > 0"
+    /// The version and the revision.
+    static let version = """
+        select convert_to(max(version)::text, 'UTF8'), convert_to(greatest(0, -min(version))::text, 'UTF8')
+        from process_hub_schema having count(*) > 0
+        """
 
     /// The statement that calls a function whose commit must reach a synchronous standby.
     ///
@@ -41,6 +52,36 @@ enum Schema {
             end $upgrade$
             """
     }
+
+    /// Applies the missing revisions, if the role may replace the functions. It does so in the schema of the tables.
+    static var revise: String {
+        let changes = revisions.enumerated().map { revision, change in
+            """
+            if not exists (select from process_hub_schema where version < \(-revision)) then
+            \(change)
+            insert into process_hub_schema values (\(-revision - 1));
+            end if;
+            """
+        }
+        return """
+            do $revise$ begin
+            perform pg_advisory_xact_lock(hashtextextended('process_hub_schema', 0));
+            perform set_config('search_path', relnamespace::regnamespace::text, true)
+            from pg_class where oid = 'process_hub_schema'::regclass;
+            \(changes.joined(separator: "\n"))
+            exception when insufficient_privilege then null;
+            end $revise$
+            """
+    }
+
+    /// It waits for no row, so it cannot deadlock: whoever has one locked is replacing or deleting it.
+    static let delete = """
+        delete from process_hub_records where ctid = any (array (
+            select found.ctid from unnest($2, $3, $4, $5) given (hub, part, child, version), lateral (
+                select ctid from process_hub_records
+                where (cluster, hub, part, child) = ($1, given.hub, given.part, given.child) and version <= given.version
+                limit 1 for update skip locked) found))
+        """
 
     private static let tables = """
         create table process_hub_records (
@@ -102,14 +143,14 @@ enum Schema {
 
     /// Returns the keys that were refused. Rows are locked in key order, so writers cannot deadlock. Whoever adds
     /// tombstones deletes twice as many old ones. A session keeps its plans, so they must suit tables that have grown.
-    private static let write = """
+    private static func write(after locks: String) -> String {
+        """
         create or replace function process_hub_write(
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[])
         returns table (refused_hub bytea, refused_part bytea, refused_child bytea) language plpgsql
         set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
             perform process_hub_begin();
-            perform pg_advisory_xact_lock_shared(process_hub_lock(_cluster, hub)) from (
-                select distinct hub from unnest(_hubs, _parts) given (hub, part) where part = 'state' order by hub) hubs;
+            \(locks)
             return query with written as (
                 insert into process_hub_records as stored
                 select _cluster, given.*, case when given.value = '' then now() end
@@ -130,6 +171,30 @@ enum Schema {
                     limit 2 * cardinality(_values) for update skip locked));
             end if;
         end $$;
+        """
+    }
+
+    private static let hubLocks = """
+        perform pg_advisory_xact_lock_shared(process_hub_lock(_cluster, hub)) from (
+            select distinct hub from unnest(_hubs, _parts) given (hub, part) where part = 'state' order by hub) hubs;
+        """
+
+    /// If an owner's row is missing or being changed, only the hub's lock keeps its grant out. That grant may wait for
+    /// the other rows, so the exception unlocks them first.
+    private static let ownerLocks = """
+        begin
+            if exists (
+                select from unnest(_hubs, _parts, _children, _values) given (hub, part, child, value)
+                where given.part = 'state' and given.value <> '' and (
+                    select true from process_hub_owners granted
+                    where (granted.cluster, granted.hub, granted.child) = (_cluster, given.hub, given.child)
+                    for share skip locked) is null
+            ) then
+                raise no_data_found;
+            end if;
+        exception when no_data_found then
+            \(hubLocks)
+        end;
         """
 
     /// A node serves until its lease expires. If an operator deletes the row before that, it is only not renewed.
