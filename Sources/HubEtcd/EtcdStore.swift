@@ -183,6 +183,30 @@ extension EtcdStore {
     }
 }
 
+// MARK: - Deleting
+
+extension EtcdStore {
+    /// Deletes the records, except those that are stored with a higher version.
+    public func delete(_ records: [StoredRecord]) async throws -> Bool {
+        for batch in batches(of: records) { try await delete(Array(batch), from: client.get()) }
+        return true
+    }
+
+    /// The transaction fails if a key is missing or has a later version. Those are left out, or found by halving.
+    private func delete(_ batch: [StoredRecord], from client: EtcdClient) async throws {
+        if batch.isEmpty { return }
+        let transaction = EtcdTransaction(
+            compare: batch.map { .isLess(keys.key($0.key), VersionedValue.end(of: $0.version)) },
+            success: batch.map { .delete(keys.key($0.key)) }, failure: batch.map { .find(keys.key($0.key)) })
+        let answer: EtcdTransaction.Answer = try await client.send("kv/txn", transaction)
+        if answer.hasSucceeded || batch.count == 1 { return }
+        let found = Set(answer.entries.map(\.key))
+        let left = batch.filter { found.contains(keys.key($0.key)) }
+        try await delete(Array(left[..<(left.count / 2)]), from: client)
+        try await delete(Array(left[(left.count / 2)...]), from: client)
+    }
+}
+
 // MARK: - Reading
 
 extension EtcdStore {

@@ -41,6 +41,14 @@ public struct PostgresStore: HubStore {
         return refused
     }
 
+    /// Deletes the records, except those that are stored with a higher version.
+    public func delete(_ records: [StoredRecord]) async throws -> Bool {
+        if records.isEmpty { return true }
+        try await database.rows(
+            of: Schema.delete, parameters(for: records.map(\.key)) + [.list(records.map(\.version))])
+        return true
+    }
+
     /// Returns the records that exist, with one statement for all keys.
     public func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
         if keys.isEmpty { return [] }

@@ -7,7 +7,7 @@
     public import HubCore
     public import HubStores
 
-    /// A store in a table of an SQLite database, `hub_records`.
+    /// A store in a table of an SQLite database, `hub_records`. A second table, `hub_removals`, dates its tombstones.
     ///
     /// ```swift
     /// $0.store = try SQLiteStore("/var/lib/shop.sqlite")
@@ -37,6 +37,17 @@
                             hub text not null, part text not null, child text not null,
                             version blob not null, value blob not null, primary key (hub, part, child))
                         """)
+                if try database.tableExists("hub_removals") { return }
+                // Not a column, because earlier releases rely on the number of columns.
+                try database.execute(
+                    sql: """
+                        create table hub_removals (
+                            hub text not null, part text not null, child text not null, day real not null,
+                            primary key (hub, part, child)) without rowid;
+                        create index hub_removals_day on hub_removals (day);
+                        insert into hub_removals
+                        select hub, part, child, julianday('now') from hub_records where length(value) = 0
+                        """)
             }
         }
 
@@ -61,8 +72,48 @@
                     ])
                     if database.changesCount == 0 { refused.insert(key) }
                 }
+                try Self.date(records.filter { $0.value.isEmpty && !refused.contains($0.key) }, in: database)
                 return refused
             }
+        }
+
+        /// Whoever adds tombstones deletes up to twice as many of those that are over 31 days old.
+        private static func date(_ tombstones: [StoredRecord], in database: Database) throws {
+            if tombstones.isEmpty { return }
+            let statement = try database.cachedStatement(
+                sql: "insert or replace into hub_removals values (?, ?, ?, julianday('now'))")
+            for key in tombstones.map(\.key) {
+                try statement.execute(arguments: [key.hub.rawValue, key.part.rawValue, key.child.rawValue])
+            }
+            let old = try Row.fetchAll(
+                database, sql: "select hub, part, child from hub_removals where day < julianday('now') - 31 limit ?",
+                arguments: [2 * tombstones.count])
+            for row in old {
+                for rows in ["hub_records where length(value) = 0 and", "hub_removals where"] {
+                    try database.cachedStatement(sql: "delete from \(rows) \(isKey)")
+                        .execute(arguments: StatementArguments(Array(row.databaseValues)))
+                }
+            }
+        }
+
+        private static let isKey = "hub = ? and part = ? and child = ?"
+
+        /// Deletes the records, except those that are stored with a higher version.
+        public func delete(_ records: [StoredRecord]) async throws -> Bool {
+            if records.isEmpty { return true }
+            try await database.write { database in
+                let row = try database.cachedStatement(
+                    sql: "delete from hub_records where \(Self.isKey) and version <= coalesce(?, x'')")
+                let date = try database.cachedStatement(sql: "delete from hub_removals where \(Self.isKey)")
+                for record in records {
+                    let (hub, part, child) = (
+                        record.key.hub.rawValue, record.key.part.rawValue, record.key.child.rawValue
+                    )
+                    try row.execute(arguments: [hub, part, child, Data(record.version)])
+                    if database.changesCount > 0 { try date.execute(arguments: [hub, part, child]) }
+                }
+            }
+            return true
         }
 
         /// Returns the records that exist, in the order of `keys`.

@@ -5,7 +5,8 @@ public import HubCore
 /// Durable storage for a hub's desired children, and for the states of those that conform to `Handover`.
 ///
 /// ``DirectoryStore`` needs only a disk, and the products `HubPostgres`, `HubEtcd` and `HubSQLite` each provide a
-/// store. A custom store implements three functions, and a fourth for backups, each with one SQL statement:
+/// store. A custom store implements three functions, a fourth for backups and a fifth for timers, each with one SQL
+/// statement:
 ///
 /// ```sql
 /// create table hub_records (
@@ -33,8 +34,16 @@ public protocol HubStore: Sendable {
     ///
     /// - Returns: the keys of the records that were rejected as stale.
     /// - Throws: ``OversizedRecords`` if some records are too large, after writing the rest. The hub does not retry
-    ///   that write. After any other error it retries all records.
+    ///   that write. After any other error it retries the records in smaller batches.
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key>
+
+    /// Deletes the stored record with each one's key, unless that has a higher version. The values are empty.
+    ///
+    /// The hub calls this for records that need no tombstone: used entries of its timer index, pieces of journals, and
+    /// stops that it has forgotten. Afterwards, the store may accept or reject an earlier version.
+    ///
+    /// - Returns: whether the store can delete, also for an empty list. If not, the hub writes tombstones instead.
+    func delete(_ records: [StoredRecord]) async throws -> Bool
 
     /// Returns the records for these keys, in any order, omitting missing ones.
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord]
@@ -59,6 +68,9 @@ extension HubStore {
     public var isShared: Bool { true }
     /// By default, it returns this store for every cluster.
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore { self }
+
+    /// By default, it deletes nothing and returns `false`.
+    public func delete(_ records: [StoredRecord]) async throws -> Bool { false }
 
     /// By default, it throws `HubError` with `invalidConfiguration`, so backups and lists of stored processes fail.
     public func states(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {

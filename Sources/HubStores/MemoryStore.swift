@@ -25,6 +25,16 @@ public final class MemoryStore: HubStore {
         }
     }
 
+    /// Deletes the records, except those that are stored with a higher version.
+    public func delete(_ old: [StoredRecord]) async -> Bool {
+        records.withLock { records in
+            for record in old where !record.version.lexicographicallyPrecedes(records[record.key]?.version ?? []) {
+                records[record.key] = nil
+            }
+        }
+        return true
+    }
+
     /// Returns the records that exist, in the order of `keys`.
     public func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] {
         records.withLock { records in keys.compactMap { records[$0] } }

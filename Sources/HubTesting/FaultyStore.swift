@@ -18,6 +18,8 @@ struct FaultyStore: HubStore {
         try await reached().write(records)
     }
 
+    func delete(_ records: [StoredRecord]) async throws -> Bool { try await reached().delete(records) }
+
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] { try await reached().read(keys) }
 
     func children(of hub: HubID, after last: ChildID?, limit: Int) async throws -> [StoredRecord] {

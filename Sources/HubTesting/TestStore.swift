@@ -91,6 +91,8 @@ private struct OwnStore: HubStore {
 
     func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> { records.write(new) }
 
+    func delete(_ old: [StoredRecord]) async -> Bool { await records.delete(old) }
+
     func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { records.read(keys) }
 
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {

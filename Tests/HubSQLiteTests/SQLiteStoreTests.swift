@@ -2,6 +2,7 @@
 
 #if SQLite
     import Foundation
+    import GRDB
     import HubCore
     import HubSQLite
     import HubStores
@@ -9,6 +10,21 @@
 
     @Suite("SQLiteStore")
     struct SQLiteStoreTests {
+        @Test("tombstones are deleted after 31 days, also those of an earlier release")
+        func tombstones() async throws {
+            func record(_ child: ChildID, _ value: [UInt8] = []) -> StoredRecord {
+                StoredRecord(key: .init(hub: "h", part: .child, child: child), version: [1], value: value)
+            }
+            let database = try DatabaseQueue()
+            _ = try await SQLiteStore(database).write([record("earlier")])
+            try await database.write { try $0.execute(sql: "drop table hub_removals") }
+            let store = try SQLiteStore(database)
+            _ = try await store.write([record("old"), record("back"), record("back", [1])])
+            try await database.write { try $0.execute(sql: "update hub_removals set day = day - 32") }
+            _ = try await store.write([record("x"), record("y")])
+            #expect(try await store.children(of: "h", after: nil, limit: 9).map(\.key.child) == ["back", "x", "y"])
+        }
+
         @Test("the store satisfies the store contract and keeps its records when reopened")
         func rules() async throws {
             let path = FileManager.default.temporaryDirectory.appending(path: "\(UUID().uuidString).sqlite").path

@@ -92,6 +92,38 @@ struct RecordFilesTests {
         }
     }
 
+    @Test("the files follow the live records, when these are replaced, deleted or long removed")
+    func outdated() throws {
+        let folder = TestFolder()
+        var limits = RecordFiles.Limits()
+        limits.outdatedBytes = 20_000
+        var files: RecordFiles? = try RecordFiles(path: folder.path, limits: limits)
+        func records(_ count: Int, bytes: Int) -> [StoredRecord] {
+            (0..<count).map {
+                StoredRecord(
+                    key: .init(hub: "h", part: .child, child: "\($0)"), version: [1],
+                    value: Array(repeating: 1, count: bytes))
+            }
+        }
+        func bytes(after change: RecordFiles.Change) throws -> Int {
+            _ = try files?.perform([change])
+            if files?.isMergeDue == true { try files?.merge() }
+            #expect(files?.isMergeDue == false)
+            return try folder.names.reduce(0) { try $0 + folder.bytes(of: $1).count }
+        }
+        for _ in 0..<8 { #expect(try bytes(after: .init(records(1, bytes: 10_000))) < 31_000) }
+        #expect(try bytes(after: .init(records(100, bytes: 500))) > 50_000)
+        try files?.merge()
+        #expect(try bytes(after: .init(deleting: records(1, bytes: 0))) > 50_000)
+        try files?.merge()
+        #expect(try files?.list(.child, of: "h", after: nil, limit: 1).map(\.key.child) == ["1"])
+        #expect(try bytes(after: .init(deleting: records(100, bytes: 0))) < 100)
+        #expect(try bytes(after: .init(records(100, bytes: 0))) > 4_000)
+        files = nil
+        files = try RecordFiles(path: folder.path) { UInt32(Date.now.timeIntervalSince1970) + 31 * 86_400 }
+        #expect(try bytes(after: .init([])) < 100)
+    }
+
     @Test("a tombstone is dropped after 30 days, with the older records that it hid")
     func oldEmptyRecords() throws {
         let folder = TestFolder()

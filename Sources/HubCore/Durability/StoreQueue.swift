@@ -1,126 +1,171 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Names one of a hub's records in its store.
-package enum StoreKey: Hashable, Sendable {
-    /// A child's specification, and whether it should run.
-    case child(ChildID)
-    case state(ChildID)
-    /// The highest epoch that has fenced a child, in a shared store.
-    case fence(ChildID)
-    /// A state that was set aside.
-    case aside(String)
-    /// What a node remembers of the hub itself.
-    case hub(ChildID)
-    /// A part of a journal, and an entry of the index of sleepers that are due, each by its name in the store.
-    case piece(ChildID)
-    case hint(ChildID)
+/// Each lane has one write under way at a time. No process has records under way in both.
+package enum StoreLane: Int, CaseIterable, Sendable {
+    case main
+    /// For ``SuspectWrites``, so that no other process waits for them.
+    case side
 }
 
-package struct StoreWrite: Sendable {
-    package let key: StoreKey
-    package let version: [UInt8]
-    /// Empty for a tombstone.
-    package let value: [UInt8]
-    package let ticket: StoreTicket
-    /// A state that is encoded only when its turn comes, because that depends on what the store has by then.
-    package var state: (copy: FoundCopy, givenAt: UInt64)? {
-        get { states.first }
-        set { states = newValue.map { [$0] } ?? [] }
-    }
-    private var states: [(copy: FoundCopy, givenAt: UInt64)] = []
+/// What to do after a write has ended.
+package struct StoreOutcome: Sendable {
+    package var answers: [DurabilityEvent] = []
+    /// Why the records of one process are not stored, or those of all if it is `nil`.
+    package var fault: (why: String, process: ChildID?)?
+    /// The time until the lane's next write. It stays well below a call's deadline, because records that are added
+    /// meanwhile are answered only then.
+    package var pause: Duration?
 
-    /// About how much of a batch it takes.
-    var byteCount: Int {
-        states.first.map { min($0.copy.state.byteCount, $0.copy.state.isJournal ? Limits.journalTailBytes : .max) }
-            ?? value.count
-    }
-
-    package init(_ key: StoreKey, version: [UInt8], value: [UInt8], ticket: StoreTicket = .none) {
-        self.key = key
-        self.version = version
-        self.value = value
-        self.ticket = ticket
-    }
+    package init() {}
 }
 
-/// The records that a hub has yet to write. They leave in one batch at a time, and only the newest of each key waits.
+/// The records that a hub has yet to write. They leave in batches, and only the newest of each key waits.
 ///
-/// A slow, full or unavailable store blocks nothing. Records stay queued until it recovers.
+/// A batch that fails is followed by a probe. If that fails too, the store is away, and all records stay queued until it
+/// recovers. Otherwise the batch is split in the side lane.
 package struct StoreQueue: Sendable {
-    private struct Waiting {
-        var write: StoreWrite
-        /// The position in the write order. A newer record for the same key inherits it.
-        let number: UInt64
+    private enum Probe {
+        case afterFailure(String)
+        /// The whole store may have become slow.
+        case afterSlowWrite
     }
 
-    private var waiting: [StoreKey: Waiting] = [:]
+    private struct Lane {
+        /// In flight, or awaiting a retry.
+        var batch: [QueuedWrite] = []
+        /// The places in `batch`, once a read has needed them.
+        var places: [StoreKey: Int] = [:]
+        var probe: Probe?
+        /// Whether a writer is at work, or is about to be.
+        var isWriting = false
+
+        mutating func finish() -> [QueuedWrite] {
+            defer { (batch, places) = ([], [:]) }
+            return batch
+        }
+
+        mutating func write(of key: StoreKey) -> StoreWrite? {
+            if places.isEmpty { for place in batch.indices { places[batch[place].write.key] = place } }
+            return places[key].map { batch[$0].write }
+        }
+    }
+
+    private var waiting: [StoreKey: QueuedWrite] = [:]
     private var order = PiecedQueue<StoreKey>()
-    /// In flight, or awaiting a retry.
-    private var batch: [StoreWrite] = []
-    /// The places in `batch`, once a read has needed them.
-    private var places: [StoreKey: Int] = [:]
+    /// The first numbers of the records that wait again, after some time among the suspects.
+    private var returned: [StoreKey: UInt64] = [:]
+    private var suspects = SuspectWrites()
+    private var lanes = StoreLane.allCases.map { _ in Lane() }
+    private var probeTime = Duration.zero
     /// The number of the last record that was added.
     package private(set) var last: UInt64 = 0
-    /// Whether a writer is at work, or is about to be.
-    package private(set) var isWriting = false
-    /// Failed writes in a row.
+    /// Failed probes since the last batch was written.
     package private(set) var failures = 0
 
     package init() {}
 
-    package var unsaved: Int { batch.count + waiting.count }
+    package var isWriting: Bool { lanes.contains(where: \.isWriting) }
+    package var unsaved: Int { lanes.reduce(waiting.count + suspects.count) { $0 + $1.batch.count } }
 
     /// A record that a newer one replaces in the queue is not answered.
-    ///
-    /// - Returns: whether a writer must begin to ``take()``.
-    package mutating func add(_ write: StoreWrite) -> Bool {
+    package mutating func add(_ write: StoreWrite) {
         last += 1
         if let place = waiting.index(forKey: write.key) {
             // Records that are encoded concurrently may arrive out of order.
-            if write.version.lexicographicallyPrecedes(waiting.values[place].write.version) { return false }
+            if write.version.lexicographicallyPrecedes(waiting.values[place].write.version) { return }
             waiting.values[place].write = write
         } else {
-            waiting[write.key] = Waiting(write: write, number: last)
+            waiting[write.key] = QueuedWrite(write: write, number: last)
             order.append(write.key)
         }
-        defer { isWriting = true }
-        return !isWriting
+    }
+
+    /// A lane whose writer must begin to ``take(in:)``. Ask after each change.
+    package mutating func laneToBegin() -> StoreLane? {
+        func begins(_ lane: StoreLane) -> Bool {
+            defer { lanes[lane.rawValue].isWriting = true }
+            return !lanes[lane.rawValue].isWriting
+        }
+        if !waiting.isEmpty, begins(.main) { return .main }
+        return suspects.hasWork && begins(.side) ? .side : nil
     }
 
     /// The newest record of a key that the store has not acknowledged. Reads must take it into account.
     package mutating func unwritten(_ key: StoreKey) -> StoreWrite? {
         if unsaved == 0 { return nil }
-        if places.isEmpty { for place in batch.indices { places[batch[place].key] = place } }
-        let (queued, sent) = (waiting[key]?.write, places[key].map { batch[$0] })
-        guard let queued, let sent else { return queued ?? sent }
-        return queued.version.lexicographicallyPrecedes(sent.version) ? sent : queued
+        let suspected = key.subject.flatMap { suspects.records(of: $0).last { $0.write.key == key } }
+        var all = [waiting[key]?.write, suspected?.write]
+        for lane in lanes.indices { all.append(lanes[lane].write(of: key)) }
+        return all.compactMap(\.self).max { $0.version.lexicographicallyPrecedes($1.version) }
     }
 
-    /// Whether the records up to a value of ``last`` are written. Ask between two batches.
-    package func hasWritten(through number: UInt64) -> Bool {
-        batch.isEmpty && number < order.first.flatMap { waiting[$0]?.number } ?? .max
+    /// The records before this value of ``last`` are written, except those of suspects.
+    package var firstUnwritten: UInt64 {
+        let first = min(order.first.flatMap { waiting[$0]?.number } ?? .max, returned.values.min() ?? .max)
+        return lanes[StoreLane.main.rawValue].batch.reduce(first) { min($0, $1.number) }
     }
 
-    /// The batch to write, which is the same again after a failure; `nil` ends the writer's work.
-    package mutating func take() -> [StoreWrite]? {
-        if !batch.isEmpty { return batch }
-        var bytes = 0
+    /// Whether one of these processes is suspected and has an unwritten record up to a value of ``last``.
+    ///
+    /// - Parameter children: empty for all.
+    package func holdsBack(_ children: [ChildID], through number: UInt64) -> Bool {
+        var records = lanes[StoreLane.side.rawValue].batch
+        if !children.isEmpty, !records.isEmpty, case let wanted = Set(children) {
+            records.removeAll { $0.write.key.subject.map(wanted.contains) != true }
+        }
+        if suspects.count > 0 { records += children.isEmpty ? suspects.all : children.flatMap(suspects.records) }
+        return records.contains { $0.number <= number }
+    }
+}
+
+// MARK: - Batches
+
+extension StoreQueue {
+    /// What the lane must write before it goes on. The hub's own records are in it, because no process may overtake them.
+    package func probe(in lane: StoreLane) -> [StoreWrite]? {
+        guard lanes[lane.rawValue].probe != nil else { return nil }
+        return [.probe] + lanes[lane.rawValue].batch.map(\.write).filter { $0.key.subject == nil }
+    }
+
+    /// The batch to write, which stays the same while the store is away; `nil` ends the writer's work.
+    package mutating func take(in lane: StoreLane) -> [StoreWrite]? {
+        var batch = lanes[lane.rawValue].finish()
+        if batch.isEmpty { batch = lane == .main ? takeWaiting() : suspects.take() }
+        lanes[lane.rawValue].batch = batch
+        lanes[lane.rawValue].isWriting = !batch.isEmpty
+        return batch.isEmpty ? nil : batch.map(\.write)
+    }
+
+    private mutating func takeWaiting() -> [QueuedWrite] {
+        var (batch, bytes) = ([QueuedWrite](), 0)
         while batch.count < Limits.storeBatch, let key = order.first, let place = waiting.index(forKey: key) {
             bytes += waiting.values[place].write.byteCount
             guard batch.isEmpty || bytes <= Limits.storeBatchBytes else { break }
             _ = order.popFirst()
-            batch.append(waiting.remove(at: place).value.write)
+            var record = waiting.remove(at: place).value
+            if !returned.isEmpty, let number = returned.removeValue(forKey: key) { record.number = number }
+            if !suspects.adopt(record) { batch.append(record) }
         }
-        isWriting = !batch.isEmpty
-        return isWriting ? batch : nil
+        return batch
     }
 
     /// The store has taken the batch.
     ///
     /// - Parameter answer: what became of one record.
-    package mutating func written(_ answer: (StoreKey) -> StoreAnswer) -> [DurabilityEvent] {
-        defer { (batch, places, failures) = ([], [:], 0) }
-        return batch.compactMap { $0.ticket == .none ? nil : .storeAnswered($0.ticket, answer($0.key)) }
+    package mutating func written(in lane: StoreLane, took time: Duration, _ answer: (StoreKey) -> StoreAnswer)
+        -> StoreOutcome
+    {
+        let batch = lanes[lane.rawValue].finish()
+        failures = 0
+        if lane == .side {
+            let isSlow = time > Limits.slowWrite + probeTime * 2
+            if isSlow { lanes[lane.rawValue].probe = .afterSlowWrite }
+            for record in suspects.written(batch, isSlow: isSlow) {
+                if waiting[record.write.key]?.write.version != record.write.version { add(record.write) }
+                returned[record.write.key] = record.number
+            }
+        }
+        return Self.outcome(for: batch, answer)
     }
 
     /// How long a directory should let records gather before its next flush. A flush costs about the same for few as for
@@ -132,16 +177,43 @@ package struct StoreQueue: Sendable {
         return min(time * 2, Limits.gathering.time)
     }
 
-    /// The store has failed. The records behind the batch are not stored either.
+    /// The store has taken the probe, so the lane gives up its batch.
     ///
-    /// - Returns: the answers, and the time until the next attempt. That stays well below a call's deadline, because
-    ///   records that are added meanwhile are answered only then.
-    package mutating func failed(_ why: String, hurries: Bool) -> (answers: [DurabilityEvent], pause: Duration) {
-        failures += 1
-        let behind = waiting.values.sorted { $0.number < $1.number }.map(\.write)
-        let answers = (batch + behind).compactMap {
-            $0.ticket == .none ? nil : DurabilityEvent.storeAnswered($0.ticket, .failed(why))
+    /// - Parameter pinned: the states that no later state of the same instance may replace.
+    package mutating func probed(in lane: StoreLane, took time: Duration, pinned: Set<StoreKey> = []) -> StoreOutcome {
+        probeTime = time
+        guard case .afterFailure(let why)? = lanes[lane.rawValue].probe.take() else { return StoreOutcome() }
+        var batch = lanes[lane.rawValue].finish()
+        for place in batch.indices where pinned.contains(batch[place].write.key) { batch[place].isPinned = true }
+        lanes[lane.rawValue].batch = batch.filter { $0.write.key.subject == nil }
+        guard let process = suspects.failed(batch) else { return StoreOutcome() }
+        var outcome = Self.outcome(for: suspects.records(of: process)) { _ in .failed(why) }
+        (outcome.fault, outcome.pause) = ((why, process), lane == .side ? suspects.pause : nil)
+        return outcome
+    }
+
+    /// The lane's batch or its probe has failed. After both have, all that wait are told.
+    package mutating func failed(_ why: String, in lane: StoreLane, hurries: Bool) -> StoreOutcome {
+        guard let probe = lanes[lane.rawValue].probe.take() else {
+            lanes[lane.rawValue].probe = .afterFailure(why)
+            return StoreOutcome()
         }
-        return (answers, Limits.storeRetry * (hurries ? 1 : min(failures, 4)))
+        guard case .afterFailure(let why) = probe else {
+            probeTime = Limits.storeAnswer
+            return StoreOutcome()
+        }
+        failures += 1
+        let behind = (lane == .main ? Array(waiting.values) : suspects.all).sorted { $0.number < $1.number }
+        var outcome = Self.outcome(for: lanes[lane.rawValue].batch + behind) { _ in .failed(why) }
+        (outcome.fault, outcome.pause) = ((why, nil), Limits.storeRetry * (hurries ? 1 : min(failures, 4)))
+        return outcome
+    }
+
+    private static func outcome(for records: [QueuedWrite], _ answer: (StoreKey) -> StoreAnswer) -> StoreOutcome {
+        var outcome = StoreOutcome()
+        outcome.answers = records.compactMap {
+            $0.write.ticket == .none ? nil : .storeAnswered($0.write.ticket, answer($0.write.key))
+        }
+        return outcome
     }
 }

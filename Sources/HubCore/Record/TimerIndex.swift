@@ -45,6 +45,15 @@ package struct WakeHint: Equatable, Sendable {
         return .replace(by: WakeHint(child, time: Self.time(of: due), version: stored.version))
     }
 
+    /// Whether a hint can go before its time, because its timer was cancelled or moved, or its process stopped.
+    ///
+    /// Each instance writes hints of its own, and relies only on one that is no later than its state is due.
+    package func isSuperseded(by stored: FoundCopy) -> Bool {
+        guard version.lexicographicallyPrecedes(stored.version) else { return false }
+        guard version.prefix(16) == stored.version.prefix(16), let due = stored.state.due else { return true }
+        return Self.time(of: due) < time
+    }
+
     /// Whether a sleeper needs no wake although this node's store says so. A directory may have an outdated state. Those
     /// that have the newest one have its hint too.
     ///
@@ -75,7 +84,23 @@ package struct TimerIndex: Equatable, Sendable {
 
     package mutating func didLook(at times: ClosedRange<UInt64>) { looked = times.upperBound + 1 }
 
-    /// The times that the next sweep covers. Most sweeps skip the tombstones that earlier ones have left.
+    /// The order in which the next sweep visits its times. The first goes back in growing steps, so that the timers of
+    /// an outage do not wait behind the tombstones of an earlier release, or of a store that cannot delete.
+    package func parts(of times: ClosedRange<UInt64>) -> [ClosedRange<UInt64>] {
+        var (parts, end, step) = ([ClosedRange<UInt64>](), times.upperBound, Limits.sweptAgainMilliseconds)
+        while sweeps == 0, end - times.lowerBound > step {
+            parts.append(end - step + 1...end)
+            (end, step) = (end - step, step * 4)
+        }
+        return parts + [times.lowerBound...end]
+    }
+
+    /// The pause after a pass that has tidied the index, so that this takes a hundredth of the time.
+    package static func pause(afterTidyingFor time: Duration) -> Duration {
+        min(max(Limits.tidyPause.lowerBound, time * 100), Limits.tidyPause.upperBound)
+    }
+
+    /// The times that the next sweep covers. Most sweeps skip the times in which earlier ones have left no hint.
     package func sweep(at wall: WallTime) -> ClosedRange<UInt64> {
         let now = UInt64(max(0, wall)) / 1_000_000
         return (sweeps % Limits.sweepsPerWholeSweep == 0 ? 0 : min(floor, now))...now

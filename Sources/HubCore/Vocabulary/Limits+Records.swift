@@ -24,6 +24,9 @@ extension Limits {
     package static let sweptAgainMilliseconds: UInt64 = 60_000
     /// After this time, any node acts on a hint in a shared store.
     package static let lateHintMilliseconds: UInt64 = 3_000
+    /// The pause between two passes that tidy the index, and how many states such a pass reads at once.
+    package static let tidyPause: ClosedRange<Duration> = .seconds(60) ... .seconds(86_400)
+    package static let tidiedHints = 64
     /// How long a hint waits for its state.
     package static let strayHintTime: Duration = .seconds(86_400)
 

@@ -268,6 +268,14 @@ package enum Limits {
     package static let storeRetry: Duration = .milliseconds(250)
     /// The timeout of a store request. For a write, it doubles after each timeout.
     package static let storeAnswer: Duration = .seconds(15)
+    package static let longestStoreWrite: Duration = .seconds(240)
+    /// The timeout of the small request that tells whether a store works at all.
+    package static let storeProbe: Duration = .seconds(2)
+    /// By how much a write must outlast two such requests to be slow, and how many slow processes are remembered.
+    package static let slowWrite: Duration = .milliseconds(250)
+    package static let slowProcesses = 10_000
+    /// How many ids of awake processes a listing sorts at a time, and for how long its next page may use them.
+    package static let listedAhead = (ids: 64_000, time: Duration.seconds(10))
     /// How long a node waits for a shared store before it looks for members that know what runs.
     package static let storeBeforeJoining: Duration = .seconds(2)
     /// How often a hub asks its database whether a failover is safe.

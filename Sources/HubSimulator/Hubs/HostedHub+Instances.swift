@@ -24,8 +24,9 @@ extension HostedHub {
         case .forgets(let number, let request): _ = instances[number]?.gate.forget(request)
         case .durability(let event): tell(event)
         case .store(let request, let ticket, let unwritten): readStore(request, for: ticket, unwritten)
-        case .takesBatch: takeBatch()
-        case .writes(let batch, let isKept, let isAcknowledged): write(batch, isKept, isAcknowledged)
+        case .takesBatch(let lane): takeBatch(in: lane)
+        case .writes(let batch, let lane, let isKept, let isAcknowledged):
+            write(batch, in: lane, isKept, isAcknowledged)
         case .standby(let id, let report): standby(id, report)
         case .looks(let number): looks(number)
         case .takesCopy(let number): takeCopy(number)

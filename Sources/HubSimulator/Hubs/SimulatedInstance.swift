@@ -138,9 +138,9 @@ enum Errand {
     /// A read reaches the store, with the states that were still queued when it left.
     case store(StoreRequest, StoreTicket, unwritten: [StoreWrite])
     /// The store's writer takes its next batch.
-    case takesBatch
+    case takesBatch(StoreLane)
     /// A batch reaches the store, which may fail before or after it has written it.
-    case writes([StoreWrite], isKept: Bool, isAcknowledged: Bool)
+    case writes([StoreWrite], StoreLane, isKept: Bool, isAcknowledged: Bool)
     case standby(InstanceID, StandbyReport)
     /// A turn runs that changes nothing.
     case looks(UInt64)

@@ -110,11 +110,11 @@ final class SimulatedStore {
             if asides[id] == [], !write.value.isEmpty { return .refused }
             asides[id] = write.value
         case .hub(StoredForm.roster): roster = write.value
-        case .hub: hasSleepers = true
+        case .hub(StoredForm.sleepersMark): hasSleepers = true
         case .piece, .hint:
             if let known = parts[write.key], write.version.lexicographicallyPrecedes(known.version) { return .refused }
-            parts[write.key] = Record(version: write.version, value: write.value)
-        case .child: break
+            parts[write.key] = write.value.isEmpty ? nil : Record(version: write.version, value: write.value)
+        case .child, .hub: break
         }
         return .done
     }
@@ -206,7 +206,12 @@ extension HostedHub {
     }
 
     private func add(_ write: StoreWrite) {
-        if storePlan.add(write) { later(.takesBatch, after: storeChance.within(0...50_000)) }
+        storePlan.add(write)
+        beginWriting()
+    }
+
+    private func beginWriting() {
+        if let lane = storePlan.laneToBegin() { later(.takesBatch(lane), after: storeChance.within(0...50_000)) }
     }
 
     private func read(_ request: StoreRequest, for ticket: StoreTicket) {
@@ -238,14 +243,15 @@ extension HostedHub {
         return storeOutage.fails ? nil : storeOutage.until - now.nanoseconds
     }
 
-    func takeBatch() {
-        guard let batch = storePlan.take(at: wall) else { return }
+    func takeBatch(in lane: StoreLane) {
+        defer { beginWriting() }
+        guard let batch = storePlan.take(in: lane, at: wall) else { return }
         let time = storeTime()
         let isKept = time != nil || storeChance.below(4) == 0
-        later(.writes(batch, isKept: isKept, isAcknowledged: time != nil), after: time ?? 1_000)
+        later(.writes(batch, lane, isKept: isKept, isAcknowledged: time != nil), after: time ?? 1_000)
     }
 
-    func write(_ batch: [StoreWrite], _ isKept: Bool, _ isAcknowledged: Bool) {
+    func write(_ batch: [StoreWrite], in lane: StoreLane, _ isKept: Bool, _ isAcknowledged: Bool) {
         var answers: [StoreKey: StoreAnswer] = [:]
         let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
         for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
@@ -253,12 +259,12 @@ extension HostedHub {
             if case .piece = write.key { world.marks.reach(.record(.piece)) }
         }
         if world.plan.conditions.hubs.hasRecords { checkJournals() }
-        guard isAcknowledged else {
-            let failure = storePlan.failed("away", hurries: isLeaving)
-            for answer in failure.answers { tell(answer) }
-            return later(.takesBatch, after: Time(failure.pause))
-        }
-        for answer in storePlan.written({ answers[$0] ?? .done }) { tell(answer) }
+        let outcome =
+            isAcknowledged
+            ? storePlan.written(in: lane, took: .zero) { answers[$0] ?? .done }
+            : storePlan.failed("away", in: lane, hurries: isLeaving)
+        for answer in outcome.answers { tell(answer) }
+        if let pause = outcome.pause { return later(.takesBatch(lane), after: Time(pause)) }
         for var sweep in storePlan.takeSweeps() {
             var goesOn = true
             while goesOn {
@@ -267,7 +273,7 @@ extension HostedHub {
                 goesOn = step.goesOn
             }
         }
-        takeBatch()
+        takeBatch(in: lane)
     }
 
     /// Whenever a crash comes, every stored state must have its pieces, and a sleeper that is due its hint.

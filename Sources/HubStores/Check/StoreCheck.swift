@@ -43,6 +43,7 @@ struct StoreCheck: Sendable {
             else { return nil }
             return try await check.lists(.state, with: check.store.states)
         },
+        Rule(text: "a store that deletes leaves no tombstone, and keeps later versions") { try await $0.deletes() },
         Rule(text: "among concurrent writers, the highest version wins") {
             try await $0.bearsManyWriters()
         },
@@ -153,6 +154,24 @@ struct StoreCheck: Sendable {
         }
         if let fault = try await write(full, expecting: true) { return fault }
         return try await fault(reading: [empty])
+    }
+
+    private func deletes() async throws -> String? {
+        guard try await store.delete([]) else { return nil }
+        let hub: HubID = "\(hub) deleted"
+        let keys = ["earlier", "same", "empty", "later", "missing"].map { key($0, .child, in: hub) }
+        let later = record(keys[3], [3], [1])
+        _ = try await store.write([
+            record(keys[0], [1], [1]), record(keys[1], [2], [1]), record(keys[2], [2], []), later,
+        ])
+        _ = try await store.delete(keys.map { record($0, [2], []) })
+        for left in [try await store.read(keys), try await store.children(of: hub, after: nil, limit: 1)]
+        where left != [later] {
+            return "the records \(left.map(\.key.child.rawValue)) are left instead of the later one"
+        }
+        let again = record(keys[1], [2], [2])
+        if let fault = try await write(again) { return fault }
+        return try await fault(reading: [again])
     }
 
     private func keepsNames() async throws -> String? {

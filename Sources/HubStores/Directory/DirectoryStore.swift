@@ -49,8 +49,18 @@ public final class DirectoryStore: HubStore {
 
     /// Writes the records, and returns the keys of the stale ones once the others are on the disk.
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
-        if records.isEmpty { return [] }
-        for record in records {
+        try await perform(RecordFiles.Change(records))
+    }
+
+    /// Deletes the records, except those that are stored with a higher version.
+    public func delete(_ records: [StoredRecord]) async throws -> Bool {
+        _ = try await perform(RecordFiles.Change(deleting: records))
+        return true
+    }
+
+    private func perform(_ change: RecordFiles.Change) async throws -> Set<StoredRecord.Key> {
+        if change.records.isEmpty { return [] }
+        for record in change.records {
             guard RecordKey(record.key) != nil, record.version.count <= Int(UInt8.max),
                 record.value.count <= Int(UInt32.max)
             else {
@@ -58,7 +68,7 @@ public final class DirectoryStore: HubStore {
                     path: path, cause: "cannot store a record that exceeds the limits of HubStore")
             }
         }
-        return try await worker.write(records)
+        return try await worker.write(change)
     }
 
     /// Returns the records that exist, omitting missing ones.

@@ -16,7 +16,7 @@ final class DirectoryWorker: Sendable {
     private let merger = FileThreads("store-merger")
 
     private struct Request: Sendable {
-        let records: [StoredRecord]
+        let change: RecordFiles.Change
         let answer: CheckedContinuation<Set<StoredRecord.Key>, any Error>
     }
 
@@ -72,10 +72,10 @@ final class DirectoryWorker: Sendable {
 
     // Writing. Requests that arrive during a flush share the next one.
 
-    func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
+    func write(_ change: RecordFiles.Change) async throws -> Set<StoredRecord.Key> {
         try await withCheckedThrowingContinuation { answer in
             let isFirst = requests.withLock { requests in
-                requests.append(Request(records: records, answer: answer))
+                requests.append(Request(change: change, answer: answer))
                 return requests.count == 1
             }
             if isFirst { writer.add { self.writeRequests() } }
@@ -87,11 +87,17 @@ final class DirectoryWorker: Sendable {
             defer { requests = [] }
             return requests
         }
+        write(together: requests)
+    }
+
+    private func write(together requests: [Request]) {
         do {
-            let refused = try use { try $0.write(requests.map(\.records)) }
+            let refused = try use { try $0.perform(requests.map(\.change)) }
             for (request, refused) in zip(requests, refused) { request.answer.resume(returning: refused) }
         } catch {
-            for request in requests { request.answer.resume(throwing: error) }
+            if requests.count == 1 { return requests[0].answer.resume(throwing: error) }
+            // The disk may have room for all but one.
+            for request in requests { write(together: [request]) }
         }
     }
 

@@ -60,8 +60,12 @@ struct Journal: Sendable {
 
     var file: StoreFile { appender.file }
 
-    init(_ file: StoreFile) throws {
+    var isBusy: Bool { flushes > Self.busyFlushes }
+
+    /// - Parameter isBusy: whether the journal before it was.
+    init(_ file: StoreFile, isBusy: Bool) throws {
         appender = FileAppender(file)
+        if isBusy { flushes = Self.busyFlushes }
         try appender.append(FileHeader.bytes)
     }
 
@@ -75,7 +79,7 @@ struct Journal: Sendable {
 
     mutating func flush() throws {
         flushes += 1
-        if flushes > Self.busyFlushes, appender.end > zeroed, appender.end - flushed < Self.zeros.count / 8 {
+        if isBusy, appender.end > zeroed, appender.end - flushed < Self.zeros.count / 8 {
             try? file.write(Self.zeros, at: appender.end)  // The records may still fit on a full disk.
             zeroed = appender.end + Self.zeros.count
         }

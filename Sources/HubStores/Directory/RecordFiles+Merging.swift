@@ -6,12 +6,21 @@ extension RecordFiles {
     static let unfinishedEnding = ".new"
     /// How long tombstones are retained.
     private static let emptySeconds = 30 * 86_400
+    /// How often all files are merged in any case, for expired tombstones and outdated bytes that were not counted.
+    private static let wholeMergeSeconds = 7 * 86_400
 
-    /// Whether journals are large or many, or a file is damaged.
+    private func isWholeMergeDue(_ contents: Contents) -> Bool {
+        if let last = contents.lastWholeMerge, Int(seconds()) - last > Self.wholeMergeSeconds { return true }
+        guard contents.outdated > limits.outdatedBytes else { return false }
+        let journals = contents.recent.bytes + (contents.merging?.records.bytes ?? 0)
+        return 2 * contents.outdated > contents.tables.reduce(journals) { $0 + $1.end }
+    }
+
+    /// Whether journals are large or many, much is outdated, or a file is damaged.
     package var isMergeDue: Bool {
         contents.withLock { contents in
             let recent = contents.recent
-            return contents.merging != nil || recent.bytes >= limits.journalBytes
+            return contents.merging != nil || recent.bytes >= limits.journalBytes || isWholeMergeDue(contents)
                 || recent.records.count >= limits.records || recent.journals.count > limits.journals
                 || recent.journals.contains(where: \.isDamaged) || contents.tables.contains(where: \.file.isDamaged)
         }
@@ -37,6 +46,9 @@ extension RecordFiles {
         let table = try Table(StoreFile(path: name, isNew: false, problems: problems), numbers: work.numbers)
         contents.withLock { contents in
             contents.merging = nil
+            let freed = work.tables.reduce(work.records.bytes) { $0 + $1.end } - table.end
+            contents.outdated -= work.isWhole ? work.outdated : min(max(0, freed), work.outdated)
+            if work.isWhole { contents.lastWholeMerge = Int(seconds()) }
             contents.tables.replaceSubrange(..<work.tables.count, with: [table])
         }
         for file in work.records.journals + work.tables.map(\.file) { file.retire() }
@@ -46,15 +58,22 @@ extension RecordFiles {
         let records: RecentRecords
         let tables: [Table]
         let numbers: ClosedRange<Int>
-        /// Whether the merge includes the oldest table.
-        let isWhole: Bool
+        /// The tables that stay.
+        let older: [Table]
+        /// ``Contents/outdated`` when it began.
+        let outdated: Int
+
+        var isWhole: Bool { older.isEmpty }
     }
 
     /// Later records go to a new journal.
     private func beginMerge() -> Merge {
         journal.withLock { journal in
             let (merge, isNew) = chooseFiles()
-            if isNew { journal = nil }
+            if isNew {
+                contents.withLock { [isBusy = journal?.isBusy] in $0.wasBusy = isBusy ?? false }
+                journal = nil
+            }
             return merge
         }
     }
@@ -68,18 +87,19 @@ extension RecordFiles {
                 contents.recent = RecentRecords()
                 contents.nextNumber += 1
             }
-            let tables = contents.tables
+            let (tables, isWhole) = (contents.tables, isWholeMergeDue(contents))
             var (count, bytes) = (0, records.records.values.reduce(0) { $0 + $1.place.count })
             while count < tables.count,
-                tables[count].end <= 2 * bytes || tables[count...].contains(where: \.file.isDamaged)
+                isWhole || tables[count].end <= 2 * bytes || tables[count...].contains(where: \.file.isDamaged)
             {
                 bytes += tables[count].end
                 count += 1
             }
             let first = count < tables.count ? tables[count].numbers.upperBound + 1 : 1
             let merge = Merge(
-                records: records, tables: Array(tables[..<count]), numbers: first...last, isWhole: count == tables.count
-            )
+                records: records, tables: Array(tables[..<count]), numbers: first...last,
+                older: Array(tables[count...]),
+                outdated: contents.outdated)
             return (merge, isNew)
         }
     }
@@ -95,7 +115,8 @@ extension RecordFiles {
             guard let key = versions.first?.key else { break }
             guard let record = try versions.loadNewest() else { continue }
             let isOver = record.value.isEmpty && now - Int(record.head.seconds) > Self.emptySeconds
-            if !(merge.isWhole && isOver) { try writer.add(record, key: key) }
+            if isOver, try merge.older.allSatisfy({ try $0.find(key) == nil }) { continue }
+            try writer.add(record, key: key)
         }
         try writer.finish()
     }

@@ -15,15 +15,33 @@ internal import Synchronization
 ///
 /// New records are appended to a journal, many per flush, and their offsets are kept in memory. Full journals are
 /// merged into tables: files sorted by key, with only a sparse index in memory. Each table is more than twice as large
-/// as all newer ones together, so there are few tables and records are rarely rewritten.
+/// as all newer ones together, so there are few tables and records are rarely rewritten. All files are
+/// merged into one when more than half of their bytes are outdated.
 package final class RecordFiles: Sendable {
     /// When journals are merged into tables.
     package struct Limits: Sendable {
         package var journalBytes = 64 << 20
         package var journals = 8
         package var records = 32_768
+        /// Fewer outdated bytes are not worth a merge.
+        package var outdatedBytes = 2 << 20
         package init() {}
     }
+
+    package struct Change: Sendable {
+        let records: [StoredRecord]
+        let deletes: Bool
+
+        package init(_ records: [StoredRecord]) { (self.records, deletes) = (records, false) }
+
+        package init(deleting records: [StoredRecord]) {
+            self.records = records.map { StoredRecord(key: $0.key, version: $0.version, value: []) }
+            deletes = true
+        }
+    }
+
+    /// The records of one flush, and the bytes that they make outdated.
+    private typealias Batch = (records: [RecordKey: FoundRecord], outdated: Int)
 
     struct Contents: Sendable {
         var recent = RecentRecords()
@@ -32,6 +50,12 @@ package final class RecordFiles: Sendable {
         /// The newest first.
         var tables: [Table] = []
         var nextNumber = 1
+        /// The bytes that a merge of all files would free. After opening, only those within journals are known.
+        var outdated = 0
+        /// When the oldest table was written, in seconds since 1970.
+        var lastWholeMerge: Int?
+        /// Whether the journal that was closed last was busy.
+        var wasBusy = false
     }
 
     let folder: StoreFolder
@@ -59,15 +83,19 @@ package final class RecordFiles: Sendable {
     ///
     /// - Returns: the rejected keys of each request.
     package func write(_ requests: [[StoredRecord]]) throws -> [Set<StoredRecord.Key>] {
+        try perform(requests.map { Change($0) })
+    }
+
+    package func perform(_ requests: [Change]) throws -> [Set<StoredRecord.Key>] {
         try journal.withLock { open in
             try folder.check()
             var journal = try open ?? newJournal()
             open = nil
             do {
-                var batch: [RecordKey: FoundRecord] = [:]
+                var batch: Batch = ([:], 0)
                 let refused = try requests.map { try add($0, to: &journal, &batch) }
                 let flushed = journal.flushed
-                if !batch.isEmpty {
+                if !batch.records.isEmpty {
                     try journal.flush()
                     if flushed == 0 { try folder.flush() }
                     show(batch, in: journal.file, bytes: journal.flushed - flushed)
@@ -85,35 +113,38 @@ package final class RecordFiles: Sendable {
     package func trim() { journal.withLock { $0?.trim() } }
 
     private func newJournal() throws -> Journal {
-        let number = contents.withLock { contents in
+        let (number, isBusy) = contents.withLock { contents in
             contents.nextNumber += 1
-            return contents.nextNumber - 1
+            return (contents.nextNumber - 1, contents.wasBusy)
         }
-        return try Journal(StoreFile(path: path(of: .journal(number)), isNew: true, problems: problems))
+        return try Journal(StoreFile(path: path(of: .journal(number)), isNew: true, problems: problems), isBusy: isBusy)
     }
 
     func path(of name: StoredName) -> String { "\(folder.path)/\(name.text)" }
 
-    private func add(
-        _ records: [StoredRecord], to journal: inout Journal, _ batch: inout [RecordKey: FoundRecord]
-    ) throws -> Set<StoredRecord.Key> {
+    private func add(_ change: Change, to journal: inout Journal, _ batch: inout Batch) throws -> Set<StoredRecord.Key>
+    {
         var refused: Set<StoredRecord.Key> = []
-        for record in records {
+        for record in change.records {
             guard let key = RecordKey(record.key) else { continue }
-            if let known = try batch[key] ?? find(key), record.version.lexicographicallyPrecedes(known.version) {
+            let known = try batch.records[key] ?? find(key)
+            if let known, record.version.lexicographicallyPrecedes(known.version) {
                 refused.insert(record.key)
-            } else {
-                let place = try journal.append(record, key: key, seconds: seconds())
-                batch[key] = FoundRecord(key: key, version: record.version, place: place)
+            } else if known != nil || !change.deletes {
+                let date = change.deletes ? RecordHead.deleted : max(seconds(), RecordHead.deleted + 1)
+                let place = try journal.append(record, key: key, seconds: date)
+                batch.records[key] = FoundRecord(key: key, version: record.version, place: place)
+                batch.outdated += (known?.place.count ?? 0) + (change.deletes ? place.count : 0)
             }
         }
         return refused
     }
 
     /// Makes the records visible to readers.
-    private func show(_ batch: [RecordKey: FoundRecord], in journal: StoreFile, bytes: Int) {
+    private func show(_ batch: Batch, in journal: StoreFile, bytes: Int) {
         contents.withLock { contents in
-            for record in batch.values { contents.recent.add(record) }
+            for record in batch.records.values { contents.recent.add(record) }
+            contents.outdated += batch.outdated
             contents.recent.add(journal: journal, bytes: bytes)
         }
     }
@@ -129,7 +160,7 @@ package final class RecordFiles: Sendable {
 
     package func read(_ keys: [StoredRecord.Key]) throws -> [StoredRecord] {
         try keys.compactMap { key in
-            guard let record = try RecordKey(key).flatMap(load) else { return nil }
+            guard let record = try RecordKey(key).flatMap(load), !record.head.isDeletion else { return nil }
             return StoredRecord(key: key, version: record.version, value: record.value)
         }
     }
@@ -151,18 +182,19 @@ package final class RecordFiles: Sendable {
         guard let prefix = RecordKey(hub: hub, part: part, child: ""),
             var start = RecordKey(hub: hub, part: part, child: last ?? "")
         else { return [] }
+        var keys = limit
         while limit > 0 {
-            let (found, next) = try page(after: start, prefix, limit)
+            let (found, next) = try page(after: start, prefix, keys)
             if !found.isEmpty {
-                return found.map { StoredRecord(key: .init(hub: hub, part: part, child: $0), record: $1) }
+                return found.prefix(limit).map { StoredRecord(key: .init(hub: hub, part: part, child: $0), record: $1) }
             }
             guard let next else { return [] }
-            start = next
+            (start, keys) = (next, max(limit, HubCore.Limits.storePage))
         }
         return []
     }
 
-    /// Scans up to `limit` keys. Damaged records are skipped, so even an empty page needs a cursor.
+    /// Scans a limited number of keys. Damaged and deleted records are skipped, so even an empty page needs a cursor.
     private func page(
         after start: RecordKey, _ prefix: RecordKey, _ limit: Int
     ) throws -> (found: [(ChildID, LoadedRecord)], next: RecordKey?) {
@@ -179,7 +211,7 @@ package final class RecordFiles: Sendable {
         for _ in 0..<limit where bytes < HubCore.Limits.storeBatchBytes {
             let versions = try merged.next()
             guard let key = versions.first?.key, key.begins(with: prefix) else { return (found, nil) }
-            if let child = key.child(after: prefix), let record = try versions.loadNewest() {
+            if let child = key.child(after: prefix), let record = try versions.loadNewest(), !record.head.isDeletion {
                 found.append((child, record))
                 bytes += record.value.count
             }
@@ -216,6 +248,8 @@ extension RecordFiles.Contents {
         for name in names where name.hasSuffix(RecordFiles.unfinishedEnding) {
             if StoredName(String(name.dropLast(RecordFiles.unfinishedEnding.count))) != nil { folder.remove(name) }
         }
+        outdated = recent.bytes - recent.records.values.reduce(0) { $0 + $1.place.count }
+        lastWholeMerge = try tables.last?.file.modified()
         // Include damaged files, so that no name is reused.
         let known = names.compactMap { StoredName($0.split(separator: ".").prefix(2).joined(separator: ".")) }
         nextNumber = 1 + (known.map(\.last).max() ?? 0)

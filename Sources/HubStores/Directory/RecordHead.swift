@@ -53,6 +53,10 @@ package struct RecordHead: Sendable {
     /// The maximum header size.
     static let longest = fixedCount + (2 + 2 * RecordKey.nameBytes + Int(UInt8.max) + Int(UInt8.max)).filledUp
 
+    /// A deletion is a tombstone of this date. Earlier releases take it for one that has expired.
+    static let deleted: UInt32 = 0
+    var isDeletion: Bool { valueCount == 0 && seconds == Self.deleted }
+
     /// The size of the header.
     var count: Int { Self.fixedCount + (keyCount + versionCount).filledUp }
     var countWithValue: Int { count + valueCount.filledUp }

@@ -35,6 +35,17 @@ final class StoreFile: Sendable {
         return Int(info.st_size)
     }
 
+    /// When it was last written, in seconds since 1970.
+    func modified() throws -> Int {
+        var info = stat()
+        guard fstat(descriptor, &info) == 0 else { throw DirectoryStoreError(path: path, systemCode: errno) }
+        #if canImport(Darwin)
+            return Int(info.st_mtimespec.tv_sec)
+        #else
+            return Int(info.st_mtim.tv_sec)
+        #endif
+    }
+
     /// Reads up to `count` bytes.
     ///
     /// - Throws: also for `EIO`. A volume that is away for a moment reports that too, so the records may be intact.

@@ -27,31 +27,42 @@ package struct StorePlan: Sendable {
         var source: (state: HandedState, range: Range<Int>)?
     }
 
+    private struct Batch: Sendable {
+        /// In reverse order.
+        var early: [Early] = []
+        var earlyUnderWay = 0
+        var writes: [StoreWrite] = []
+        /// What the store will have afterwards.
+        var planned: [(child: ChildID, stored: Stored)] = []
+        /// The children that have new pieces.
+        var pieced: Set<ChildID> = []
+        /// The states that are answered without being written.
+        var withheld: [StoreKey: StoreAnswer] = [:]
+        var time = Duration.zero
+    }
+
     package private(set) var queue = StoreQueue()
     private let isShared: Bool
     /// The recently used children, and those before them.
     private var stored: [ChildID: Stored] = [:]
     private var older: [ChildID: Stored] = [:]
 
-    /// In reverse order.
-    private var early: [Early] = []
-    private var earlyUnderWay = 0
-    private var batch: [StoreWrite]?
-    /// What the store will have after the batch.
-    private var planned: [(child: ChildID, stored: Stored)] = []
-    /// The states of the batch that are answered without being written.
-    private var withheld: [StoreKey: StoreAnswer] = [:]
+    private var batches: [Batch?] = StoreLane.allCases.map { _ in nil }
+    /// The states whose new pieces are stored, and whose own write has failed. The store may have them all the same.
+    private var pinned: [ChildID: (write: StoreWrite, stored: Stored)] = [:]
     private var sweeps: [PieceSweep] = []
 
     package init(isShared: Bool) { self.isShared = isShared }
 
     /// See ``StoreQueue/add(_:)``.
-    package mutating func add(_ write: StoreWrite) -> Bool { queue.add(write) }
+    package mutating func add(_ write: StoreWrite) { queue.add(write) }
+
+    package mutating func laneToBegin() -> StoreLane? { queue.laneToBegin() }
 
     package mutating func unwritten(_ key: StoreKey) -> StoreWrite? { queue.unwritten(key) }
 
-    package mutating func failed(_ why: String, hurries: Bool) -> (answers: [DurabilityEvent], pause: Duration) {
-        queue.failed(why, hurries: hurries)
+    package mutating func failed(_ why: String, in lane: StoreLane, hurries: Bool) -> StoreOutcome {
+        queue.failed(why, in: lane, hurries: hurries)
     }
 
     package mutating func takeSweeps() -> [PieceSweep] {
@@ -92,47 +103,83 @@ package struct StorePlan: Sendable {
 // MARK: - Batches
 
 extension StorePlan {
-    /// The records to write next, which are the same again after a failure; `nil` ends the writer's work.
-    package mutating func take(at wall: WallTime) -> [StoreWrite]? {
-        if batch == nil {
-            guard let writes = queue.take() else { return nil }
-            batch = writes.compactMap { plan($0, at: wall) }
-            early.reverse()
+    /// The records to write next; `nil` ends the work of the lane's writer.
+    package mutating func take(in lane: StoreLane, at wall: WallTime) -> [StoreWrite]? {
+        if let probe = queue.probe(in: lane) { return probe }
+        guard let batch = batches[lane.rawValue] ?? queue.take(in: lane).map({ plan($0, at: wall) }) else { return nil }
+        batches[lane.rawValue] = batch
+        if batch.early.isEmpty {
+            return batch.withheld.isEmpty ? batch.writes : batch.writes.filter { batch.withheld[$0.key] == nil }
         }
-        guard !early.isEmpty else { return withheld.isEmpty ? batch : batch?.filter { withheld[$0.key] == nil } }
         var (writes, bytes) = ([StoreWrite](), 0)
-        for next in early.reversed() {
+        for next in batch.early.reversed() {
             if writes.count >= Limits.storeBatch || bytes >= Limits.storeBatchBytes { break }
             let value = next.source.map { $0.state.content(in: $0.range) } ?? next.write.value
             writes.append(StoreWrite(next.write.key, version: next.write.version, value: value))
             bytes += value.count
         }
-        earlyUnderWay = writes.count
+        batches[lane.rawValue]?.earlyUnderWay = writes.count
         return writes
     }
 
-    /// The store has taken what ``take(at:)`` returned.
+    /// The store has taken what ``take(in:at:)`` returned.
     ///
     /// - Parameter answer: what became of one record.
-    package mutating func written(_ answer: (StoreKey) -> StoreAnswer) -> [DurabilityEvent] {
-        guard early.isEmpty else {
-            for done in early.suffix(earlyUnderWay) {
+    package mutating func written(in lane: StoreLane, took time: Duration, _ answer: (StoreKey) -> StoreAnswer)
+        -> StoreOutcome
+    {
+        var batch = batches[lane.rawValue].take() ?? Batch()
+        if queue.probe(in: lane) != nil {
+            let pinned = giveUp(batch)
+            return queue.probed(in: lane, took: time, pinned: pinned)
+        }
+        batch.time = max(batch.time, time)
+        guard batch.early.isEmpty else {
+            for done in batch.early.suffix(batch.earlyUnderWay) {
                 switch (answer(done.write.key), done.write.key) {
                 // A hint is refused only after a later state has been seen.
                 case (.done, _), (.refused, .hint): break
-                case (let other, _): withheld[.state(done.child)] = other
+                case (let other, _): batch.withheld[.state(done.child)] = other
                 }
             }
-            early.removeLast(earlyUnderWay)
-            return []
+            batch.early.removeLast(batch.earlyUnderWay)
+            batches[lane.rawValue] = batch
+            return StoreOutcome()
         }
-        let (withheld, planned) = (withheld, planned)
-        (self.withheld, self.planned, batch) = ([:], [], nil)
-        let answers = queue.written { withheld.isEmpty ? answer($0) : withheld[$0] ?? answer($0) }
-        for (child, new) in planned {
+        let withheld = batch.withheld
+        let outcome = queue.written(in: lane, took: batch.time) {
+            withheld.isEmpty ? answer($0) : withheld[$0] ?? answer($0)
+        }
+        for (child, new) in batch.planned {
+            if !pinned.isEmpty { pinned[child] = nil }
             if case .done = withheld[.state(child)] ?? answer(.state(child)) { replaced(by: new, of: child) }
         }
-        return answers
+        return outcome
+    }
+
+    /// The states of a failed batch are planned anew, although the store may have them or get them late.
+    ///
+    /// - Returns: those that must be written as they are.
+    private mutating func giveUp(_ batch: Batch) -> Set<StoreKey> {
+        var keys: Set<StoreKey> = []
+        for (child, new) in batch.planned {
+            self[child]?.hint = nil
+            guard batch.early.isEmpty, batch.pieced.contains(child), batch.withheld[.state(child)] == nil,
+                let write = batch.writes.first(where: { $0.key == .state(child) })
+            else { continue }
+            pinned[child] = (write, new)
+            keys.insert(write.key)
+        }
+        return keys
+    }
+
+    /// Another state takes the place of a pinned one, so the pieces of both that and the one before are to be deleted.
+    private mutating func unpin(_ child: ChildID) {
+        guard let lost = pinned.removeValue(forKey: child)?.stored else { return }
+        var known = self[child] ?? lost
+        known.runs += lost.runs.filter { !known.runs.contains($0) }
+        (known.position, known.hint) = (nil, nil)
+        self[child] = known
     }
 
     private mutating func replaced(by new: Stored, of child: ChildID) {
@@ -140,7 +187,7 @@ extension StorePlan {
         self[child] = new.runs.isEmpty && new.hint == nil ? nil : new
         for run in old?.runs ?? [] where !new.runs.contains(where: { $0.epoch == run.epoch && $0.tag == run.tag }) {
             for name in run.pieces(0..<run.count, of: child) {
-                _ = queue.add(StoreWrite(.piece(name), version: new.version, value: []))
+                queue.add(StoreWrite(.piece(name), version: new.version, value: []))
             }
         }
         guard old?.epoch != new.epoch || old?.runs.isEmpty == true, !new.runs.isEmpty || old?.runs.isEmpty == false
@@ -149,23 +196,38 @@ extension StorePlan {
         sweeps.append(PieceSweep(of: child, from: first, head: (new.epoch, new.version), keeping: new.runs))
     }
 
+    private mutating func plan(_ writes: [StoreWrite], at wall: WallTime) -> Batch {
+        var batch = Batch()
+        let planned = writes.compactMap { plan($0, in: &batch, at: wall) }
+        batch.writes = planned
+        batch.early.reverse()
+        return batch
+    }
+
     /// - Returns: `nil` if the record is withheld.
-    private mutating func plan(_ write: StoreWrite, at wall: WallTime) -> StoreWrite? {
+    private mutating func plan(_ write: StoreWrite, in batch: inout Batch, at wall: WallTime) -> StoreWrite? {
         guard case .state(let child) = write.key else { return write }
+        if !pinned.isEmpty, let (same, new) = pinned[child] {
+            if same.version == write.version {
+                batch.planned.append((child, new))
+                return same
+            }
+            unpin(child)
+        }
         let old = self[child]
         if let old, write.version.lexicographicallyPrecedes(old.version) {
-            withheld[write.key] = .refused
+            batch.withheld[write.key] = .refused
             return nil
         }
         guard let (copy, time) = write.state else {
             let epoch = Epoch(bytes: write.version.prefix(16)) ?? .none
-            if old != nil { planned.append((child, Stored(epoch: epoch, version: write.version))) }
+            if old != nil { batch.planned.append((child, Stored(epoch: epoch, version: write.version))) }
             return write
         }
         var (new, head) = (Stored(epoch: copy.epoch, version: write.version), copy)
-        if let hint = StoredForm.hint(for: copy, of: child) { plan(hint, after: old, &new, at: wall) }
-        if copy.state.isJournal { head.state = planPieces(of: copy, child, after: old, &new) }
-        if old != nil || new.hint != nil || !new.runs.isEmpty { planned.append((child, new)) }
+        if let hint = StoredForm.hint(for: copy, of: child) { plan(hint, after: old, &new, in: &batch, at: wall) }
+        if copy.state.isJournal { head.state = planPieces(of: copy, child, after: old, &new, in: &batch) }
+        if old != nil || new.hint != nil || !new.runs.isEmpty { batch.planned.append((child, new)) }
         // A directory may keep an outdated state for good. In format 2, that would stop an earlier release from starting
         // the process from a later one. It refuses a record by the state's version anyway.
         let isNewFormat = !new.runs.isEmpty || (isShared && copy.state.isRecord)
@@ -173,24 +235,28 @@ extension StorePlan {
             let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
             return StoreWrite(write.key, version: write.version, value: value)
         } catch {
-            withheld[write.key] = .failed("\(error)")
+            batch.withheld[write.key] = .failed("\(error)")
             return nil
         }
     }
 
     /// An earlier hint serves too, as long as it has not been visited: it is then moved to the state's time.
-    private mutating func plan(_ hint: WakeHint, after old: Stored?, _ new: inout Stored, at wall: WallTime) {
+    private func plan(
+        _ hint: WakeHint, after old: Stored?, _ new: inout Stored, in batch: inout Batch, at wall: WallTime
+    ) {
         if let old, old.epoch == new.epoch, let (due, time) = old.hint,
             due == hint.time || (due < hint.time && time > WakeHint.time(of: wall.later(by: Limits.shortestSleep)))
         {
             return new.hint = (hint.time, time)
         }
         new.hint = (hint.time, hint.time)
-        early.append(Early(write: StoredForm.write(hint), child: hint.child))
+        batch.early.append(Early(write: StoredForm.write(hint), child: hint.child))
     }
 
     /// - Returns: what is left for the state's own record.
-    private mutating func planPieces(of copy: FoundCopy, _ child: ChildID, after old: Stored?, _ new: inout Stored)
+    private func planPieces(
+        of copy: FoundCopy, _ child: ChildID, after old: Stored?, _ new: inout Stored, in batch: inout Batch
+    )
         -> HandedState
     {
         let isSameEpoch = old?.epoch == copy.epoch
@@ -210,8 +276,9 @@ extension StorePlan {
             for (name, first) in zip(run.pieces(run.count..<run.count + starts.count, of: child), starts) {
                 let range = first..<min(first + Limits.journalPieceBytes, copy.state.byteCount)
                 let write = StoreWrite(.piece(name), version: new.version, value: [])
-                early.append(Early(write: write, child: child, source: (copy.state, range)))
+                batch.early.append(Early(write: write, child: child, source: (copy.state, range)))
             }
+            batch.pieced.insert(child)
             run.count += starts.count
             (new.runs, new.position, new.tag) = (new.runs + [run], copy.state.position, run.tag)
         }

@@ -19,10 +19,12 @@ package enum RestoreStep: String, CaseIterable, Sendable {
     case release
 }
 
-/// One restore. It reads its file once for each step, with one frame in memory at a time.
+/// One restore. It reads its file once for each step, with a few frames in memory at a time.
 final class Restore {
     /// A process that is not stopped yet may start one that is, so stops are repeated until they find none.
     private static let stopRounds = 4
+    /// How many batches are saved at once, unless they are large.
+    private static let overlap = 4
 
     private let file: BackupFile
     /// `nil` for all hubs in the file.
@@ -90,7 +92,7 @@ final class Restore {
             try await pass(0.1...0.3) { stopped += try await take(.stop, $1, in: $0) }
             if stopped == 0 { break }
         }
-        try await pass(0.3...0.8) { count += try await take(.save, $1, in: $0) }
+        try await saveAll()
         if !starting.isEmpty {
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
         }
@@ -98,10 +100,35 @@ final class Restore {
         if hasHeld { try await pass(0.9...1) { try await take(.release, $1.filter(\.isHeld), in: $0) } }
     }
 
+    private func saveAll() async throws {
+        var batches: [(hub: HubID, bytes: [UInt8])] = []
+        try await pass(0.3...0.8) { hub, entries in
+            batches += try BackupEntry.batches(of: entries).map { (hub, $0) }
+            let bytes = batches.reduce(0) { $0 + $1.bytes.count }
+            guard batches.count >= Self.overlap || bytes >= Limits.storeBatchBytes else { return }
+            try await save(batches)
+            batches = []
+        }
+        try await save(batches)
+    }
+
+    /// Waits for all of them even if one fails, so that nothing is written after the restore has ended.
+    private func save(_ batches: [(hub: HubID, bytes: [UInt8])]) async throws {
+        let (site, existing) = (site, options.existing)
+        let results = await withThrowingTaskGroup(of: Int.self) { group in
+            for (hub, bytes) in batches { group.addTask { try await site.restore(.save, bytes, into: hub, existing) } }
+            var results: [Result<Int, any Error>] = []
+            while let result = await group.nextResult() { results.append(result) }
+            return results
+        }
+        count += results.reduce(0) { $0 + ((try? $1.get()) ?? 0) }
+        for case .failure(let error) in results { throw error }
+    }
+
     @discardableResult
     private func take(_ step: RestoreStep, _ entries: [BackupEntry], in hub: HubID) async throws -> Int {
         var count = 0
-        for batch in try BackupEntry.batches(of: step == .save ? entries : entries.map(\.head)) {
+        for batch in try BackupEntry.batches(of: entries.map(\.head)) {
             count += try await site.restore(step, batch, into: hub, options.existing)
         }
         return count

@@ -28,8 +28,16 @@ extension HubStorage {
     private func fetch(_ request: StoreRequest) async throws -> StoreAnswer {
         switch request {
         case .loadStates(let children, let known):
-            let (states, faults) = try await load(children, known: known)
-            return .states(states, faults: faults)
+            do {
+                let (states, faults) = try await load(children, known: known)
+                return .states(states, faults: faults)
+            } catch let unread as StoreReader.Unread {
+                let failed = children.compactMap { child in unread.faults[key(.state(child))].map { (child, $0) } }
+                if failed.isEmpty { throw unread }
+                let (states, faults) = try await load(
+                    children.filter { unread.faults[key(.state($0))] == nil }, known: known)
+                return .states(states, faults: faults.merging(failed) { first, _ in first })
+            }
         case .loadFence(let child):
             let record = try await reader.read([key(.fence(child))]).first
             return .fence(record.flatMap { Epoch(bytes: $0.version) } ?? .none)

@@ -70,12 +70,13 @@ extension HubStorage {
     }
 
     /// The states that the store has already, without their pieces.
-    func storedHeads(of children: [ChildID]) async throws -> [ChildID: FoundCopy] {
+    ///
+    /// - Returns: also the children whose records the store fails to read.
+    func storedHeads(of children: [ChildID]) async throws -> (copies: [ChildID: FoundCopy], unread: Set<ChildID>) {
         var copies: [ChildID: FoundCopy] = [:]
-        for record in try await reader.read(children.map { key(.state($0)) }) {
-            copies[record.key.child] = try? head(in: record)?.copy
-        }
-        return copies
+        let found = try await reader.readEach(children.map { key(.state($0)) })
+        for record in found.records { copies[record.key.child] = try? head(in: record)?.copy }
+        return (copies, Set(found.faults.keys.map(\.child)))
     }
 
     /// - Throws: if only a later release can read it.

@@ -45,10 +45,9 @@ final class HubStorage: Sendable {
     /// Every node reads what the others wrote.
     var isShared: Bool { store.isShared }
 
-    /// Calls `done` once all records queued so far are written, or with the reason if a write fails. An oversized
-    /// record counts as a failure only if it belongs to one of `children`.
+    /// See ``StoreWriter/afterWrites(of:_:)``. An oversized record is a failure only if it belongs to one of `children`.
     func afterWrites(of children: [ChildID], _ done: @escaping @Sendable (String?) -> Void) {
-        writer.afterWrites { [writer] fault in done(fault ?? writer.oversized(among: children)) }
+        writer.afterWrites(of: children) { [writer] fault in done(fault ?? writer.oversized(among: children)) }
     }
 
     /// See ``StoreWriter/finish(by:)``.
@@ -58,6 +57,11 @@ final class HubStorage: Sendable {
             _ = await calls.deadlines.within(Limits.pauseLimit) { await directory.trim() }
         }
         return left
+    }
+
+    /// Deletes records without waiting for the queue. See ``HubStore/delete(_:)``.
+    func delete(_ tombstones: [StoreWrite]) async throws -> Bool {
+        try await reader.inTime { [store, records = tombstones.map(writer.record)] in try await store.delete(records) }
     }
 
     func key(_ key: StoreKey) -> StoredRecord.Key { StoredRecord.Key(key, of: hub) }

@@ -7,9 +7,17 @@ internal import Synchronization
 /// Reads from a store with a timeout, and batches concurrent reads. Otherwise thousands of starting children would
 /// leave no connection for writes.
 final class StoreReader: Sendable {
+    /// The records that exist, and why the store fails to read some although it reads others.
+    typealias Found = (records: [StoredRecord], faults: [StoredRecord.Key: String])
+
+    struct Unread: Error, CustomStringConvertible {
+        let faults: [StoredRecord.Key: String]
+        var description: String { faults.values.first ?? "" }
+    }
+
     private struct Question {
         let keys: [StoredRecord.Key]
-        let answer = Promise<Result<[StoredRecord], any Error>>()
+        let answer = Promise<Result<Found, any Error>>()
     }
 
     private struct State {
@@ -34,7 +42,14 @@ final class StoreReader: Sendable {
     }
 
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
-        if keys.isEmpty { return [] }
+        let (records, faults) = try await readEach(keys)
+        guard faults.isEmpty else { throw Unread(faults: faults) }
+        return records
+    }
+
+    /// - Throws: only if the store reads nothing.
+    func readEach(_ keys: [StoredRecord.Key]) async throws -> Found {
+        if keys.isEmpty { return ([], [:]) }
         let question = Question(keys: keys)
         let hasRoom = state.withLock { state in
             state.waiting.append(question)
@@ -59,9 +74,12 @@ final class StoreReader: Sendable {
     private func answer(_ questions: [Question]) async {
         let keys = Array(Set(questions.flatMap(\.keys)))
         do {
-            let records = try await inTime { [store] in try await store.read(keys) }
+            let (records, faults) = try await readInParts(keys)
             let found = Dictionary(records.map { ($0.key, $0) }) { first, _ in first }
-            for question in questions { question.answer.fulfill(.success(question.keys.compactMap { found[$0] })) }
+            for question in questions {
+                let own = faults.filter { question.keys.contains($0.key) }
+                question.answer.fulfill(.success((question.keys.compactMap { found[$0] }, own)))
+            }
         } catch {
             // Fail the queued reads too, or they pile up while the store hangs.
             let behind = state.withLock { state in
@@ -69,6 +87,21 @@ final class StoreReader: Sendable {
                 return state.waiting
             }
             for question in questions + behind { question.answer.fulfill(.failure(error)) }
+        }
+    }
+
+    /// Halves a read that fails, as long as the store answers a probe.
+    private func readInParts(_ keys: [StoredRecord.Key]) async throws -> Found {
+        do {
+            return (try await inTime { [store] in try await store.read(keys) }, [:])
+        } catch {
+            let probe = StoredRecord.Key(StoreWrite.probe.key, of: keys[0].hub)
+            let answer = await deadlines.within(Limits.storeProbe) { [store] in try await store.read([probe]) }
+            guard case .success? = answer else { throw error }
+            if keys.count == 1 { return ([], [keys[0]: "\(error)"]) }
+            let first = try await readInParts(Array(keys[..<(keys.count / 2)]))
+            let second = try await readInParts(Array(keys[(keys.count / 2)...]))
+            return (first.records + second.records, first.faults.merging(second.faults) { first, _ in first })
         }
     }
 

@@ -10,6 +10,8 @@ internal import Synchronization
 final class StoreWriter: Sendable {
     private struct Flush {
         let number: UInt64
+        /// Empty for all.
+        let children: [ChildID]
         let done: @Sendable (String?) -> Void
     }
 
@@ -20,12 +22,37 @@ final class StoreWriter: Sendable {
         var flushes: [Flush] = []
         /// Desired children whose records are too large for the store, with the reason.
         var oversized: [ChildID: String] = [:]
-        /// Opened to cut the retry backoff short.
-        var pause: Latch?
+        /// Opened to cut a lane's retry backoff short.
+        var pauses: [StoreLane: Latch] = [:]
         /// Opened when all records are written.
         var ends: [Latch] = []
-        /// Counts the attempts that have ended. Either the store's answer or the timeout ends one.
-        var attempt: UInt64 = 0
+        /// Counts each lane's attempts that have ended. Either the store's answer or the timeout ends one.
+        var attempts = StoreLane.allCases.map { _ in UInt64(0) }
+        /// Counts the writes that have failed for one process.
+        var singleFailures = 0
+
+        /// - Returns: `false` if it has ended already.
+        mutating func end(attempt: UInt64, in lane: StoreLane) -> Bool {
+            guard attempts[lane.rawValue] == attempt else { return false }
+            attempts[lane.rawValue] += 1
+            return true
+        }
+
+        mutating func takeFlushes(where isOver: (Flush) -> Bool) -> [Flush] {
+            var over: [Flush] = []
+            flushes.removeAll { flush in
+                guard isOver(flush) else { return false }
+                over.append(flush)
+                return true
+            }
+            return over
+        }
+
+        mutating func takeWrittenFlushes() -> [Flush] {
+            if flushes.isEmpty { return [] }
+            let (queue, first) = (queue, queue.firstUnwritten)
+            return takeFlushes { $0.number < first && !queue.holdsBack($0.children, through: $0.number) }
+        }
     }
 
     private let store: any HubStore
@@ -61,9 +88,12 @@ final class StoreWriter: Sendable {
     func tell(_ answers: [DurabilityEvent]) { if !answers.isEmpty { state.withLock { $0.answer }?(answers) } }
 
     func write(_ write: StoreWrite) {
-        let isFirst = state.withLock { $0.plan.add(write) }
+        let lane = state.withLock { state in
+            state.plan.add(write)
+            return state.plan.laneToBegin()
+        }
         show()
-        if isFirst { begin(patience: patience) }
+        if let lane { begin(lane, patience: patience) }
     }
 
     /// Updates the gauge. Loops so that a racing thread cannot leave a stale count.
@@ -91,10 +121,13 @@ final class StoreWriter: Sendable {
     }
 
     /// Calls `done` once all records queued so far are written, or with the reason if a write fails.
-    func afterWrites(_ done: @escaping @Sendable (String?) -> Void) {
+    ///
+    /// - Parameter children: if there are any, the records that are slow or fail for other processes do not count.
+    func afterWrites(of children: [ChildID] = [], _ done: @escaping @Sendable (String?) -> Void) {
         let isIdle = state.withLock { state in
-            if state.queue.unsaved == 0 { return true }
-            state.flushes.append(Flush(number: state.queue.last, done: done))
+            let last = state.queue.last
+            if state.queue.firstUnwritten > last, !state.queue.holdsBack(children, through: last) { return true }
+            state.flushes.append(Flush(number: last, children: children, done: done))
             return false
         }
         if isIdle { done(nil) }
@@ -105,30 +138,32 @@ final class StoreWriter: Sendable {
     /// - Returns: the number of unwritten records.
     func finish(by end: Instant) async -> Int {
         let isOver = Latch()
-        let (isWriting, pause) = state.withLock { state in
+        let (isWriting, pauses) = state.withLock { state in
             if state.queue.isWriting { state.ends.append(isOver) }
-            return (state.queue.isWriting, state.pause)
+            return (state.queue.isWriting, state.pauses)
         }
         guard isWriting else { return 0 }
-        pause?.open()
+        for pause in pauses.values { pause.open() }
         _ = await isOver.wait(atMost: Clock.elapsed().duration(to: end))
         return state.withLock { $0.queue.unsaved }
     }
 
     // MARK: - Batches
 
-    /// One batch's time with the store. It begins before the task runs, because a directory's thread may be stuck.
+    /// One write's time with the store. It begins before the task runs, because a directory's thread may be stuck.
     private struct Attempt {
+        let lane: StoreLane
         let number: UInt64
+        let isProbe: Bool
         let timer: TimerID
     }
 
-    /// - Parameter fault: why the batch under way has failed.
-    private func begin(patience: Duration, after fault: String? = nil) {
+    /// - Parameter fault: why the write under way has failed.
+    private func begin(_ lane: StoreLane, patience: Duration, after fault: String? = nil) {
         let task = TurnHandle()
-        // The task ends when the queue is empty, or another takes over from it.
+        // The task ends when the lane is empty, or another takes over from it.
         guard let fault else {
-            let first = attempt(within: patience, in: task)
+            let first = attempt(in: lane, within: patience, in: task)
             // On a directory's own thread, a batch costs no hop to that thread and back.
             let executor = (store as? DirectoryStore)?.writingExecutor
             return task.runs(
@@ -136,68 +171,79 @@ final class StoreWriter: Sendable {
         }
         task.runs(
             Task.detached {
-                await self.failed(fault)
-                await self.work(self.attempt(within: patience, in: task), patience: patience, in: task)
+                await self.act(on: self.failed(fault, in: lane), in: lane)
+                await self.work(self.attempt(in: lane, within: patience, in: task), patience: patience, in: task)
             })
     }
 
-    private func attempt(within time: Duration, in task: TurnHandle) -> Attempt {
-        let number = state.withLock { $0.attempt }
+    private func attempt(in lane: StoreLane, within time: Duration, in task: TurnHandle) -> Attempt {
+        let (number, isProbe) = state.withLock { ($0.attempts[lane.rawValue], $0.queue.probe(in: lane) != nil) }
         let timer = deadlines.add(
             .action {
-                guard self.state.withLock({ Self.end(attempt: number, &$0) }) else { return }
+                guard self.state.withLock({ $0.end(attempt: number, in: lane) }) else { return }
                 // The versions make it harmless if the write is applied late.
                 task.cancel()
-                self.begin(patience: time * 2, after: "no answer in \(time)")
-            }, at: Clock.elapsed().advanced(by: time))
-        return Attempt(number: number, timer: timer)
+                let next = isProbe ? time : min(time * 2, Limits.longestStoreWrite)
+                self.begin(lane, patience: next, after: "no answer in \(time)")
+            }, at: Clock.elapsed().advanced(by: isProbe ? min(time, Limits.storeProbe) : time))
+        return Attempt(lane: lane, number: number, isProbe: isProbe, timer: timer)
     }
 
-    /// - Returns: `false` if it has ended already.
-    private static func end(attempt: UInt64, _ state: inout State) -> Bool {
-        guard state.attempt == attempt else { return false }
-        state.attempt += 1
-        return true
-    }
-
-    /// - Returns: `nil` if the queue is empty, or another task has taken over.
-    private func take(in attempt: Attempt) -> [StoredRecord]? {
-        let (batch, ends) = state.withLock { state -> ([StoreWrite]?, [Latch]) in
-            guard state.attempt == attempt.number else { return (nil, []) }
-            if let batch = state.plan.take(at: wall()) { return (batch, []) }
-            defer { (state.attempt, state.ends) = (state.attempt + 1, []) }
-            return (nil, state.ends)
+    /// - Returns: `nil` if the lane is empty, or another task has taken over.
+    private func take(in attempt: Attempt) -> [StoreWrite]? {
+        var (ends, flushed, other) = ([Latch](), [Flush](), StoreLane?.none)
+        let batch = state.withLock { state -> [StoreWrite]? in
+            guard state.attempts[attempt.lane.rawValue] == attempt.number else { return nil }
+            let batch = state.plan.take(in: attempt.lane, at: wall())
+            (other, flushed) = (state.plan.laneToBegin(), state.takeWrittenFlushes())
+            if batch == nil { state.attempts[attempt.lane.rawValue] += 1 }
+            if !state.queue.isWriting { swap(&ends, &state.ends) }
+            return batch
         }
         if batch == nil { deadlines.cancel(attempt.timer) }
+        if let other { begin(other, patience: patience) }
+        for flush in flushed { flush.done(nil) }
         for end in ends { end.open() }
-        return batch?.map(record)
+        return batch
     }
 
     private func work(_ first: Attempt, patience: Duration, in task: TurnHandle) async {
         var (attempt, time) = (first, patience)
+        let lane = first.lane
         while let batch = take(in: attempt) {
             let (began, result) = (ContinuousClock.now, await write(batch))
-            guard state.withLock({ Self.end(attempt: attempt.number, &$0) }) else { return }
+            guard state.withLock({ $0.end(attempt: attempt.number, in: lane) }) else { return }
             deadlines.cancel(attempt.timer)
             let end = ContinuousClock.now
+            let outcome: StoreOutcome
             switch result {
             case .success(let refused):
-                written(batch, refused: refused)
-                time = self.patience
-            case .failure(let fault as OversizedRecords): written(batch, refused: fault.refused, fault)
-            case .failure(let error): await failed("\(error)".capped(bytes: Limits.shownBytes))
+                outcome = written(batch, in: lane, took: end - began, refused: refused)
+                // In the side lane, the record that needs more time may come next.
+                if lane == .main, !attempt.isProbe { time = self.patience }
+            case .failure(let fault as OversizedRecords):
+                outcome = written(batch, in: lane, took: end - began, refused: fault.refused, fault)
+            case .failure(let error): outcome = failed("\(error)".capped(bytes: Limits.shownBytes), in: lane)
             }
-            show()
-            attempt = self.attempt(within: time, in: task)
-            guard let directory = store as? DirectoryStore,
+            await act(on: outcome, in: lane)
+            attempt = self.attempt(in: lane, within: time, in: task)
+            guard lane == .main, let directory = store as? DirectoryStore,
                 let pause = state.withLock({ $0.queue.pause(after: batch.count, writtenIn: end - began) })
             else { continue }
             await directory.pauseWriting(until: end + pause)
         }
     }
 
-    private func write(_ batch: [StoredRecord]) async -> Result<Set<StoredRecord.Key>, any Error> {
-        do { return .success(batch.isEmpty ? [] : try await store.write(batch)) } catch { return .failure(error) }
+    private func write(_ batch: [StoreWrite]) async -> Result<Set<StoredRecord.Key>, any Error> {
+        do {
+            var batch = batch
+            if batch.contains(where: \.isDeletion), try await store.delete(batch.filter(\.isDeletion).map(record)) {
+                batch.removeAll(where: \.isDeletion)
+            }
+            return .success(batch.isEmpty ? [] : try await store.write(batch.map(record)))
+        } catch {
+            return .failure(error)
+        }
     }
 
     /// The error for the first of these children whose record is oversized.
@@ -208,29 +254,29 @@ final class StoreWriter: Sendable {
         }
     }
 
-    private func written(_ batch: [StoredRecord], refused: Set<StoredRecord.Key>, _ fault: OversizedRecords? = nil) {
+    private func written(
+        _ batch: [StoreWrite], in lane: StoreLane, took time: Duration, refused: Set<StoredRecord.Key>,
+        _ fault: OversizedRecords? = nil
+    ) -> StoreOutcome {
         if let fault { log(fault) }
-        let (answers, flushed, wasFailing, sweeps) = state.withLock { state in
+        let (outcome, wasFailing, sweeps) = state.withLock { state in
             if fault != nil || !state.oversized.isEmpty {
-                for record in batch where record.key.part == .child && record.key.hub == hub {
-                    state.oversized[record.key.child] = fault?.reason(for: record.key)
+                for case .child(let child) in batch.map(\.key) {
+                    state.oversized[child] = fault?.reason(for: StoredRecord.Key(.child(child), of: hub))
                 }
             }
             let wasFailing = state.queue.failures > 0
-            let answers = state.plan.written { key in
+            let outcome = state.plan.written(in: lane, took: time) { key in
                 if fault == nil, refused.isEmpty { return .done }
                 let key = StoredRecord.Key(key, of: hub)
                 return fault?.reason(for: key).map(StoreAnswer.failed) ?? (refused.contains(key) ? .refused : .done)
             }
-            let flushed = Array(state.flushes.prefix { state.queue.hasWritten(through: $0.number) })
-            state.flushes.removeFirst(flushed.count)
-            return (answers, flushed, wasFailing && state.queue.failures == 0, state.plan.takeSweeps())
+            return (outcome, wasFailing && state.queue.failures == 0, state.plan.takeSweeps())
         }
         if wasFailing { logger.notice("store writes succeed again") }
-        tell(answers)
-        for flush in flushed { flush.done(nil) }
         // The task ends after one pass, or when the store fails. What it misses only takes space.
         if !sweeps.isEmpty { Task.detached { for sweep in sweeps { await self.perform(sweep) } } }
+        return outcome
     }
 
     private func perform(_ sweep: PieceSweep) async {
@@ -252,22 +298,37 @@ final class StoreWriter: Sendable {
         logger.error("a record is too large for the store: it is lost if all nodes stop", metadata: ["why": "\(fault)"])
     }
 
-    private func failed(_ why: String) async {
-        let pause = Latch()
-        let (failure, flushes, unsaved, failures) = state.withLock { state in
-            defer { (state.flushes, state.pause) = ([], pause) }
-            let failure = state.plan.failed(why, hurries: !state.ends.isEmpty)
-            return (failure, state.flushes, state.queue.unsaved, state.queue.failures)
+    private func failed(_ why: String, in lane: StoreLane) -> StoreOutcome {
+        let (isProbe, outcome) = state.withLock { state in
+            (state.queue.probe(in: lane) != nil, state.plan.failed(why, in: lane, hurries: !state.ends.isEmpty))
         }
-        meters.count(.failedStore)
-        if failures % 10 == 1, faults.admits(at: Clock.elapsed()) {
-            logger.error(
-                "the store write failed: unsaved records are lost if all nodes stop",
-                metadata: ["records": "\(unsaved)", "why": "\(Escaped(why))"])
+        if !isProbe { meters.count(.failedStore) }
+        return outcome
+    }
+
+    private func act(on outcome: StoreOutcome, in lane: StoreLane) async {
+        let pause = outcome.pause.map { (time: $0, end: Latch()) }
+        let flushes = state.withLock { state in
+            guard let fault = outcome.fault else { return state.takeWrittenFlushes() }
+            state.pauses[lane] = pause?.end
+            return state.takeFlushes { $0.children.isEmpty || fault.process.map($0.children.contains) ?? true }
         }
-        tell(failure.answers)
-        for flush in flushes { flush.done(why) }
-        _ = await pause.wait(atMost: failure.pause)
+        if let (why, process) = outcome.fault { log(why, of: process) }
+        tell(outcome.answers)
+        for flush in flushes { flush.done(outcome.fault?.why) }
+        show()
+        if let pause { _ = await pause.end.wait(atMost: pause.time) }
+    }
+
+    private func log(_ why: String, of process: ChildID?) {
+        let (unsaved, failures) = state.withLock { state in
+            if process != nil { state.singleFailures += 1 }
+            return (state.queue.unsaved, process == nil ? state.queue.failures : state.singleFailures)
+        }
+        guard failures % 10 == 1, faults.admits(at: Clock.elapsed()) else { return }
+        var metadata: Logger.Metadata = ["records": "\(unsaved)", "why": "\(Escaped(why))"]
+        if let process { metadata["child"] = "\(Escaped(process.rawValue))" }
+        logger.error("the store write failed: unsaved records are lost if all nodes stop", metadata: metadata)
     }
 }
 

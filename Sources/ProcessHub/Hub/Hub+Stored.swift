@@ -20,7 +20,7 @@ extension Hub {
     /// Lists processes by id, including those that sleep, without waking any.
     ///
     /// It reads the store, or with directories those of all members. A `kind` is found by reading past the others.
-    /// A sleeping process is left out if its own record cannot be decoded.
+    /// A sleeping process is left out if its own record cannot be decoded. One that starts after the first page may be too.
     ///
     /// - Parameters:
     ///   - kind: only processes of this kind.

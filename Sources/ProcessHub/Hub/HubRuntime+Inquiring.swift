@@ -87,7 +87,7 @@ extension HubRuntime {
         case .sleepers:
             try ownStorage.noteSleepers()
             durability.recorded()
-            try await untilWritten([])
+            try await untilWritten([StoredForm.sleepersMark])
         case .kinds:
             return question.states.filter {
                 calls.kinds.plan(of: ProcessKind(String(decoding: $0.value, as: UTF8.self))) != nil

@@ -3,6 +3,7 @@
 internal import HubCore
 internal import HubStores
 internal import HubWire
+internal import Synchronization
 
 // Reads every process of a hub from its stores, without waking any.
 
@@ -34,8 +35,7 @@ extension HubRuntime {
             pages.add(ids: records.map(\.key.child))
             if storage?.isShared == true { recorded = running(in: records) }
         } else {
-            let parts = (0..<calls.table.partCount).lazy.flatMap { self.calls.table.listings(of: self.id, inPart: $0) }
-            pages.add(ids: StatePages.first(Limits.storePage, of: parts.map(\.id), after: last))
+            pages.add(ids: awakeIDs(after: last))
         }
         if storage != nil {
             try await checkKeepers()
@@ -54,6 +54,22 @@ extension HubRuntime {
             }
         }
         return listing
+    }
+
+    /// A first page drops what was sorted before, so a listing has every process that existed when it began.
+    private func awakeIDs(after last: ChildID?) -> [ChildID] {
+        let all = (0..<calls.table.partCount).lazy.flatMap { self.calls.table.listings(of: self.id, inPart: $0) }.map(
+            \.id)
+        let (known, listings) = state.withLock { state in
+            if last == nil { state.listings += 1 }
+            return (state.listedAhead.take(), state.listings)
+        }
+        guard let last else { return StatePages.first(Limits.storePage, of: all, after: nil) }
+        let now = Clock.elapsed()
+        let ahead = known?.advanced(to: last, at: now) ?? ListedAhead(all, after: last, at: now)
+        let page = ahead.page
+        state.withLock { if $0.listings == listings, page.count == Limits.storePage { $0.listedAhead = ahead } }
+        return page
     }
 
     /// The children that these records want to run. A shared store also has those of nodes that are out of reach.

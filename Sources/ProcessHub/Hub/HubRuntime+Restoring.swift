@@ -12,7 +12,11 @@ extension HubRuntime {
     /// Those of the ids that have a process, awake or asleep.
     func existing(among ids: [ChildID]) async throws(HubError) -> [ChildID] {
         try await checkWritable()
-        let (heads, recorded) = (try await heads(of: ids), try await recorded(among: ids))
+        return try await existing(among: ids, heads(of: ids))
+    }
+
+    private func existing(among ids: [ChildID], _ heads: [ChildID: StoredCopies]) async throws(HubError) -> [ChildID] {
+        let recorded = try await recorded(among: ids)
         return ids.filter { exists($0, heads[$0]) || recorded[$0] != nil }
     }
 
@@ -85,26 +89,31 @@ extension HubRuntime {
 
     private func save(_ entries: [BackupEntry], _ policy: RestoreOptions.Existing) async throws(HubError) -> Int {
         var entries = entries
+        let ids = entries.map(\.child.id)
+        var earlier = try await heads(of: ids)
         if policy == .overwrite {
-            _ = try await stopExisting(among: entries.map(\.child.id))
+            if ids.contains(where: { exists($0, earlier[$0]) }) {
+                _ = try await stopExisting(among: ids)
+                earlier = try await heads(of: ids)
+            }
         } else {
-            let taken = Set(try await existing(among: entries.map(\.child.id)))
+            let taken = Set(try await existing(among: ids, earlier))
             if policy == .refuse, let first = taken.min() { throw HubError(existing: first, in: id) }
             entries.removeAll { taken.contains($0.child.id) }
         }
         if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
-        try await saveStates(of: entries.filter(\.copy.hasState))
+        try await saveStates(of: entries.filter(\.copy.hasState), over: earlier)
         return entries.count
     }
 
     /// What a restore writes must outrank the stops before it.
     private func observeStops() { _ = calls.observe(Epoch(Stamp(time: clock.highest, incarnation: calls.incarnation))) }
 
-    private func saveStates(of entries: [BackupEntry]) async throws(HubError) {
+    private func saveStates(of entries: [BackupEntry], over earlier: [ChildID: StoredCopies]) async throws(HubError) {
         if entries.isEmpty { return }
         observeStops()
         let ids = entries.map(\.child.id)
-        let (earlier, homes) = (try await heads(of: ids), homes(of: ids))
+        let homes = homes(of: ids)
         var (shares, marks) = ([NodeName: [StoredState]](), [StateLine.Mark]())
         for (entry, homes) in zip(entries, homes) {
             let earlier = earlier[entry.child.id] ?? StoredCopies()
@@ -210,7 +219,7 @@ extension HubRuntime {
             guard let copy = states[head.child], copy.isHeld else { continue }
             storage.perform(.saveState(head.child, copy.released(due: try head.copy()?.state.due)), for: .none)
         }
-        try await untilWritten([])
+        try await untilWritten(heads.map(\.child))
         // Timers may be long overdue, and only a whole sweep finds those.
         state.withLock { $0.index = TimerIndex() }
     }

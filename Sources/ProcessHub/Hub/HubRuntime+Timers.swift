@@ -13,7 +13,10 @@ extension HubRuntime {
     func watchTimers() {
         guard storage != nil, calls.rig == nil else { return }
         // The tasks end when the hub does.
-        let tasks = [Task.detached { await self.lookRepeatedly() }, Task.detached { await self.sweepRepeatedly() }]
+        let tasks = [
+            Task.detached { await self.lookRepeatedly() }, Task.detached { await self.sweepRepeatedly() },
+            Task.detached { await self.tidyRepeatedly() },
+        ]
         let isOver = state.withLock { state in
             if !state.isOver { state.timerTasks = tasks }
             return state.isOver
@@ -67,7 +70,8 @@ extension HubRuntime {
     func sweepIndex() async throws -> Duration? {
         guard readsIndex else { return nil }
         let (times, began) = (state.withLock { $0.index.sweep(at: calls.wall) }, Clock.elapsed())
-        let first = try await visit(times).first
+        var first: UInt64?
+        for part in state.withLock({ $0.index.parts(of: times) }) { first = try await visit(part).first ?? first }
         return state.withLock { $0.index.didSweep(times, first: first, took: began.duration(to: Clock.elapsed())) }
     }
 
@@ -101,13 +105,13 @@ extension HubRuntime {
 
     /// - Returns: whether a process was woken.
     private func visit(_ hints: [WakeHint], in storage: HubStorage) async throws -> Bool {
-        let stored = try await storage.storedHeads(of: hints.map(\.child))
+        let (stored, unread) = try await storage.storedHeads(of: hints.map(\.child))
         var (replacements, removed) = ([StoreWrite](), [StoreWrite]())
         var sleepers: [ChildID: (hint: WakeHint, stored: FoundCopy)] = [:]
         func remove(_ hint: WakeHint, _ version: [UInt8]) {
             removed.append(StoreWrite(StoredForm.key(of: hint), version: version, value: []))
         }
-        for hint in hints {
+        for hint in hints where !unread.contains(hint.child) {
             switch hint.verdict(on: stored[hint.child], at: calls.wall) {
             case .keep: break
             case .remove(let version): remove(hint, version)
@@ -131,7 +135,59 @@ extension HubRuntime {
             let records = replacements.map(storage.writer.record)
             _ = try await storage.reader.inTime { try await storage.store.write(records) }
         }
-        for tombstone in removed { storage.writer.write(tombstone) }
+        // After an error, the next sweep finds them again.
+        if !removed.isEmpty, (try? await storage.delete(removed)) == false {
+            for tombstone in removed { storage.writer.write(tombstone) }
+        }
         return !due.isEmpty
+    }
+}
+
+// MARK: - Tidying
+
+extension HubRuntime {
+    private func tidyRepeatedly() async {
+        var pause = Limits.sweepPause.lowerBound
+        while (try? await Task.sleep(for: pause)) != nil {
+            if readsIndex { pause = TimerIndex.pause(afterTidyingFor: (try? await tidyIndex()) ?? .zero) }
+        }
+    }
+
+    /// Deletes the tombstones of earlier releases, and hints that are superseded. It rests as long as it works.
+    ///
+    /// - Returns: how long it has worked.
+    func tidyIndex() async throws -> Duration {
+        guard let storage, try await storage.delete([]) else { return .zero }
+        var (last, worked, began) = (ChildID?.none, Duration.zero, ContinuousClock.now)
+        while let page = try await storage.page(of: StoredForm.hints(of: id), after: last) {
+            last = page.last?.key.child
+            let tombstones = page.filter(\.value.isEmpty).map {
+                StoreWrite(.hint($0.key.child), version: $0.version, value: [])
+            }
+            let hints = try await superseded(
+                among: page.compactMap { StoredForm.hint(in: StoredState($0)).hint }, in: storage)
+            _ = try await storage.delete(
+                tombstones + hints.map { StoreWrite(StoredForm.key(of: $0), version: $0.version, value: []) })
+            let time = began.duration(to: .now)
+            try await Task.sleep(for: time)
+            (worked, began) = (worked + time, .now)
+        }
+        return worked
+    }
+
+    private func superseded(among hints: [WakeHint], in storage: HubStorage) async throws -> [WakeHint] {
+        let (members, wall) = (members, calls.wall)
+        // The others are visited soon anyway.
+        let own = hints.filter {
+            $0.time > WakeHint.time(of: wall.later(by: Limits.tidyPause.lowerBound))
+                && (!storage.isShared || TimerIndex.isOwn($0, on: calls.name, among: members, at: wall))
+        }
+        var found: [WakeHint] = []
+        for first in stride(from: 0, to: own.count, by: Limits.tidiedHints) {
+            let part = own[first...].prefix(Limits.tidiedHints)
+            let stored = try await storage.storedHeads(of: part.map(\.child)).copies
+            found += part.filter { stored[$0.child].map($0.isSuperseded) ?? false }
+        }
+        return found
     }
 }

@@ -18,6 +18,9 @@ final class HubRuntime: NodeComponent {
         var hasAnnouncedShutdown = false
         var isOver = false
         var index = TimerIndex()
+        /// Counts the listings that have begun.
+        var listings = 0
+        var listedAhead: ListedAhead?
         var timerTasks: [Task<Void, Never>] = []
     }
 

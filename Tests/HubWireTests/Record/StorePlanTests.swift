@@ -30,15 +30,15 @@ import Testing
                     of: (1, Array(repeating: 1, count: 700 * count)), with: RecordFormTests.gate, at: .zero)
             let request = StoreRequest.saveState("c", FoundCopy(state: state, number: UInt64(count)))
             let write = try StoredForm.write(request, for: .none, at: 0) { .none }
-            _ = plan.add(try #require(write))
-            while let batch = plan.take(at: 0) {
+            plan.add(try #require(write))
+            while let batch = plan.take(in: .main, at: 0) {
                 // A store may write the records of one batch in any order.
                 for write in count % 2 == 0 ? batch : batch.reversed() {
                     if disk[write.key].map({ write.version.lexicographicallyPrecedes($0.version) }) == true { continue }
                     disk[write.key] = write
                     #expect(try [count - 1, count].contains(recover(disk)))
                 }
-                _ = plan.written { _ in .done }
+                _ = plan.written(in: .main, took: .zero) { _ in .done }
             }
             #expect(try recover(disk) == count)
             #expect(disk.values.reduce(0) { $0 + $1.value.count } < 700 * count * 3 / 2 + Limits.leastJournalBytes)
@@ -48,15 +48,49 @@ import Testing
         #expect(try recover(disk) == nil)
     }
 
+    @Test(
+        "writes that fail but are applied, even late, never leave a state without its pieces", arguments: UInt64(0)..<8)
+    func failures(seed: UInt64) throws {
+        var (plan, disk, chance) = (StorePlan(isShared: true), Disk(), SeededGenerator(seed: seed))
+        var late: [StoreWrite] = []
+        func apply(_ write: StoreWrite) throws {
+            if disk[write.key].map({ write.version.lexicographicallyPrecedes($0.version) }) == true { return }
+            disk[write.key] = write.value.isEmpty ? nil : write
+            #expect(try recover(disk) != nil)
+        }
+        func step(mayFail: Bool) throws {
+            for lane in StoreLane.allCases {
+                guard let batch = plan.take(in: lane, at: 0) else { continue }
+                let fails = mayFail && chance.next() % 3 == 0
+                if fails, chance.next() % 3 == 0 { late += batch } else { try batch.forEach(apply) }
+                _ =
+                    fails
+                    ? plan.failed("", in: lane, hurries: false) : plan.written(in: lane, took: .zero) { _ in .done }
+                if chance.next() % 4 == 0, let write = late.popLast() { try apply(write) }
+            }
+        }
+        for count in 7...30 {
+            var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: true)
+            let bytes = [UInt8](repeating: UInt8(count), count: 700 * count)
+            let state = try writer.snapshot(of: (1, bytes), with: RecordFormTests.gate, at: .zero)
+            let request = StoreRequest.saveState("c", FoundCopy(state: state, number: UInt64(count)))
+            let write = try StoredForm.write(request, for: .none, at: 0) { .none }
+            plan.add(try #require(write))
+            for _ in 0..<2 { try step(mayFail: true) }
+        }
+        for _ in 0..<12 { try step(mayFail: false) }
+        #expect(try recover(disk) == 30 && plan.queue.unsaved == 0)
+    }
+
     @Test("a slow reader does not make a later state rely on pieces that a stop has deleted")
     func slowReader() throws {
         var (plan, disk) = (StorePlan(isShared: false), Disk())
         func perform(_ request: StoreRequest) throws {
             let write = try StoredForm.write(request, for: .none, at: 0) { .none }
-            _ = plan.add(try #require(write))
-            while let batch = plan.take(at: 0) {
+            plan.add(try #require(write))
+            while let batch = plan.take(in: .main, at: 0) {
                 for write in batch { disk[write.key] = write }
-                _ = plan.written { _ in .done }
+                _ = plan.written(in: .main, took: .zero) { _ in .done }
             }
         }
         var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: true)

@@ -83,8 +83,8 @@ extension RestoreTests {
         func restore(_ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing)
             async throws -> Int
         {
-            if let end, end == (step, taken.withLock { $0[step, default: 0] }) { throw Killed() }
-            taken.withLock { $0[step, default: 0] += 1 }
+            let earlier = taken.withLock { $0.updateValue($0[step, default: 0] + 1, forKey: step) ?? 0 }
+            if let end, end == (step, earlier) { throw Killed() }
             let count = try await cluster.hub.backupSite.restore(step, batch, into: hub, existing)
             try await cluster.advance(by: .seconds(1))
             return count

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+/// The records of processes that were in a failed batch, until each is written quickly.
+///
+/// Batches begin with one process, the smallest, and double while they are quick. A process that has failed by itself or
+/// was slow goes alone, after the others.
+struct SuspectWrites: Sendable {
+    private struct Suspect {
+        /// Those that are not under way, oldest first.
+        var records: [QueuedWrite] = []
+        /// How often it has failed by itself.
+        var failures = 0
+    }
+
+    private var suspects: [ChildID: Suspect] = [:]
+    /// Those that are not under way.
+    private var order = Deque<ChildID>()
+    private var slow: Set<ChildID> = []
+    private var width = 1
+    /// The records that are not under way.
+    private(set) var count = 0
+
+    var hasWork: Bool { !order.isEmpty }
+    var all: [QueuedWrite] { suspects.values.flatMap(\.records) }
+
+    func records(of subject: ChildID) -> [QueuedWrite] { suspects[subject]?.records ?? [] }
+
+    /// Takes a record if its process is suspected.
+    mutating func adopt(_ record: QueuedWrite) -> Bool {
+        guard !suspects.isEmpty || !slow.isEmpty, let subject = record.write.key.subject else { return false }
+        if suspects[subject] == nil {
+            if record.write.isTombstone { slow.remove(subject) }
+            guard slow.contains(subject) else { return false }
+            order.append(subject)
+        } else if record.write.isTombstone, let place = order.firstIndex(of: subject) {
+            // A stop may be the cure.
+            order.prepend(order.remove(at: place))
+        }
+        add(record, of: subject)
+        return true
+    }
+
+    private mutating func add(_ record: QueuedWrite, of subject: ChildID) {
+        var (record, records) = (record, records(of: subject))
+        count -= records.count
+        defer {
+            count += records.count
+            suspects[subject, default: Suspect()].records = records
+        }
+        while let place = records.lastIndex(where: { $0.write.key == record.write.key }) {
+            let (old, new) = (records[place].write.version, record.write.version)
+            if new.lexicographicallyPrecedes(old) { return }
+            if records[place].isPinned, old.prefix(16) == new.prefix(16) { break }
+            record.number = records.remove(at: place).number
+        }
+        records.append(record)
+    }
+
+    mutating func take() -> [QueuedWrite] {
+        var (batch, bytes) = ([QueuedWrite](), 0)
+        for _ in 0..<width {
+            guard let subject = order.first, let suspect = suspects[subject] else { break }
+            let goesAlone = suspect.failures > 0 || slow.contains(subject)
+            bytes += suspect.records.reduce(0) { $0 + $1.write.byteCount }
+            let fits = bytes <= Limits.storeBatchBytes && batch.count + suspect.records.count <= Limits.storeBatch
+            guard batch.isEmpty || (fits && !goesAlone) else { break }
+            var keys: Set<StoreKey> = []
+            let first = suspect.records.prefix { keys.insert($0.write.key).inserted }
+            batch += first
+            suspects[order.removeFirst()]?.records.removeFirst(first.count)
+            if goesAlone { break }
+        }
+        count -= batch.count
+        return batch
+    }
+
+    /// - Returns: the later records of the batch's processes, which go through the main lane again.
+    mutating func written(_ batch: [QueuedWrite], isSlow: Bool) -> [QueuedWrite] {
+        let subjects = Self.subjects(of: batch)
+        width = isSlow ? 1 : max(width, 2 * subjects.count)
+        if slow.count >= Limits.slowProcesses { slow = [] }
+        if isSlow { slow.formUnion(subjects) } else { slow.subtract(subjects) }
+        let later = subjects.flatMap { suspects.removeValue(forKey: $0)?.records ?? [] }
+        count -= later.count
+        return later
+    }
+
+    /// A batch of either lane has failed, although the store works.
+    ///
+    /// - Returns: the process that is to blame, if it was alone.
+    mutating func failed(_ batch: [QueuedWrite]) -> ChildID? {
+        let subjects = Self.subjects(of: batch)
+        let later = subjects.flatMap(records)
+        for subject in subjects { suspects[subject]?.records = [] }
+        count -= later.count
+        for record in batch + later { if let subject = record.write.key.subject { add(record, of: subject) } }
+        width = 1
+        guard subjects.count == 1 else {
+            order.prepend(contentsOf: subjects)
+            return nil
+        }
+        suspects[subjects[0]]?.failures += 1
+        order.append(subjects[0])
+        return subjects[0]
+    }
+
+    /// How long to wait after a failure; `nil` if the next process has not failed by itself.
+    var pause: Duration? {
+        guard let failures = order.first.flatMap({ suspects[$0]?.failures }), failures > 0 else { return nil }
+        return Limits.storeRetry * min(failures, 4) / min(order.count, 4)
+    }
+
+    /// The smallest first.
+    private static func subjects(of batch: [QueuedWrite]) -> [ChildID] {
+        var bytes: [ChildID: Int] = [:]
+        for record in batch {
+            if let subject = record.write.key.subject { bytes[subject, default: 0] += record.write.byteCount }
+        }
+        return bytes.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.map(\.key)
+    }
+}
