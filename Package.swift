@@ -248,6 +248,12 @@ let package = Package(
                 .product(name: "Logging", package: "swift-log"),
             ],
             path: "Tests/EtcdProgram", swiftSettings: settings),
+        .executableTarget(
+            name: "shop-program",
+            dependencies: [
+                "HubPostgres", "ProcessHub", "TestPostgres", .product(name: "Logging", package: "swift-log"),
+            ],
+            path: "Tests/ShopProgram", swiftSettings: settings),
         .testTarget(
             name: "HubEtcdTests", dependencies: ["HubEtcd", "HubCore", "HubStores", "TestEtcd", "TestSupport"],
             swiftSettings: settings),
@@ -259,7 +265,11 @@ let package = Package(
             name: "HubStoresTests", dependencies: ["store-program", "HubStores", "HubCore", "TestSupport"],
             exclude: ["Format1"], swiftSettings: settings),
         .testTarget(
-            name: "HubSQLiteTests", dependencies: ["HubCore", "HubSQLite", "HubStores", "TestSupport"],
+            name: "HubSQLiteTests",
+            dependencies: [
+                "HubCore", "HubSQLite", "HubStores", "TestSupport",
+                .product(name: "GRDB", package: "GRDB.swift", condition: .when(traits: ["SQLite"])),
+            ],
             swiftSettings: settings),
         .testTarget(name: "HubWireTests", dependencies: ["HubWire", "TestSupport"], swiftSettings: settings),
         .testTarget(

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import ProcessHub
+internal import TestPostgres
+
+/// What the shop takes up at one time. With directories, it is that of the node that lasts all day.
+struct Census: CustomStringConvertible {
+    enum Figure: CaseIterable {
+        case states, stateKiB, hints, pieces, owners, tombstones, diskKiB, memoryKiB, connections, restartMilliseconds
+
+        /// By how much it may differ by chance, beyond a quarter.
+        var noise: Int {
+            switch self {
+            case .states, .hints, .pieces, .owners, .tombstones, .stateKiB: 50
+            case .diskKiB, .memoryKiB: 4_096
+            case .connections: 6
+            case .restartMilliseconds: 2_000
+            }
+        }
+
+        /// What each order may add, because its stop is kept for 31 days.
+        var retained: Double {
+            switch self {
+            case .tombstones: 1
+            case .diskKiB: 0.5
+            default: 0
+            }
+        }
+    }
+
+    let orders: Int
+    private var figures: [Figure: Int] = [:]
+
+    subscript(figure: Figure) -> Int {
+        get { figures[figure] ?? 0 }
+        set { figures[figure] = newValue }
+    }
+
+    var description: String { "orders \(orders)" + Figure.allCases.map { ", \($0) \(self[$0])" }.joined() }
+
+    init(of address: String, _ server: PostgresServer?, orders: Int) async throws {
+        self.orders = orders
+        self[.memoryKiB] = try Self.number(from: "ps", "-o", "rss=", "-p", "\(getpid())")
+        if let server {
+            func number(_ query: String) throws -> Int { Int(try server.execute("select \(query)")) ?? 0 }
+            self[.owners] = try number("count(*) from process_hub_owners")
+            self[.connections] = try number("count(*) - 1 from pg_stat_activity where backend_type = 'client backend'")
+            self[.diskKiB] = try number("sum(pg_total_relation_size(relid))::bigint / 1024 from pg_stat_user_tables")
+        } else {
+            self[.diskKiB] = try Self.number(from: "du", "-sk", address)
+        }
+        let store = try ShopProgram.store(at: address).store(for: "default")
+        let (states, children) = (
+            try await Self.count("shop", store.states), try await Self.count("shop", store.children)
+        )
+        self[.states] = states.all - states.empty + children.all - children.empty
+        self[.stateKiB] = states.bytes / 1_024
+        self[.tombstones] = states.empty + children.empty
+        self[.hints] = try await Self.count("shop\tdue", store.children).all
+        self[.pieces] = try await Self.count("shop\tjournal", store.children).all
+    }
+
+    private static func count(_ hub: HubID, _ list: (HubID, ChildID?, Int) async throws -> [StoredRecord]) async throws
+        -> (all: Int, empty: Int, bytes: Int)
+    {
+        var (sum, last) = ((all: 0, empty: 0, bytes: 0), ChildID?.none)
+        while case let page = try await list(hub, last, 200), !page.isEmpty {
+            last = page.last?.key.child
+            sum.all += page.count
+            sum.empty += page.count(where: \.value.isEmpty)
+            sum.bytes += page.reduce(0) { $0 + $1.value.count }
+        }
+        return sum
+    }
+
+    private static func number(from command: String...) throws -> Int {
+        let (process, pipe) = (Process(), Pipe())
+        process.executableURL = URL(filePath: "/usr/bin/env")
+        (process.arguments, process.standardOutput) = (command, pipe)
+        try process.run()
+        let text = String(decoding: pipe.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
+        process.waitUntilExit()
+        return text.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) } ?? 0
+    }
+
+    /// The figures that are higher in the last quarter of the day than in the second, by their medians.
+    static func growing(in day: [Census]) -> [Figure] {
+        func median(in quarter: Int, _ value: (Census) -> Int) -> Int {
+            day[(quarter * day.count / 4)...].prefix(day.count / 4).map(value).sorted()[day.count / 8]
+        }
+        let orders = Double(median(in: 3, \.orders) - median(in: 1, \.orders))
+        return Figure.allCases.filter { figure in
+            let (early, late) = (median(in: 1) { $0[figure] }, median(in: 3) { $0[figure] })
+            return late > early * 5 / 4 + figure.noise + Int(orders * figure.retained)
+        }
+    }
+}
