@@ -85,7 +85,10 @@ extension DurabilityMachine {
         guard let reading = readings.removeValue(forKey: number) else { return }
         switch result {
         case .states(let stored, let faults):
-            for (child, why) in faults.sorted(by: { $0.key < $1.key }) { fail(reading.only { $0 == child }, why) }
+            for (child, why) in faults.sorted(by: { $0.key < $1.key }) {
+                rewrite(child)
+                fail(reading.only { $0 == child }, why)
+            }
             answer(faults.isEmpty ? reading : reading.only { faults[$0] == nil }, stored: stored)
         case .failed(let why): fail(reading, why)
         default: break

@@ -48,6 +48,7 @@ extension DurabilityMachine {
         // The stop's own tombstone does not cover an epoch that was taken before the stop was known here.
         if ending == .stopped, flow.policy.hasState { erase(flow.child.id, at: flow.epoch.stamp) }
         guard ending == .other, flow.policy.hasState else { return remove(flow) }
+        scheduleRepair(afterEndOf: flow)
 
         if flow.standing == .serving, isReached(node, flow.reach) || settings.store == .none {
             // The last state may not be queued yet if the store is still writing an earlier one.

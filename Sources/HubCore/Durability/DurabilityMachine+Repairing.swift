@@ -67,6 +67,41 @@ extension DurabilityMachine {
         due.add(.repair, at: now.advanced(by: time))
     }
 
+    /// Whether a state lacks a copy because a member's directory was slow or has failed.
+    private func lacksStoredCopy(_ flow: Flow) -> Bool {
+        settings.store == .local && !(flow.failed.isEmpty && flow.unstored.isEmpty)
+            && flow.line.map { $0.id.copies < wantedCopies(of: flow.child) } == true
+    }
+
+    /// Whether that member may still answer. An idle process waits a little for it, because a repair takes much longer.
+    func awaitsFailedHolder(_ flow: Flow) -> Bool {
+        guard lacksStoredCopy(flow), let began = flow.fence.flatMap({ fences.open[$0]?.began }) else { return false }
+        return began.duration(to: now) < Limits.copySearch
+    }
+
+    /// No instance makes the copy that a sleeping process lacks.
+    mutating func scheduleRepair(afterEndOf flow: Flow) {
+        if flow.child.idle != nil, lacksStoredCopy(flow) { ensureRepair() }
+    }
+
+    mutating func ensureRepair() {
+        guard settings.store == .local, repair.nextAt == nil, view?[node]?.service != .draining else { return }
+        repairLater(by: settings.formerMembersTime)
+    }
+
+    /// Writes a state again that a read has found damaged. A journal would otherwise be appended to the damaged part.
+    mutating func rewrite(_ child: ChildID) {
+        var copy = replica(of: child)?.copy
+        if let flow = current[child].flatMap({ flows[$0] }), let latest = flow.latest, latest.epoch == flow.epoch,
+            flow.source.holds(latest.number, on: node)
+        {
+            copy = latest
+        }
+        // A write that waits replaces the state anyway, and must keep its ticket.
+        guard let copy, copy.hasState, !unwritten.keys.contains(where: { $0.child == child }) else { return }
+        effects.append(.store(.none, .saveState(child, copy)))
+    }
+
     mutating func repairIsDue() {
         if let pass = repair.pass {
             guard pass.due <= now else { return }
@@ -192,6 +227,7 @@ extension DurabilityMachine {
     private mutating func endPass(because fault: String? = nil) {
         let hasPeers = homes(besides: []).hasPeers
         guard let pass = repair.pass.take() else { return }
+        if let next = repair.nextAt, next <= now { due.add(.repair, at: now) }
         if fault == nil, hasPeers, hasSleepers { effects.append(.tell(.repaired(copied: pass.sent))) }
         if let ticket = pass.ticket {
             repair.isEvacuated = fault == nil && hasPeers

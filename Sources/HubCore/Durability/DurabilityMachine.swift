@@ -283,7 +283,7 @@ extension DurabilityMachine {
     /// Whether the instance may sleep, because its copies have every change.
     package func isSaved(_ id: FlowID, changed: UInt64) -> Bool {
         guard let flow = flows[id], flow.policy.hasState else { return true }
-        return isHeld(max(changed, flow.turns), flow)
+        return isHeld(max(changed, flow.turns), flow) && !awaitsFailedHolder(flow)
     }
 
     /// Whether a member knows nothing of strays, and so needs the state of a losing instance sent as a rival.

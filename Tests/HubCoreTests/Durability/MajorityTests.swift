@@ -17,16 +17,17 @@ struct MajorityTests {
         private(set) var holders: [NodeName] = []
         private(set) var recoveries: [Recovery] = []
         private(set) var acknowledged: UInt64 = 0
+        private(set) var repairs = 0
         private var turns: UInt64 = 0
 
-        init(store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"]) {
+        init(store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"], size: Int = 3) {
             var (settings, policy) = (DurabilitySettings(), CopyPolicy())
             (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, .seconds(5))
             (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
-            settings.neverGuesses = store == .local
+            settings.neverGuesses = store == .local && size > 1
             machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
             self.kinds = kinds
-            tell(.sizeChanged(3))
+            tell(.sizeChanged(size))
             see(["a": 1, "b": 2])
         }
 
@@ -76,6 +77,9 @@ struct MajorityTests {
             switch effect {
             case .continueWork: tell(.workContinued)
             case .store(let ticket, .loadStates): tell(.storeAnswered(ticket, .states([:])))
+            case .store(let ticket, .listStates):
+                repairs += 1
+                tell(.storeAnswered(ticket, .page([])))
             case .store(let ticket, _): tell(.storeAnswered(ticket, .done))
             case .send(.fence(let questions, _), let peer):
                 guard let verdict = verdicts[peer] else { return }
@@ -156,5 +160,23 @@ struct MajorityTests {
             host.wait(host.machine.settings.formerMembersTime)
         }
         #expect(host.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
+    }
+
+    @Test("a process whose holders cannot read their directories sleeps late, and a repair follows")
+    func failedHolders() {
+        let host = Host(store: .local, size: 1)
+        var activating = Newcomer.activating
+        activating.child.idle = .seconds(1)
+        host.tell(.sleeperSeen)
+        host.tell(.began(BegunInstance(1, activating, turns: 0, fenced: nil)))
+        host.verdicts = ["a": .failed, "b": .failed]
+        host.see(["a": 3, "b": 4])
+        host.wait(.seconds(3))
+        #expect(!host.machine.isSaved(1, changed: 0))
+        host.wait(.seconds(60))
+        #expect(host.machine.isSaved(1, changed: 0) && host.repairs == 1)
+        host.tell(.ended(1, .other))
+        host.wait(.seconds(60))
+        #expect(host.repairs == 2)
     }
 }

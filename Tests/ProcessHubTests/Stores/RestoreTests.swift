@@ -189,12 +189,23 @@ extension RestoreTests {
 extension RestoreTests {
     enum Damage: CaseIterable { case journal, record, laterRelease }
 
-    private struct Disk: HubStore {
+    private final class Disk: HubStore {
         let records = MemoryStore()
         let isShared: Bool
+        /// How long the next reads of a journal take.
+        let delays = Mutex<[Duration]>([])
+
+        init(isShared: Bool) { self.isShared = isShared }
 
         func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> { records.write(new) }
-        func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { records.read(keys) }
+        func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
+            if keys.contains(where: { $0.part == .child }),
+                let delay = delays.withLock({ $0.isEmpty ? nil : $0.removeFirst() })
+            {
+                try await Task.sleep(for: delay)
+            }
+            return records.read(keys)
+        }
         func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
             records.children(of: hub, after: last, limit: limit)
         }
@@ -203,14 +214,15 @@ extension RestoreTests {
         }
 
         func damage(_ damage: Damage, _ child: ChildID, of hub: HubID) throws {
-            let state = try #require(read([.init(hub: hub, part: .state, child: child)]).first)
+            let state = try #require(records.read([.init(hub: hub, part: .state, child: child)]).first)
             guard damage == .journal else {
                 let value = damage == .record ? Array(state.value.prefix(9)) : [99] + state.value.dropFirst()
                 _ = write([StoredRecord(key: state.key, version: state.version, value: value)])
                 return
             }
             let name = try #require(try StoredHead(state.value, version: state.version, at: 0)?.pieces(of: child).first)
-            let piece = try #require(read([.init(hub: StoredForm.pieces(of: hub), part: .child, child: name)]).first)
+            let piece = try #require(
+                records.read([.init(hub: StoredForm.pieces(of: hub), part: .child, child: name)]).first)
             _ = write([StoredRecord(key: piece.key, version: piece.version, value: [])])
         }
     }
@@ -219,12 +231,13 @@ extension RestoreTests {
     private func withSleepers(on disks: [Disk], _ body: (TestCluster) async throws -> Void) async throws {
         try await withTestCluster(nodes: 2) { hub, node in
             Self.kinds(&hub)
-            hub.store = node == "a" ? disks.first : disks.last
+            hub.store = node == "a" || disks[0].isShared ? disks[0] : node == "b" ? disks[1] : Disk(isShared: false)
         } body: { cluster in
             for id in ["a", "j", "z"] as [ChildID] {
                 try await inbox(id, in: cluster.hub, bytes: id == "j" ? 300_000 : 0)
             }
             try await cluster.advance(by: .seconds(100))
+            try #require(cluster.hub.lookup("j") == nil)
             #expect(try await cluster.hub.backup(to: file) == 3)
             try await body(cluster)
         }
@@ -265,6 +278,8 @@ extension RestoreTests {
         let disks = [Disk(isShared: false), Disk(isShared: false)]
         try await withSleepers(on: disks) { cluster in
             try disks[disk].damage(damage, "j", of: cluster.hub.id)
+            // After the lookup and the first fence, the holder is so slow that the call is answered without it.
+            disks[disk].delays.withLock { $0 = [.zero, .zero, Limits.pauseLimit * 2, Limits.pauseLimit] }
             try await inbox("j", in: cluster.hub)
             try await cluster.advance(by: .seconds(100))
             try disks[1 - disk].damage(damage, "j", of: cluster.hub.id)
@@ -285,7 +300,7 @@ extension RestoreTests {
             try await inbox("j", in: cluster.hub, sleeps: sleeps, bytes: 300_000)
             let key = StoredRecord.Key(hub: cluster.hub.id, part: .state, child: "j")
             let host = cluster.hub.lookup("j")?.host?.node
-            let holder = try #require(disks.first { $0.key != host && !$0.value.read([key]).isEmpty })
+            let holder = try #require(disks.first { $0.key != host && !$0.value.records.read([key]).isEmpty })
             try await body(cluster, holder.key, disks)
         }
     }
@@ -298,6 +313,17 @@ extension RestoreTests {
             try await cluster.restart(holder)
             try await cluster.hub.process("j", as: Inbox.self).add("later")
             #expect(try await cluster.hub(on: holder).runtime.ownStorage.load(["j"]).count == 1)
+        }
+    }
+
+    @Test("a copy that is found damaged while its process runs is written again", arguments: [Damage.journal, .record])
+    func damagedWhileRunning(damage: Damage) async throws {
+        try await withHolder(sleeps: true) { cluster, holder, disks in
+            try await cluster.settle()
+            try disks[holder]?.damage(damage, "j", of: cluster.hub.id)
+            let runtime = try cluster.hub(on: holder).runtime
+            _ = await runtime.durability.find { .lookupAsked($0, "j") }
+            try await eventually { (try? await runtime.ownStorage.load(["j"]))?.count == 1 }
         }
     }
 
