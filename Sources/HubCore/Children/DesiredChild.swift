@@ -8,11 +8,10 @@ package struct DesiredChild: Equatable, Sendable {
     /// unknown when the change was decided. For a start or stop that was decided late it is the stamp of the request,
     /// so later requests win.
     package var since: Stamp
-    /// The operation that wrote this record; the sequence is 0 if a node wrote it on its own. Lets any owner, including
-    /// a later one, recognize a retry.
+    /// The operation that wrote this record, if any. Lets any owner, including a later one, recognize a retry.
     package var origin: RequestID
     package var content: Content
-    /// What a tombstone ends if no user asked for it. A requested stop has none, and ends everything.
+    /// With `origin`, the encoded form of a tombstone's ``stopReason``.
     package var scope: StopScope?
 
     /// - Parameter since: the stamp of the original start (for a change) or of a request that was decided late.
@@ -32,11 +31,6 @@ package struct DesiredChild: Equatable, Sendable {
         /// A tombstone. → running (a new start), or removed once the horizon covers it
         case stopped
     }
-
-    /// The origin of a stop that puts an idle child to sleep. Its stored state is kept, and a call wakes it.
-    package static let sleep = RequestID(caller: Incarnation(rawValue: 0), sequence: 0)
-    /// The origin of a start that was restored from a backup. It is in the stores before it is in the registry.
-    package static let restore = RequestID(caller: Incarnation(rawValue: 1), sequence: 0)
 
     package var isRunning: Bool {
         if case .running = content { true } else { false }
@@ -69,6 +63,6 @@ package enum Desired: UInt8, Equatable, Sendable, CaseIterable {
 extension DesiredChild {
     /// An on-demand child has only a state record in a store, because there may be millions.
     package var isOfSleeper: Bool {
-        if case .running(let child, _) = content { child.idle != nil } else { origin == DesiredChild.sleep }
+        if case .running(let child, _) = content { child.idle != nil } else { stopReason == .sleep }
     }
 }

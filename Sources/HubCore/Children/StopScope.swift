@@ -16,9 +16,6 @@ package struct StopScope: Equatable, Sendable {
         self.states = states
     }
 
-    /// Whether the start is taken back, with all its instances.
-    var takesBack: Bool { instances.upperBound == .max }
-
     /// Whether the start has left a state. If not, `states` repeats what the stop before it erased.
     var erases: Bool { states >= instances.lowerBound }
 

@@ -11,23 +11,20 @@ extension HubContext {
 
     /// Stops a child without a user's request, such as a temporary child that ended. The tombstone covers only the
     /// current start, so a later start that has not reached this node still wins.
-    mutating func stopDesiring(of slot: Slot, as origin: RequestID? = nil, scope: StopScope? = nil) {
-        let origin = origin ?? RequestID(caller: incarnation, sequence: 0)
+    mutating func stopDesiring(of slot: Slot, because reason: StopReason) {
         let (id, since) = (registry.id(of: slot), registry.since(of: slot))
-        _ = registry.setDesired(
-            .stopped, since: since, for: id, origin: origin, scope: scope, at: now, into: &step.actions)
+        _ = registry.setStopped(id, because: reason, since: since, at: now, into: &step.actions)
     }
 
     /// Ends a start. Two owners may each have decided it, but both after the request.
     func scopeTakingBack(_ slot: Slot, askedAt request: Stamp) -> StopScope {
-        StopScope(
-            instances: min(request, registry.since(of: slot)).time...UInt64.max, states: registry.erasedUntil(slot))
+        StopScope(instancesFrom: min(request, registry.since(of: slot)).time, states: registry.erasedUntil(slot))
     }
 
     /// Whether a user stopped the child. If a node stopped it, because it finished or failed to start, any member that
     /// declares it may start it again.
     func isStoppedOnPurpose(_ slot: Slot) -> Bool {
-        registry.desired(of: slot) == .stopped && registry.origin(of: slot).sequence != 0
+        registry.stopReason(of: slot)?.operation != nil
     }
 
     /// Whether this is a declared child that a user has stopped.
@@ -46,13 +43,12 @@ extension HubContext {
         let lifetime = settings.registry.tombstoneLifetime
         let present = registry.mint(at: now).time
         for child in settings.declared {
-            guard let slot = registry.slot(of: child), isStoppedOnPurpose(slot),
+            guard let slot = registry.slot(of: child), let reason = registry.stopReason(of: slot),
+                reason.operation != nil,
                 present - min(present, registry.since(of: slot).time) >= Self.stampTime(lifetime / 2)
             else { continue }
             let since = Stamp(time: present - Self.stampTime(lifetime / 8), incarnation: incarnation)
-            _ = registry.setDesired(
-                .stopped, since: since, for: child, origin: registry.origin(of: slot), scope: registry.scope(of: slot),
-                at: now, into: &step.actions)
+            _ = registry.setStopped(child, because: reason, since: since, at: now, into: &step.actions)
         }
     }
 

@@ -10,7 +10,7 @@ extension HubContext {
         guard registry.desired(of: slot) == .running, let kind = registry.kind(of: slot) else {
             guard !id.rawValue.isEmpty, !registry.isStopContested(slot) else { return false }
             var row = ReadRow(child: id, content: .gone)
-            if registry.desired(of: slot) == .stopped { row.end = end(of: slot) }
+            if let reason = registry.stopReason(of: slot) { row.end = end(of: slot, reason) }
             step.publish(row)
             return false
         }
@@ -24,15 +24,17 @@ extension HubContext {
         return hosts.isEmpty || isComing
     }
 
-    private func end(of slot: Slot) -> ReadRow.End {
-        if registry.isAsleep(slot) { return .sleeps }
+    private func end(of slot: Slot, _ reason: StopReason) -> ReadRow.End {
         var stop = StoppedChild(registry.id(of: slot), at: registry.stamp(of: slot), kind: nil)
-        guard let scope = registry.scope(of: slot) else { return .stopped(stop) }
-        if !scope.erases { return .stopped(nil) }
-        stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
-        // Readers have forgotten the kind if the scope was widened.
-        if scope.takesBack { stop.kind = registry.kind(of: slot) }
-        return .stopped(stop)
+        switch reason {
+        case .sleep: return .sleeps
+        case .requested, .abandoned: return .stopped(stop)
+        case .ended(let scope), .takenBack(let scope, _):
+            stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
+            // Readers have forgotten the kind if the scope was widened.
+            stop.kind = registry.kind(of: slot)
+            return .stopped(scope.erases ? stop : nil)
+        }
     }
 
     /// The consecutive failures of a child that is not running, as reported by the member that will restart it.

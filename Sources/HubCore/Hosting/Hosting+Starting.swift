@@ -160,7 +160,7 @@ extension Hosting {
             hub.view?.contains(host) == false,
             let child = hub.registry.child(of: slot)
         else { return }
-        let origin = RequestID(caller: hub.incarnation, sequence: 0)
+        let origin = RequestID(node: hub.incarnation)
         _ = hub.registry.setDesired(
             .running(child, placedOn: []), since: hub.registry.since(of: slot), for: child.id, origin: origin,
             at: hub.now,

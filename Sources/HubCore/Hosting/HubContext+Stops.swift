@@ -4,7 +4,7 @@ extension HubContext {
     /// Stops a child whose instance has ended by itself. A successor that this node has not heard of goes on.
     mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
         let slot = child.slot.slot
-        if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
+        if sleeps { return stopDesiring(of: slot, because: .sleep) }
         // A target that has been given the child ends with it.
         let given = child.leaving.flatMap { $0.isCommitted ? $0.epoch : nil } ?? .none
         // The first instance has no predecessor. An earlier one is that of another owner, which decided the same start.
@@ -12,7 +12,7 @@ extension HubContext {
             child.cause == .start ? child.firstEpoch.stamp : min(child.firstEpoch.stamp, registry.since(of: slot))
         let (fenced, erased) = (max(child.lastFenced, given), registry.erasedUntil(slot))
         let instances = first.time...max(child.firstEpoch, fenced).stamp.time
-        stopDesiring(of: slot, scope: StopScope(instances: instances, states: max(fenced.stamp.time, erased)))
+        stopDesiring(of: slot, because: .ended(StopScope(instances: instances, states: max(fenced.stamp.time, erased))))
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
@@ -21,15 +21,16 @@ extension HubContext {
     mutating func takeBackStart(of slot: Slot, after child: HostedChild? = nil) {
         let sleeps = settings.registry.isRecorded && registry.isOnDemand(slot)
         if let child { return stopDesiring(after: child, sleeps: sleeps) }
-        if sleeps { return stopDesiring(of: slot, as: DesiredChild.sleep) }
-        stopDesiring(of: slot, scope: scopeTakingBack(slot, askedAt: registry.since(of: slot)))
+        if sleeps { return stopDesiring(of: slot, because: .sleep) }
+        let scope = scopeTakingBack(slot, askedAt: registry.since(of: slot))
+        stopDesiring(of: slot, because: .takenBack(scope, start: nil))
     }
 
     /// Erases the state of an instance whose start was taken back by a node that did not know that it had made one.
     mutating func widenStop(after child: HostedChild) {
         let slot = child.slot.slot
-        guard var scope = registry.scope(of: slot), scope.takesBack else { return }
+        guard case .takenBack(var scope, let start) = registry.stopReason(of: slot) else { return }
         scope.add(stateOf: child)
-        if scope != registry.scope(of: slot) { stopDesiring(of: slot, as: registry.origin(of: slot), scope: scope) }
+        if scope != registry.scope(of: slot) { stopDesiring(of: slot, because: .takenBack(scope, start: start)) }
     }
 }

@@ -291,7 +291,7 @@ extension HubMachine {
         let origin = hub.registry.origin(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
         // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
-        let isAsleep = origin == DesiredChild.sleep || (item.isAsleep && origin != request.operation)
+        let isAsleep = hub.registry.isAsleep(slot) || (item.isAsleep && origin != request.operation)
         if desired == .stopped, !isAsleep || request.work.isUndo {
             guard origin == request.operation || (request.work.isUndo && origin == undone) else {
                 return miss(item.child, request, place)
@@ -340,8 +340,9 @@ extension HubMachine {
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
         let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
-        let recorded = hub.registry.setDesired(
-            .stopped, since: since, for: child, origin: name, scope: scope, at: hub.now, into: &hub.step.actions)
+        let reason: StopReason = scope.map { .takenBack($0, start: name) } ?? .requested(name)
+        let recorded = hub.registry.setStopped(
+            child, because: reason, since: since, at: hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }

@@ -33,6 +33,14 @@ extension Registry {
         return RecordedEntry(slot: slot, stamp: desiredEntry.stamp, mark: enter(slot))
     }
 
+    /// Writes a tombstone, as ``setDesired(_:since:for:origin:scope:at:into:)`` does.
+    mutating func setStopped(
+        _ id: ChildID, because reason: StopReason, since: Stamp?, at now: Instant, into actions: inout [RegistryAction]
+    ) -> RecordedEntry? {
+        let origin = reason.origin(writtenBy: clock.incarnation)
+        return setDesired(.stopped, since: since, for: id, origin: origin, scope: reason.scope, at: now, into: &actions)
+    }
+
     /// Replicates the entry again with the same stamp. The returned mark tracks the acknowledgements.
     package mutating func tellAgain(_ slot: Slot) -> DesiredMark { enter(slot) }
 
@@ -84,7 +92,7 @@ extension Registry {
         guard !tombstone.isRunning, let copy = ownCopy(of: slot), let own = desiredEntry(of: slot), own.isRunning
         else { return false }
         var isOfAnother = false
-        if tombstone.origin == DesiredChild.sleep {
+        if tombstone.stopReason == .sleep {
             isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
         } else if let scope = tombstone.scope, let epoch = copy.livingEpoch {
             let isOfOtherStart = own.since != tombstone.since && starter(of: slot) != tombstone.origin

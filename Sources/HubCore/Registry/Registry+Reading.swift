@@ -70,6 +70,11 @@ extension Registry {
         return extra == .none ? nil : extras[extra].history.first
     }
 
+    /// `nil` unless the child has a tombstone.
+    func stopReason(of slot: Slot) -> StopReason? {
+        desired(of: slot) == .stopped ? StopReason(origin: origin(of: slot), scope: scope(of: slot)) : nil
+    }
+
     /// A tombstone's scope, if it has one.
     func scope(of slot: Slot) -> StopScope? { if case .scope(let scope) = history(of: slot) { scope } else { nil } }
 

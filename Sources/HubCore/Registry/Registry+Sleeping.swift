@@ -6,9 +6,7 @@
 
 extension Registry {
     @inline(__always)
-    func isAsleep(_ slot: Slot) -> Bool {
-        desiredEntries[slot.index].state == .stopped && desiredEntries[slot.index].origin == DesiredChild.sleep
-    }
+    func isAsleep(_ slot: Slot) -> Bool { stopReason(of: slot) == .sleep }
 
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {
         let due = now.advanced(by: Limits.sleepKept)

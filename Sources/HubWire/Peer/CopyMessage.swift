@@ -162,8 +162,7 @@ extension ByteWriter {
     }
 
     mutating func specification(_ child: Child) throws(WireFault) {
-        let desiredEntry = DesiredChild(
-            id: child.id, stamp: .zero, origin: DesiredChild.sleep, content: .running(child, placedOn: child.nodes))
+        let desiredEntry = DesiredChild(sleeping: child)
         try desiredEntries([desiredEntry])
     }
 }

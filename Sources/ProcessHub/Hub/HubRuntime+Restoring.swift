@@ -167,9 +167,7 @@ extension HubRuntime {
             }
             let nodes = isHashed ? [] : child.nodes
             child.nodes = []
-            let desired = DesiredChild(
-                id: child.id, stamp: calls.mintEpoch().stamp, origin: DesiredChild.restore,
-                content: .running(child, placedOn: nodes))
+            let desired = DesiredChild(restoring: child, placedOn: nodes, stamp: calls.mintEpoch().stamp)
             guard let value = try? StoredForm.bytes(of: desired) else { throw notRestored(child.id) }
             records.append(StoredState(child: child.id, version: [], value: value))
         }
@@ -188,7 +186,7 @@ extension HubRuntime {
         while let page = try await ownStorage.page(of: id, after: last) {
             last = page.last?.key.child
             records.desiredEntries += page.compactMap { try? StoredForm.desiredEntry(from: $0.value) }
-                .filter { $0.isRunning && $0.origin == DesiredChild.restore && !isKnown($0.id) }
+                .filter { $0.isRestored && !isKnown($0.id) }
         }
         if records.desiredEntries.isEmpty { return }
         driver.post(.recalled(records, members: []))

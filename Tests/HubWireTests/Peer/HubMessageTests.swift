@@ -205,7 +205,8 @@ import Testing
     @Test("the scope of a stop is a last field, which is all that an earlier release skips")
     func stopScope() throws {
         var tombstone = DesiredChild(
-            id: "c", stamp: HubMessageSamples.stamp(1), origin: DesiredChild.restore, content: .stopped)
+            id: "c", stamp: HubMessageSamples.stamp(1), origin: RequestID(node: Incarnation(rawValue: 1)),
+            content: .stopped)
         let plain = tombstone
         tombstone.scope = StopScope(instances: 4...300, states: 5)
         #expect(try StoredForm.bytes(of: tombstone).suffix(7) == [23, 5, 1, 4, 0xAC, 2, 5])

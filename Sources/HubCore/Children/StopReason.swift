@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Why a child is stopped, which decides what ends and what is erased.
+package enum StopReason: Equatable, Sendable {
+    /// A user's operation. It ends every instance and erases every state.
+    case requested(RequestID)
+    /// A node gave the child up, with the same effect: it is temporary and its host is lost, or no longer declared.
+    case abandoned
+    /// It was idle. Its stored state is kept, and a call wakes it.
+    case sleep
+    /// An instance ended by itself, or could not be made.
+    case ended(StopScope)
+    /// A start is taken back with all its instances. `start` names its operation if that is rolled back.
+    case takenBack(StopScope, start: RequestID?)
+
+    /// `nil` unless the stop follows from one start or instance.
+    package var scope: StopScope? {
+        switch self {
+        case .ended(let scope), .takenBack(let scope, _): scope
+        case .requested, .abandoned, .sleep: nil
+        }
+    }
+
+    /// The user's operation that led to the stop. Without one, a member that declares the child may start it again.
+    package var operation: RequestID? {
+        switch self {
+        case .requested(let operation): operation
+        case .takenBack(_, let start): start
+        case .abandoned, .sleep, .ended: nil
+        }
+    }
+}
+
+// MARK: - On the wire and in stores
+
+// An entry has only an origin and a scope. No operation has the sequence 0, and only a start that is taken back has a
+// scope without an end. No other file knows these values.
+
+extension RequestID {
+    fileprivate static var sleep: RequestID { RequestID(node: Incarnation(rawValue: 0)) }
+    fileprivate static var restore: RequestID { RequestID(node: Incarnation(rawValue: 1)) }
+
+    /// The origin of an entry that a node writes on its own.
+    package init(node: Incarnation) { self.init(caller: node, sequence: 0) }
+}
+
+extension StopScope {
+    /// The scope of ``StopReason/takenBack(_:start:)``.
+    package init(instancesFrom first: UInt64, states: UInt64) {
+        self.init(instances: first...UInt64.max, states: states)
+    }
+}
+
+extension StopReason {
+    init(origin: RequestID, scope: StopScope?) {
+        let operation = origin.sequence == 0 ? nil : origin
+        if origin == .sleep {
+            self = .sleep
+        } else if let scope {
+            self = scope.instances.upperBound == .max ? .takenBack(scope, start: operation) : .ended(scope)
+        } else {
+            self = operation.map(Self.requested) ?? .abandoned
+        }
+    }
+
+    func origin(writtenBy node: Incarnation) -> RequestID {
+        self == .sleep ? .sleep : operation ?? RequestID(node: node)
+    }
+}
+
+extension DesiredChild {
+    /// `nil` for a child that should run.
+    package var stopReason: StopReason? { isRunning ? nil : StopReason(origin: origin, scope: scope) }
+
+    /// A start from a backup. It is in the stores before it is in the registry.
+    package init(restoring child: Child, placedOn nodes: [NodeName], stamp: Stamp) {
+        self.init(id: child.id, stamp: stamp, origin: .restore, content: .running(child, placedOn: nodes))
+    }
+
+    package var isRestored: Bool { isRunning && origin == .restore }
+
+    /// The form in which a sleeping child's specification is saved with its state.
+    package init(sleeping child: Child) {
+        self.init(id: child.id, stamp: .zero, origin: .sleep, content: .running(child, placedOn: child.nodes))
+    }
+}
