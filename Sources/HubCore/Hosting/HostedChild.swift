@@ -16,7 +16,7 @@ package struct HostedChild: Hashable, Sendable {
     package var cause: ActivationCause
     /// The fence of its epoch is not known to be decided.
     package var isUnfenced = false
-    /// The child's state is taken to belong to its start, so a rollback erases it.
+    /// The child's state is taken to belong to its start, so a rollback erases it. It moves with the child.
     package var ownsState = false
     /// At most one element. Declared after the small fields to avoid padding.
     private var rare: [Rare] = []

@@ -14,6 +14,7 @@ extension Hosting {
             let arriving = children[place]?.arriving
         {
             if arriving.id == epoch {
+                if offer.ownsState == true { children.change(place) { $0.ownsState = true } }
                 return arriving.offered() == .accept ? .accepted(child, epoch, isMade: true) : nil
             }
             // A newer offer replaces the old one only if it is from the same source. Another source has its own
@@ -32,13 +33,17 @@ extension Hosting {
         case .later, .no: return .declined(child, epoch)
         }
         guard makesFirst, let slot = hub.registry.slot(of: child), children.place(of: slot) == nil else {
+            if let index = arrivals.firstIndex(where: { $0.epoch == epoch && $0.ownsState != true }) {
+                arrivals[index].ownsState = offer.ownsState
+            }
             return .accepted(child, epoch, isMade: false)
         }
         let own = isAboveAllEnded(epoch, &hub) ? epoch : hub.registry.mintEpoch(at: hub.now)
         var hosted = HostedChild(slot: hub.registry.reference(to: slot), epoch: own, cause: .move)
         hosted.move = .arriving(MoveTarget(epoch, from: offer.source, offer.incarnation))
         arrivals.removeAll { $0.epoch == epoch }
-        host(hosted, slot, &hub)
+        host(hosted, slot, ownsState: offer.ownsState, &hub)
+        hub.registry.noteArrival(of: slot, under: epoch)
         return nil
     }
 
@@ -202,13 +207,13 @@ extension Hosting {
 
     /// Consumes the epoch of an accepted move. Only the incarnation that accepted the offer may use it, only once, and
     /// only if it has not run the child under another epoch since. Other activations mint their own (S2).
-    mutating func takeArrival(of slot: Slot, under epoch: Epoch?, _ hub: inout HubContext) -> Epoch? {
+    mutating func takeArrival(of slot: Slot, under epoch: Epoch?, _ hub: inout HubContext) -> ExpectedChild? {
         guard !arrivals.isEmpty else { return nil }
         let child = hub.registry.id(of: slot)
-        var taken: Epoch?
+        var taken: ExpectedChild?
         arrivals.removeAll { arrival in
             guard arrival.child == child else { return false }
-            if arrival.epoch == epoch { taken = epoch }
+            if arrival.epoch == epoch { taken = arrival }
             return true
         }
         return taken

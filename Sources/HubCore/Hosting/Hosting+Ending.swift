@@ -10,7 +10,10 @@ extension Hosting {
         let isBusy = child.isMerging || (child.phase == .opening && child.arriving?.stage == .prepared)
         if case .superseded = cause, isBusy, hub.settings.authority == .local { return }
         abandonMove(of: place, child, &hub)
-        if child.hasNoInstance { return drop(place, &hub) }
+        if child.hasNoInstance {
+            if child.leaving == nil { hub.widenStop(after: child) }
+            return drop(place, &hub)
+        }
         switch cause {
         // Another instance fell asleep. This one may have the newer state, so it saves; the store decides by epoch.
         case .stopped: order(place, hub.registry.isAsleep(slot) ? .superseded(nil) : .stopped, &hub)
@@ -62,6 +65,7 @@ extension Hosting {
     mutating func drop(_ place: UInt32, _ hub: inout HubContext) {
         guard let child = children.remove(place) else { return }
         let slot = child.slot.slot
+        hub.registry.noteArrival(of: slot, under: nil)
         hub.registry.removeCopy(of: slot)
         hub.registry.unpin(slot)
         release(hub.registry.id(of: slot), under: max(child.epoch, child.claimed), &hub)

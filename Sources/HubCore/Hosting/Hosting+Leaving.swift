@@ -75,13 +75,30 @@ extension Hosting {
         let epoch = hub.registry.mintEpoch(at: hub.now)
         let manner = kept == nil ? self.manner(of: child, plan, &hub) : .handover
         hub.step.announce(.redistributed(id, to: target))
-        let move = MoveSource(
+        var move = MoveSource(
             to: target, under: epoch, manner, tried: tried, kept: kept ?? child.state?.state, at: hub.now)
+        move.hasToldOwnership = child.ownsState
         children.change(place) { $0.retention = plan.retention }
         children.change(place) { $0.move = .leaving(move) }
         show(place, &hub)
         wake(place, at: move.due, &hub)
-        hub.step.send(.move(.offered(id, epoch, makesFirst: manner != .cold)), to: target)
+        sendOffer(place, &hub)
+    }
+
+    private mutating func sendOffer(_ place: UInt32, _ hub: inout HubContext) {
+        guard let child = children[place], let move = child.leaving else { return }
+        let (id, makesFirst) = (hub.registry.id(of: child.slot.slot), move.manner != .cold || move.isCommitted)
+        hub.step.send(
+            .move(.offered(id, move.epoch, makesFirst: makesFirst, ownsState: child.ownsState)), to: move.target)
+    }
+
+    /// Repeats an accepted offer if the instance's fence has shown only since that its start owns its state.
+    mutating func tellOwnership(_ place: UInt32, _ hub: inout HubContext) {
+        guard let child = children[place], child.ownsState, let move = child.leaving, move.holdsCallers,
+            !move.hasToldOwnership
+        else { return }
+        _ = change(place) { $0.hasToldOwnership = true }
+        sendOffer(place, &hub)
     }
 
     private mutating func plan(_ child: HostedChild, to target: NodeName, _ hub: inout HubContext) -> MovePlan {
@@ -123,10 +140,7 @@ extension Hosting {
 
     /// Resends an unanswered offer, or treats it as declined once the retries run out.
     private mutating func offerAgain(_ place: UInt32, _ hub: inout HubContext) {
-        guard let move = children[place]?.leaving, let child = children[place], let id = instance(place, &hub)?.child
-        else {
-            return
-        }
+        guard let move = children[place]?.leaving, let child = children[place] else { return }
         let kind = hub.registry.kind(of: child.slot.slot)
         let patience = (kind.map(hub.settings.startDeadline(of:)) ?? hub.settings.startDeadline) + Limits.offerAnswer
         let asksAgain =
@@ -134,7 +148,7 @@ extension Hosting {
             && change(place) { $0.asksAgain(at: hub.now, patience: patience) } == true
         guard asksAgain, let due = children[place]?.leaving?.due else { return declined(place, &hub) }
         wake(place, at: due, &hub)
-        hub.step.send(.move(.offered(id, move.epoch, makesFirst: move.manner != .cold)), to: move.target)
+        sendOffer(place, &hub)
     }
 
     mutating func accepted(
@@ -151,6 +165,7 @@ extension Hosting {
         let (isRunning, mustLeave) = (phase(place) == .active, hub.drain?.leaves ?? false)
         perform(
             change(place) { $0.accepted(isMade: isMade, isRunning: isRunning, mustLeave: mustLeave) }, place, &hub)
+        tellOwnership(place, &hub)
     }
 
     private mutating func perform(_ action: MoveSource.Action?, _ place: UInt32, _ hub: inout HubContext) {
@@ -341,12 +356,12 @@ extension Hosting {
             declined(place, &hub)
         case .committed:
             if isLost(move, slot, &hub) { return moveElsewhere(place, &hub) }
-            guard move.due <= hub.now, move.kept != nil, let child = instance(place, &hub)?.child else { return }
+            guard move.due <= hub.now, move.kept != nil else { return }
             // Repeat the offer. A target that lost the state declines it.
             let due = hub.now.advanced(by: Limits.offerAnswer)
             _ = change(place) { $0.due = due }
             wake(place, at: due, &hub)
-            hub.step.send(.move(.offered(child, move.epoch, makesFirst: true)), to: move.target)
+            sendOffer(place, &hub)
         case .arrived: forgetMove(place, move, &hub)
         }
     }

@@ -36,6 +36,7 @@ extension Hosting {
             child.noteFenced(instance.epoch)
             if isEmpty { child.ownsState = true }
         }
+        tellOwnership(place, &hub)
     }
 
     /// Takes an epoch above one that was promised to an instance that no longer exists. If it does, the two meet.

@@ -5,19 +5,22 @@
 extension Hosting {
     mutating func begin(_ slot: Slot, _ cause: ActivationCause, epoch: Epoch?, _ hub: inout HubContext) {
         let own = hub.registry.mintEpoch(at: hub.now)
-        let agreed = takeArrival(of: slot, under: epoch, &hub).flatMap { isAboveAllEnded($0, &hub) ? $0 : nil }
+        let arrival = takeArrival(of: slot, under: epoch, &hub)
+        let agreed = arrival.flatMap { isAboveAllEnded($0.epoch, &hub) ? $0.epoch : nil }
         var child = HostedChild(slot: hub.registry.reference(to: slot), epoch: agreed ?? own, cause: cause)
         child.isUnfenced = cause != .move
         if cause == .start { withhold(slot, &hub) }
         if cause == .failover { hub.step.announce(.redistributed(hub.registry.id(of: slot), to: hub.node)) }
-        host(child, slot, &hub)
+        host(child, slot, ownsState: arrival?.ownsState, &hub)
     }
 
     /// Adds a child's record and queues its start.
-    mutating func host(_ child: HostedChild, _ slot: Slot, _ hub: inout HubContext) {
+    ///
+    /// - Parameter ownsState: what the source of a move has told.
+    mutating func host(_ child: HostedChild, _ slot: Slot, ownsState: Bool?, _ hub: inout HubContext) {
         var child = child
         // A first instance learns this from its fence. The state of an on-demand child may be older than its start.
-        child.ownsState = child.cause != .start && !hub.registry.isOnDemand(slot)
+        child.ownsState = ownsState ?? (child.cause != .start && !hub.registry.isOnDemand(slot))
         let place = children.insert(child, slots: hub.registry.slotCapacity)
         hub.registry.pin(slot)
         queue(place, &hub)

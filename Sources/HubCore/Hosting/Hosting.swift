@@ -57,6 +57,7 @@ struct ExpectedChild: Equatable, Sendable {
     var child: ChildID
     var epoch: Epoch
     var until: Instant
+    var ownsState: Bool?
 }
 
 /// A child that another node offers.
@@ -64,6 +65,7 @@ struct WaitingOffer: Equatable, Sendable {
     var child: ChildID
     var epoch: Epoch
     var makesFirst: Bool
+    var ownsState: Bool?
     var source: NodeName
     var incarnation: Incarnation
 }

@@ -26,11 +26,17 @@ extension HubContext {
         stopDesiring(of: slot, because: .takenBack(scope, start: nil))
     }
 
-    /// Erases the state of an instance whose start was taken back by a node that did not know that it had made one.
+    /// Erases a state that the stop means, although its writer did not know of it.
     mutating func widenStop(after child: HostedChild) {
         let slot = child.slot.slot
-        guard case .takenBack(var scope, let start) = registry.stopReason(of: slot) else { return }
-        scope.add(stateOf: child)
-        if scope != registry.scope(of: slot) { stopDesiring(of: slot, because: .takenBack(scope, start: start)) }
+        switch registry.stopReason(of: slot) {
+        case .takenBack(var scope, let start):
+            scope.add(stateOf: child)
+            if scope != registry.scope(of: slot) { stopDesiring(of: slot, because: .takenBack(scope, start: start)) }
+        case .ended(let scope):
+            guard registry.isFromSource(scope, of: slot), scope.spares(child.lastFenced) else { return }
+            stopDesiring(after: child, sleeps: false)
+        case .requested, .abandoned, .sleep, nil: break
+        }
     }
 }

@@ -73,11 +73,12 @@ extension HubMachine {
 
     mutating func heard(_ message: MoveMessage, from peer: NodeName, _ incarnation: Incarnation) {
         switch message {
-        case .offered(let child, let epoch, let makesFirst):
+        case .offered(let child, let epoch, let makesFirst, let ownsState):
             guard hub.registry.observe(epoch.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
             consider(
-                WaitingOffer(child: child, epoch: epoch, makesFirst: makesFirst, source: peer, incarnation: incarnation)
-            )
+                WaitingOffer(
+                    child: child, epoch: epoch, makesFirst: makesFirst, ownsState: ownsState, source: peer,
+                    incarnation: incarnation))
         case .accepted(let child, let epoch, let isMade, let takesRecords):
             hosting.accepted(child, epoch, by: peer, (isMade, takesRecords), &hub)
         case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, incarnation, &hub)

@@ -5,7 +5,8 @@
 /// The other steps (prepared, committed, running) have no messages. The nodes publish them in their slices.
 package enum MoveMessage: Hashable, Sendable {
     /// Offers a child. With `makesFirst`, the target creates a hidden instance while the source still serves.
-    case offered(ChildID, Epoch, makesFirst: Bool)
+    /// `ownsState` says whether a rollback of its start erases its state; an earlier release does not tell.
+    case offered(ChildID, Epoch, makesFirst: Bool, ownsState: Bool? = nil)
     /// The target is in service, knows the kind and has reserved capacity. `isMade`: the hidden instance is ready.
     case accepted(ChildID, Epoch, isMade: Bool, takesRecords: Bool = true)
     /// Either side rejects or aborts the move. This epoch never runs.

@@ -17,6 +17,8 @@ package struct MoveSource: Hashable, Sendable {
     package private(set) var isRepeated = false
     /// `false` if the target runs a release without records.
     package var takesRecords = true
+    /// The first offer said that the child's start owns its state, or one has since the target accepted.
+    var hasToldOwnership = false
     /// When to resend the offer, time out the transfer, or remove this record.
     package var due: Instant
     /// How often the offer was sent.

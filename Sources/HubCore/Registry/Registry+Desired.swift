@@ -96,12 +96,21 @@ extension Registry {
             isOfAnother = !settings.isRecorded && copy.status == .active && own.since == tombstone.since
         } else if let scope = tombstone.scope, let epoch = copy.livingEpoch {
             let isOfOtherStart = own.since != tombstone.since && starter(of: slot) != tombstone.origin
-            isOfAnother = scope.spares(epoch, isOfOtherStart: isOfOtherStart)
+            isOfAnother = scope.spares(epoch, isOfOtherStart: isOfOtherStart) && !isFromSource(scope, of: slot)
         }
         return isOfAnother
             && setDesired(own.content, since: tombstone.since, for: own.id, origin: own.origin, at: now, into: &actions)
                 != nil
     }
+
+    /// - Parameter epoch: that of the move which brings the child here; `nil` once it is no longer hosted.
+    mutating func noteArrival(of slot: Slot, under epoch: Epoch?) {
+        if epoch != nil || !arrivedUnder.isEmpty { arrivedUnder[slot] = epoch?.stamp.time }
+    }
+
+    /// Whether the instance that gave the child to this node has stopped itself. It knew only the move's epoch, but
+    /// means the instance here under any later one too.
+    func isFromSource(_ scope: StopScope, of slot: Slot) -> Bool { arrivedUnder[slot] == scope.instances.upperBound }
 
     /// Whether a tombstone spares an instance that another node has reported, which will therefore override it.
     func isStopContested(_ slot: Slot) -> Bool {

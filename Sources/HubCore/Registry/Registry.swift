@@ -35,6 +35,9 @@ package struct Registry: Sendable {
     var digest: UInt64 = 0
     package internal(set) var counts = Counts()
 
+    /// For each hosted child that has moved here, the time of the move's epoch.
+    var arrivedUnder: [Slot: UInt64] = [:]
+
     var tombstones = PiecedQueue<Tombstone>()
     /// Tombstones of sleeping children.
     var sleepers = PiecedQueue<Tombstone>()

@@ -91,7 +91,7 @@ extension HubMessage {
         case .operation(.answered(let key, let chunk, let items)):
             "answered \(key.sequence & 0xFFFF) chunk \(chunk): \(items.prefix(8).map(\.words).joined(separator: "; "))"
         case .operation(.abandoned(let key)): "abandoned \(key.sequence & 0xFFFF)"
-        case .move(.offered(let child, let epoch, let makesFirst)):
+        case .move(.offered(let child, let epoch, let makesFirst, _)):
             "offered \(child) \(epoch)\(makesFirst ? ", to be made first" : "")"
         case .move(.accepted(let child, let epoch, let isMade, _)):
             "accepted \(child) \(epoch)\(isMade ? ", made" : "")"

@@ -6,9 +6,10 @@ extension MoveMessage {
     package func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.fields { writer throws(WireFault) in
             switch self {
-            case .offered(let child, let epoch, let makesFirst):
+            case .offered(let child, let epoch, let makesFirst, let ownsState):
                 try writer.move(0, child, epoch)
                 if makesFirst { writer.extensionField(Self.hiddenField, []) }
+                if let ownsState { writer.extensionField(Self.ownsStateField, [ownsState ? 1 : 0]) }
             case .accepted(let child, let epoch, let isMade, let takesRecords):
                 try writer.move(1, child, epoch)
                 if isMade { writer.extensionField(Self.hiddenField, []) }
@@ -28,7 +29,11 @@ extension MoveMessage {
         guard tag <= 3 else { return nil }
         let (child, epoch): (ChildID, Epoch) = (try fields.name(), try fields.epoch())
         switch tag {
-        case 0: self = .offered(child, epoch, makesFirst: try fields.takesExtensionField(Self.hiddenField))
+        case 0:
+            let makesFirst = try fields.takesExtensionField(Self.hiddenField)
+            var field = try fields.extensionField(Self.ownsStateField)
+            let owns = try field?.u8()
+            self = .offered(child, epoch, makesFirst: makesFirst, ownsState: owns.map { $0 != 0 })
         case 1:
             self = .accepted(
                 child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField),
@@ -42,6 +47,7 @@ extension MoveMessage {
     /// Marks a move whose new instance is created in advance; nodes without that feature skip the field.
     private static let hiddenField: UInt64 = 16
     private static let recordsField: UInt64 = 17
+    private static let ownsStateField: UInt64 = 18
 }
 
 extension HandedState {

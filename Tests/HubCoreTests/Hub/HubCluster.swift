@@ -86,6 +86,8 @@ final class HubCluster {
     var highestGranted = Epoch.none
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
+    /// Instances that end only when the test says so.
+    var lingering: Set<InstanceID> = []
     var now = Instant(nanoseconds: 0, wallMilliseconds: 1_700_000_000_000)
     private var queue = DueQueue<Item>()
     private var random: SeededGenerator
@@ -477,6 +479,7 @@ final class HubCluster {
             post(.instanceEnded(instance, .stopped), to: node.name, after: max(300_000_000 / weather.slowness, 100_000))
         } else {
             node.instances[instance] = .ending
+            if lingering.contains(instance) { return }
             post(.instanceEnded(instance, .stopped), to: node.name, after: 100_000)
         }
     }

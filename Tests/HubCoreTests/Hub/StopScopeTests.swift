@@ -182,4 +182,53 @@ struct StopScopeTests {
         cluster.run(.seconds(20))
         #expect(cluster.areGone(children.map(\.id)))
     }
+
+    @Test(
+        "whether a start owns its state moves with the process", arguments: [true, false],
+        [(true, false), (true, true), (false, false)])
+    func rollbackAfterMove(isHot: Bool, fence: (isEmpty: Bool, isLate: Bool)) throws {
+        let cluster = movingCluster(isHot: isHot)
+        let options = StartOptions(deadline: .seconds(1), onFailure: .rollBack)
+        cluster.start([Child(id: "c", kind: "cart"), Child(id: "other", kind: "hang")], on: "a", options)
+        cluster.run(.milliseconds(100))
+        let first = try #require(cluster["a"].instances.keys.first { $0.child == "c" })
+        let fenced = HubEvent.instanceFenced(first, isEmpty: fence.isEmpty)
+        cluster.post(fenced, to: "a", after: fence.isLate ? 50_000 : 0)
+        cluster.view(of: ["a", "b"], idle: ["a"])
+        try #require(cluster.run(.milliseconds(800)) { cluster.hosts(of: "c") == ["b"] })
+        let second = try #require(cluster["b"].instances.keys.first { $0.child == "c" })
+        cluster.run(.seconds(20))
+        #expect(cluster.areGone(["c"]) && cluster.live.allSatisfy { isErased(second, on: $0) == fence.isEmpty })
+    }
+
+    @Test("a stop just after a move ends the new instance, whichever epoch it has taken", arguments: 0...2)
+    func stopAfterMove(variant: Int) throws {
+        let cluster = movingCluster(isHot: true)
+        cluster.start([Child(id: "c", kind: "cart")], on: "a")
+        cluster.run(.milliseconds(100))
+        cluster.lingering = Set(cluster["a"].instances.keys)
+        cluster.view(of: ["a", "b"], idle: ["a"])
+        cluster.run(.seconds(1))
+        let given = try #require(cluster["b"].instances.keys.first)
+        if variant == 1 { post(on: ["b"], cluster) { .instanceOutranked($0, by: given.epoch) } }
+        if variant == 2 { post(on: ["b"], cluster) { .instanceOutdated($0) } }
+        post(on: ["b"], cluster) { .instanceFenced($0, isEmpty: false) }
+        let last = try #require(cluster["b"].instances.keys.first)
+        try #require((last == given) == (variant == 0))
+        post(on: ["a"], cluster) { .instanceEnded($0, .normal) }
+        cluster.run(.seconds(20))
+        #expect(cluster.areGone(["c"]) && cluster.live.allSatisfy { isErased(last, on: $0) })
+    }
+
+    /// Two nodes, of which only `a` takes children.
+    private func movingCluster(isHot: Bool) -> HubCluster {
+        let cluster = HubCluster()
+        cluster.weather.delay = 100_000...100_000
+        cluster.settings.handovers = ["cart"]
+        if !isHot { cluster.settings.migration = ColdSwap() }
+        for name: NodeName in ["a", "b"] { cluster.boot(name) }
+        cluster.view(of: ["a", "b"], idle: ["b"])
+        cluster.run(.seconds(10))
+        return cluster
+    }
 }

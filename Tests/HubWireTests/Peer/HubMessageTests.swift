@@ -221,6 +221,13 @@ import Testing
         #expect(try ByteReaderTests.read(writer.bytes) { try $0.desiredEntries() } == entries)
     }
 
+    @Test("an offer says whether the start owns its state, or nothing", arguments: [nil, false, true], [false, true])
+    func ownsState(owns: Bool?, makesFirst: Bool) throws {
+        let epoch = Epoch(HubMessageSamples.stamp(1))
+        let message = HubMessage.move(.offered("c", epoch, makesFirst: makesFirst, ownsState: owns))
+        #expect(try HubMessage.decode(message.encoded) == message)
+    }
+
     @Test("a thousand desired entries of one kind take few bytes each")
     func compact() throws {
         let desiredEntries = (0..<1_000).map { number in
