@@ -12,6 +12,8 @@ package enum CopyMessage: Equatable, Sendable {
     case state(ChildID, FoundCopy)
     /// Stands for a snapshot that is like one that the receiver has acknowledged. Answered by `held` or `lacks`.
     case unchanged(ChildID, Epoch, number: UInt64)
+    /// The sender's directory has saved this count.
+    case wrote(WriteCount)
     /// Acknowledges a snapshot. It is not `isStored` if the sender's directory failed or is slow.
     case held(ChildID, Epoch, number: UInt64, isStored: Bool = true)
     /// Refuses the snapshots of an epoch. `promised` is lower than that if the sender has not been fenced.

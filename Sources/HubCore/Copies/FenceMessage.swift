@@ -71,6 +71,23 @@ package struct Keeper: Hashable, Comparable, Sendable {
     package static func < (left: Self, right: Self) -> Bool { (left.name, left.id) < (right.name, right.id) }
 }
 
+/// How far a keeper's directory has got. The count rises after writes, and members hear of it only once it is saved.
+package struct WriteCount: Equatable, Sendable {
+    package var keeper: UInt64
+    /// Random for each run of the hub.
+    package var run: UInt64
+    /// The count that the run found in the directory.
+    package var start: UInt64
+    package var count: UInt64
+
+    package init(keeper: UInt64, run: UInt64, start: UInt64, count: UInt64) {
+        self.keeper = keeper
+        self.run = run
+        self.start = start
+        self.count = count
+    }
+}
+
 /// A node's roster, as it tells it to members and saves it in its directory.
 package struct RosterNews: Equatable, Sendable {
     package var own: Keeper
@@ -82,6 +99,8 @@ package struct RosterNews: Equatable, Sendable {
     package var replaced: [UInt64]
     /// The ids of keepers that handed their states over before they went. They are not saved.
     package var evacuated: [UInt64] = []
+    /// What the sender knows of the keepers' directories. They are saved in a record of their own.
+    package var writeCounts: [WriteCount] = []
 
     package init(own: Keeper, era: Stamp, keepers: [Keeper], retired: [UInt64], replaced: [UInt64] = []) {
         self.own = own

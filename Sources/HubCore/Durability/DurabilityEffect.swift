@@ -110,6 +110,8 @@ package enum DurabilityNote: Equatable, Sendable {
     case waitsFor([NodeName])
     /// These members left the roster although some states may have been only there.
     case gaveUp([NodeName])
+    /// This node's directory lacks writes that it has acknowledged.
+    case directoryWentBack
     case merged(ChildID, states: Int)
     case setAside(AsideEntry)
     /// A state that was set aside is lost, because too many are kept in memory.
@@ -133,6 +135,7 @@ package enum StoreRequest: Sendable {
     /// → `fence`
     case loadFence(ChildID)
     case saveRoster(RosterNews, floor: Epoch)
+    case saveWriteCounts([WriteCount])
     case noteSleepers
     /// → `page`. The first page waits for queued writes.
     case listStates(after: ChildID?)
@@ -170,6 +173,7 @@ package enum StoreTicket: Equatable, Sendable {
     case recheck(FlowID, Epoch)
     case heldState(HeldState)
     case floor(Epoch)
+    case writeCount(keeper: UInt64, UInt64)
     case reading(UInt64)
     /// A step of a fence in a shared store.
     case fence(UInt64)

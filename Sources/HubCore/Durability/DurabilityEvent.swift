@@ -150,6 +150,8 @@ package struct BegunInstance: Sendable {
 /// What a hub's store keeps for its ``DurabilityMachine``.
 package struct StoredDurability: Sendable {
     package var roster: (news: RosterNews, floor: Epoch)?
+    /// The directory's own comes first.
+    package var writeCounts: [WriteCount] = []
     package var hasSleepers = false
     package var asides: [AsideEntry] = []
     package var discarded: [String] = []

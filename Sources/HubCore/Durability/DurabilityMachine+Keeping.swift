@@ -35,6 +35,7 @@ extension DurabilityMachine {
             send(.held(child, copy.epoch, number: copy.number), to: host)
         }
         if isStored { effects.append(.store(waits ? .heldState(held) : .none, .saveState(child, copy))) }
+        if isStored, !waits { countWrite() }
         updateStandby(of: child)
         watchVault()
     }
@@ -101,6 +102,7 @@ extension DurabilityMachine {
     mutating func erase(_ child: ChildID, at stamp: Stamp) {
         guard settings.store != .none else { return vault.noteStop(of: child, at: stamp) }
         effects.append(.store(.none, .erase(child, at: stamp)))
+        countWrite()
         if recordsFences { effects.append(.store(.none, .saveFence(child, Epoch(stamp), isStop: true))) }
     }
 

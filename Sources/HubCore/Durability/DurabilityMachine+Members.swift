@@ -37,6 +37,16 @@ extension DurabilityMachine {
         if news.own.name == node { roster.own = news.own }
         roster.merge(era: news.era, keepers: news.keepers, retired: news.retired)
         promises.recall(floor)
+        recall(stored.writeCounts)
+    }
+
+    /// Leaves the keeper that this node was on the roster as a missing one.
+    mutating func becomeAnotherKeeper() {
+        roster.own.id = random.next()
+        updateRoster(after: view, isChanged: true)
+        tellRoster()
+        ensureRepair()
+        membersChanged()
     }
 
     mutating func see(_ new: MemberView) {
@@ -94,7 +104,10 @@ extension DurabilityMachine {
     }
 
     mutating func greet(_ peer: NodeName, asks: Bool) {
-        if view != nil { send(.keeps(settings.kinds.keys.sorted(), asks: asks, roster: roster.news), to: peer) }
+        guard view != nil else { return }
+        var news = roster.news
+        news.writeCounts = writeCounts.all
+        send(.keeps(settings.kinds.keys.sorted(), asks: asks, roster: news), to: peer)
     }
 
     mutating func heard(_ kinds: Set<ProcessKind>, _ news: RosterNews?, from peer: NodeName, asks: Bool) {
@@ -102,7 +115,11 @@ extension DurabilityMachine {
             KeeperRoster.Report(id: news?.own.id, replaced: news?.replaced ?? []), forKey: peer)
         let isOther = before.map { $0.id != news?.own.id } ?? false
         let isChanged = news.map { roster.merge(era: $0.era, keepers: $0.keepers, retired: $0.retired) } ?? false
-        if isOther { arrived(peer) }
+        heard(news?.writeCounts ?? [])
+        if isOther {
+            arrived(peer)
+            ensureRepair()
+        }
         if isChanged, view?.contains(peer) != true { members.expectedUntil = now.advanced(by: Limits.newcomerPatience) }
         updateRoster(after: view, isChanged: isChanged)
         if let news { roster.noteEvacuations(in: news) }
@@ -121,7 +138,8 @@ extension DurabilityMachine {
 
     /// Whether a fence from `peer` may be answered. If its roster differs, the two exchange theirs first.
     mutating func hasSameRoster(as peer: NodeName, _ digest: UInt64) -> Bool {
-        if digest == roster.digest, view != nil { return true }
+        // Its greeting may show that this node's directory went back.
+        if digest == roster.digest, view != nil, settings.store != .local || roster.reports[peer] != nil { return true }
         let digests = digest ^ roster.digest
         if let last = members.corrected[peer], last.digests == digests, last.at.duration(to: now) < Limits.settleTime {
             return false

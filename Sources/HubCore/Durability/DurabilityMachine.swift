@@ -48,6 +48,7 @@ package struct DurabilityMachine: Machine {
 
     // This node as a keeper.
     var promises = Promises()
+    var writeCounts: WriteCounts
     var readings: [UInt64: Reading] = [:]
     var vault = CopyVault()
     /// The states that wait for the directory, and since when.
@@ -68,6 +69,7 @@ package struct DurabilityMachine: Machine {
         case fence(UInt64)
         case reading(UInt64)
         case slowDisk
+        case writeCounts
         case promise(ChildID)
         case membersSettled
         case gaps
@@ -90,6 +92,7 @@ package struct DurabilityMachine: Machine {
         random = SeededGenerator(seed: seed)
         // Random, so that an answer to an earlier run of this hub matches nothing.
         lastNumber = random.next() >> 20
+        writeCounts = WriteCounts(run: lastNumber)
         roster = KeeperRoster(own: Keeper(node, id: random.next()))
         placement = CopyPlacement(
             node: node, kinds: Set(settings.kinds.keys), settings.redundancy, settings.distribution,
@@ -160,6 +163,7 @@ package struct DurabilityMachine: Machine {
     private mutating func receive(_ message: CopyMessage, from peer: NodeName) {
         switch message {
         case .keeps(let kinds, let asks, let roster): heard(Set(kinds), roster, from: peer, asks: asks)
+        case .wrote(let count): heard([count])
         case .state(let child, let copy): keep(copy, of: child, from: peer)
         case .unchanged(let child, let epoch, let number): confirm(child, epoch, number, from: peer)
         case .held(let child, let epoch, let number, let isStored):
@@ -194,8 +198,13 @@ package struct DurabilityMachine: Machine {
     }
 
     private mutating func storeAnswered(_ ticket: StoreTicket, _ answer: StoreAnswer) {
+        switch (ticket, answer) {
+        case (.ownState, .done), (.heldState, .done), (.floor, .done), (.adopted, .done): countWrite()
+        default: break
+        }
         switch ticket {
         case .none: break
+        case .writeCount(let keeper, let count): if case .done = answer { writeCountSaved(count, of: keeper) }
         case .ownState(let id, let epoch, let number):
             change(id) { if $1.epoch == epoch { $0.stored(number, answer, &$1) } }
         case .recheck(let id, let epoch): change(id) { $0.rechecked(under: epoch, answer, &$1) }
@@ -223,6 +232,7 @@ package struct DurabilityMachine: Machine {
             case .slowDisk: answerForSlowDisk()
             case .promise(let child): if listing(child) == nil, current[child] == nil { promises.forget(child) }
             case .membersSettled: membersSettled()
+            case .writeCounts: saveWriteCounts()
             case .gaps: closeGaps()
             case .vault: askHosts()
             case .restore(let request): askToRestore(request)

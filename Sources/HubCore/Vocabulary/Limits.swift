@@ -328,6 +328,8 @@ package enum Limits {
     package static let retiredKeepers = 512
     /// How often a node checks whether it still needs a missing keeper.
     package static let gapCheck: Duration = .milliseconds(250)
+    /// How long after a write its directory counts it. A copy that lacks only uncounted writes passes for current.
+    package static let writeCounted: Duration = .milliseconds(250)
     /// Batches of questions that may wait for a directory. Members ask again for those that are dropped.
     package static let readings = 4_096
     /// Incomplete answers of one member to one fence.

@@ -24,7 +24,15 @@ final class SimulatedStore {
     /// The pieces of journals, and the hints of sleepers.
     var parts: [StoreKey: Record] = [:]
     var roster: [UInt8]?
+    var writeCounts: [UInt8]?
     var hasSleepers = false
+
+    func copy() -> SimulatedStore {
+        let copy = SimulatedStore()
+        (copy.registry, copy.states, copy.fences, copy.asides) = (registry, states, fences, asides)
+        (copy.parts, copy.roster, copy.writeCounts, copy.hasSleepers) = (parts, roster, writeCounts, hasSleepers)
+        return copy
+    }
 
     func keep(_ records: DesiredRecords) {
         var known = registry ?? Registry()
@@ -57,6 +65,7 @@ final class SimulatedStore {
     var durability: StoredDurability {
         var stored = StoredDurability()
         stored.roster = roster.flatMap { try? StoredForm.roster(from: $0) }
+        stored.writeCounts = writeCounts.flatMap { try? StoredForm.writeCounts(from: $0) } ?? []
         stored.hasSleepers = hasSleepers
         stored.asides = statesSetAside.compactMap(AsideEntry.init)
         stored.discarded = asides.filter(\.value.isEmpty).keys.sorted()
@@ -111,6 +120,7 @@ final class SimulatedStore {
             asides[id] = write.value
         case .hub(StoredForm.roster): roster = write.value
         case .hub(StoredForm.sleepersMark): hasSleepers = true
+        case .hub(StoredForm.writeCounts): writeCounts = write.value
         case .piece, .hint:
             if let known = parts[write.key], write.version.lexicographicallyPrecedes(known.version) { return .refused }
             parts[write.key] = write.value.isEmpty ? nil : Record(version: write.version, value: write.value)
@@ -128,7 +138,7 @@ final class SimulatedStore {
             return try? StoredHead(own, at: wall)?.copy
         }
         switch request {
-        case .saveState, .erase, .saveFence, .saveRoster, .noteSleepers, .saveAside: break
+        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside: break
         case .loadStates(let children, _):
             return .states(children.reduce(into: [:]) { $0[$1] = state(of: $1, at: wall) })
         case .loadFence(let child): return .fence(fences[child] ?? .none)
@@ -170,6 +180,7 @@ struct SimulatedStores {
     }
 
     private var all: [Place: SimulatedStore] = [:]
+    private var copies: [Place: SimulatedStore] = [:]
 
     mutating func store(of hub: HubID, on seat: Int?) -> SimulatedStore {
         let store = all[Place(hub: hub, seat: seat)] ?? SimulatedStore()
@@ -179,8 +190,14 @@ struct SimulatedStores {
 
     func all(of hub: HubID) -> [SimulatedStore] { all.filter { $0.key.hub == hub }.map(\.value) }
 
-    /// The seat comes back with an empty directory.
-    mutating func wipe(_ seat: Int) { all = all.filter { $0.key.seat != seat } }
+    mutating func copy(_ seat: Int) {
+        for (place, store) in all where place.seat == seat { copies[place] = store.copy() }
+    }
+
+    /// The seat comes back with the copy of its directory, or else with an empty one.
+    mutating func wipe(_ seat: Int) {
+        for place in all.keys where place.seat == seat { all[place] = copies.removeValue(forKey: place) }
+    }
 }
 
 // A hub's writes pass its real queue, and its reads go beside them. Both take time. What has not reached the store when

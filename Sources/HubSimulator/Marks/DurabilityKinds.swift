@@ -8,7 +8,7 @@ package import HubCore
 extension CopyMessage {
     package enum Kind: UInt8, CaseIterable, Sendable {
         case keeps, state, held, heldInMemory, refused, dropped, holds, fence, answers, candidate, lacks, stray, covered
-        case asideList, asideWanted, aside, hasSleepers, offer, states, missing, unchanged
+        case asideList, asideWanted, aside, hasSleepers, offer, states, missing, unchanged, wrote
     }
 
     package var kind: Kind? {
@@ -16,6 +16,7 @@ extension CopyMessage {
         case .keeps: .keeps
         case .state: .state
         case .unchanged: .unchanged
+        case .wrote: .wrote
         case .held(_, _, _, let isStored): isStored ? .held : .heldInMemory
         case .refused: .refused
         case .dropped: .dropped
@@ -53,7 +54,7 @@ extension DurabilityEffect {
         case .snapshot: .snapshot
         case .release(_, _, let loss): loss == nil ? .release : .loss
         case .merge: .merge
-        case .fenced: nil
+        case .fenced, .tell(.directoryWentBack): nil
         case .outranked: .outranked
         case .outdated: .outdated
         case .wake: .wake

@@ -8,6 +8,8 @@ package enum Fault: Hashable, Sendable {
     case crash(Int, backAfter: Time?)
     /// The machine is gone with its process: nothing answers at its address.
     case vanish(Int, backAfter: Time?)
+    /// The node's directory is copied. When it next loses its disk, it comes back with that copy.
+    case copyDisk(Int)
     /// The process is paused; its clock and sockets keep running.
     case pause(Int, for: Time?)
     /// The process gets 5% of a CPU.

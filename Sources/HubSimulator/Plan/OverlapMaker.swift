@@ -56,7 +56,12 @@ struct OverlapMaker {
         case .leave: faults.append(Planned(time, .leave(node, backAfter: rest)))
         case .drain: faults.append(Planned(time, .empty(node, for: length)))
         case .crash: faults.append(Planned(time, .crash(node, backAfter: rest)))
-        case .lostDisk: faults.append(Planned(time, .vanish(node, backAfter: rest)))
+        case .lostDisk:
+            // Half of the disks are replaced by older copies.
+            if length % .milliseconds(2) == 0 {
+                faults.append(Planned(time - .seconds(1) - length / 4, .copyDisk(node)))
+            }
+            faults.append(Planned(time, .vanish(node, backAfter: rest)))
         case .crashWhileLeaving:
             faults.append(Planned(time, .drain(node)))
             faults.append(Planned(time + span(1...200), .crash(node, backAfter: rest)))

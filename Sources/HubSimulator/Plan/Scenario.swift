@@ -174,6 +174,7 @@ extension ScenarioReader {
         case "empty": .empty(seat, for: span)
         case "start": .start(seat)
         case "twin": .twin(of: seat)
+        case "copy": .copyDisk(seat)
         case "resume": .resume(seat)
         default: throw Reason(text: "no such fault")
         }

@@ -40,6 +40,7 @@ extension Fault {
         case .sever(let one, let other): "break \(Plan.name(one))-\(Plan.name(other))"
         case .heal(let one, let other): "heal \(Plan.name(one))-\(Plan.name(other))"
         case .healAll: "heal all"
+        case .copyDisk(let seat): "copy \(Plan.name(seat))"
         case .resume(let seat): "resume \(Plan.name(seat))"
         case .lose(let perMillion, let span): "lose \(Double(perMillion) / 10_000)%" + Self.suffix(span)
         case .double(let perMillion, let span): "double \(Double(perMillion) / 10_000)%" + Self.suffix(span)

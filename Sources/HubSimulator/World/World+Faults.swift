@@ -22,6 +22,7 @@ extension World {
             crash(nodes[seat], .gone, backAfter: span)
             if plan.conditions.hubs.losesDisks { hubs?.stores.wipe(seat) }
         case .pause(let seat, let span): pause(nodes[seat], for: span)
+        case .copyDisk(let seat): hubs?.stores.copy(seat)
         case .resume(let seat): resume(nodes[seat])
         case .slow(let seat, let span): nodes[seat].slowUntil = end(of: span)
         case .cut(let one, let other, let both, let span):
@@ -300,7 +301,8 @@ extension Fault {
     fileprivate var isRough: Bool {
         switch self {
         case .vanish, .pause, .slow, .cut, .split, .reject, .sever, .lose, .double, .delay: true
-        case .crash, .resume, .heal, .healAll, .jump, .start, .drain, .empty, .leave, .find, .startHub, .stopHub, .twin:
+        case .crash, .copyDisk, .resume, .heal, .healAll, .jump, .start, .drain, .empty, .leave, .find, .startHub,
+            .stopHub, .twin:
             false
         }
     }

@@ -200,7 +200,7 @@ extension Fault {
         switch self {
         case .crash(let seat, _), .vanish(let seat, _), .pause(let seat, _), .slow(let seat, _), .jump(let seat, _),
             .drain(let seat), .leave(let seat, _), .start(let seat), .twin(let seat), .startHub(let seat, _),
-            .stopHub(let seat, _), .resume(let seat), .empty(let seat, _):
+            .stopHub(let seat, _), .resume(let seat), .copyDisk(let seat), .empty(let seat, _):
             seat
         case .cut(let one, let other, _, _), .reject(let one, let other, _), .sever(let one, let other),
             .find(let one, let other),

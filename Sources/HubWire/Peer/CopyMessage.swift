@@ -17,7 +17,8 @@ extension CopyMessage {
                 guard let roster else { return }
                 var field = ByteWriter()
                 try field.roster(roster)
-                if !roster.evacuated.isEmpty { try field.ids(roster.evacuated) }
+                if !roster.evacuated.isEmpty || !roster.writeCounts.isEmpty { try field.ids(roster.evacuated) }
+                if !roster.writeCounts.isEmpty { try field.writeCounts(roster.writeCounts) }
                 writer.extensionField(Self.extraField, field.bytes)
             case .state(let child, let copy):
                 // A release without journals must not take changes for a whole state.
@@ -41,7 +42,7 @@ extension CopyMessage {
                 writer.u8(8)
                 try message.encode(into: &writer)
             case .refused, .fence, .answers, .candidate, .stray, .covered, .asideList, .asideWanted, .aside, .restore,
-                .restored, .unchanged:
+                .restored, .unchanged, .wrote:
                 try encodeFencing(into: &writer)
             }
         }
@@ -93,6 +94,9 @@ extension CopyMessage {
             try writer.child(child, 20)
             writer.epoch(epoch)
             writer.varint(number)
+        case .wrote(let count):
+            writer.u8(22)
+            writer.writeCount(count)
         case .keeps, .state, .held, .dropped, .holds, .wanted, .found, .lacks, .store: break
         }
     }
@@ -106,7 +110,10 @@ extension CopyMessage {
             let kinds: [ProcessKind] = try fields.names(try fields.rowCount())
             var field = try fields.extensionField(Self.extraField)
             var roster = try field?.roster()
-            if var rest = field, !rest.isAtEnd { roster?.evacuated = try rest.ids() }
+            if var rest = field, !rest.isAtEnd {
+                roster?.evacuated = try rest.ids()
+                if !rest.isAtEnd { roster?.writeCounts = try rest.writeCounts() }
+            }
             self = .keeps(kinds, asks: asks, roster: roster)
         case 1, 21:
             let child: ChildID = try fields.name()
@@ -147,6 +154,7 @@ extension CopyMessage {
             self = .restore(try fields.copy(), request: request)
         case 19: self = .restored(request: try fields.varint())
         case 20: self = .unchanged(try fields.name(), try fields.epoch(), number: try fields.varint())
+        case 22: self = .wrote(try fields.writeCount())
         default: return nil
         }
         try fields.skipExtensionFields()

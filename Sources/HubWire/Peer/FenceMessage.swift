@@ -38,6 +38,16 @@ extension ByteWriter {
         try ids(news.replaced)
     }
 
+    mutating func writeCount(_ count: WriteCount) {
+        u64(count.keeper)
+        for number in [count.run, count.start, count.count] { varint(number) }
+    }
+
+    mutating func writeCounts(_ counts: [WriteCount]) throws(WireFault) {
+        try rowCount(counts.count)
+        for count in counts { writeCount(count) }
+    }
+
     mutating func ids(_ ids: [UInt64]) throws(WireFault) {
         try rowCount(ids.count)
         for id in ids { u64(id) }
@@ -108,6 +118,14 @@ extension ByteReader {
         let names: [NodeName] = try names(try rowCount())
         let keepers = try names.map { name throws(WireFault) in Keeper(name, id: try u64()) }
         return RosterNews(own: own, era: era, keepers: keepers, retired: try ids(), replaced: try ids())
+    }
+
+    mutating func writeCount() throws(WireFault) -> WriteCount {
+        WriteCount(keeper: try u64(), run: try varint(), start: try varint(), count: try varint())
+    }
+
+    mutating func writeCounts() throws(WireFault) -> [WriteCount] {
+        try (0..<(try rowCount())).map { _ throws(WireFault) in try writeCount() }
     }
 
     mutating func ids() throws(WireFault) -> [UInt64] {

@@ -93,6 +93,14 @@ package enum StoredForm {
         }
     }
 
+    package static func bytes(ofWriteCounts counts: [WriteCount]) throws(WireFault) -> [UInt8] {
+        try bytes { writer throws(WireFault) in try writer.writeCounts(counts) }
+    }
+
+    package static func writeCounts(from bytes: [UInt8]) throws(WireFault) -> [WriteCount] {
+        try read(bytes) { reader throws(WireFault) in try reader.writeCounts() }
+    }
+
     package static func bytes(of traps: [Trap]) throws(WireFault) -> [UInt8] {
         try bytes { writer throws(WireFault) in try writer.traps(traps) }
     }

@@ -7,6 +7,8 @@ extension StoredForm {
     /// In the part `hub`, whose other records are named after nodes. Node names have no control characters.
     package static let sleepersMark = ChildID("\tsleepers")
     package static let roster = ChildID("\troster")
+    /// Apart from the roster, which an earlier release would write back without them.
+    package static let writeCounts = ChildID("\twrites")
     package static let trapLedger = ChildID("\ttraps")
 
     /// The hub id under which a shared store keeps the highest epoch of each child, in the part `hub`.
@@ -81,6 +83,9 @@ extension StoredForm {
         case .saveRoster(let news, let floor):
             let value = try bytes(of: news, floor: floor)
             return StoreWrite(.hub(roster), version: mint().bytes, value: value, ticket: ticket)
+        case .saveWriteCounts(let counts):
+            let value = try bytes(ofWriteCounts: counts)
+            return StoreWrite(.hub(writeCounts), version: mint().bytes, value: value, ticket: ticket)
         case .noteSleepers: return sleepers
         case .saveAside(let id, let copy?):
             return StoreWrite(.aside(id), version: [1], value: try bytes(of: copy, at: now), ticket: ticket)

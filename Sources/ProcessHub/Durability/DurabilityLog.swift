@@ -31,6 +31,9 @@ final class DurabilityLog: Sendable {
                 metadata: ["child": "\(Escaped(child.rawValue))", "missing": Self.list(missing)])
         case .waitsFor(let missing):
             logger.notice("former members have not returned yet", metadata: ["missing": Self.list(missing)])
+        case .directoryWentBack:
+            logger.warning(
+                "the directory is older than the members remember it: it counts as a lost one until repaired")
         case .gaveUp(let missing):
             logger.warning(
                 "gave up on members that may have the only copies of some states",

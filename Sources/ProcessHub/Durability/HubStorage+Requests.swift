@@ -66,7 +66,7 @@ extension HubStorage {
             var record = writer.unwritten(.aside(id)).map(writer.record)
             if record == nil { record = try await reader.read([key(.aside(id))]).first }
             return .aside(try record.flatMap { $0.value.isEmpty ? nil : try head(in: $0)?.copy })
-        case .saveState, .erase, .saveFence, .saveRoster, .noteSleepers, .saveAside: return .done
+        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside: return .done
         }
     }
 
@@ -82,6 +82,12 @@ extension HubStorage {
             // New writes must get higher versions, even if the clock was set back.
             if let epoch = Epoch(bytes: record.version) { _ = calls.observe(epoch) }
             do { stored.roster = try StoredForm.roster(from: record.value) } catch { unreadable(record.key, error) }
+        }
+        if !isShared, let record = try await reader.read([key(.hub(StoredForm.writeCounts))]).first {
+            if let epoch = Epoch(bytes: record.version) { _ = calls.observe(epoch) }
+            do { stored.writeCounts = try StoredForm.writeCounts(from: record.value) } catch {
+                unreadable(record.key, error)
+            }
         }
         var last: ChildID?
         while let page = try await page(of: StoredForm.asides(of: hub), after: last) {

@@ -32,6 +32,7 @@ struct Duel {
         var state: FoundCopy?
         var fence = Epoch.none
         var roster: (news: RosterNews, floor: Epoch)?
+        var writeCounts: [WriteCount] = []
     }
 
     private static let child = Child(id: "c", kind: "k")
@@ -83,6 +84,7 @@ struct Duel {
         if node < machines.count { machines[node] = machine } else { machines.append(machine) }
         var stored = StoredDurability()
         stored.roster = disks[node].roster
+        stored.writeCounts = disks[node].writeCounts
         tell(node, .recalled(stored))
         let members = disks.indices.map { Member(name: name($0), incarnation: Incarnation(rawValue: UInt64($0 + 1))) }
         tell(node, .viewChanged(MemberView(version: 1, node: name(node), standing: .serving, members: members)))
@@ -182,6 +184,7 @@ struct Duel {
             if disks[disk].fence > epoch { return .refused }
             disks[disk].fence = epoch
         case .loadFence: return .fence(bug == .fenceIsNotChecked ? .none : disks[disk].fence)
+        case .saveWriteCounts(let counts): disks[disk].writeCounts = counts
         case .saveRoster(let news, let floor):
             disks[disk].roster = (news, max(floor, disks[disk].roster?.floor ?? .none))
         default: break

@@ -18,15 +18,23 @@ struct MajorityTests {
         private(set) var recoveries: [Recovery] = []
         private(set) var acknowledged: UInt64 = 0
         private(set) var repairs = 0
+        private(set) var disk = StoredDurability()
+        private(set) var told: [WriteCount] = []
+        /// What the members say in their greetings.
+        var counts: [WriteCount] = []
         private var turns: UInt64 = 0
 
-        init(store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"], size: Int = 3) {
+        init(
+            store: DurabilitySettings.Store = .none, kinds: [ProcessKind] = ["k"], size: Int = 3,
+            stored: StoredDurability? = nil
+        ) {
             var (settings, policy) = (DurabilitySettings(), CopyPolicy())
             (policy.hasState, policy.isSynchronous, settings.margin) = (true, true, .seconds(5))
             (settings.kinds, settings.redundancy, settings.store) = (["k": policy], .replicated(2), store)
             settings.neverGuesses = store == .local && size > 1
-            machine = DurabilityMachine(node: "s", seed: 1, settings: settings) { _ in nil }
+            machine = DurabilityMachine(node: "s", seed: stored == nil ? 1 : 2, settings: settings) { _ in nil }
             self.kinds = kinds
+            if let stored { tell(.recalled(stored)) }
             tell(.sizeChanged(size))
             see(["a": 1, "b": 2])
         }
@@ -42,7 +50,8 @@ struct MajorityTests {
                 .viewChanged(
                     MemberView(version: 1, node: "s", standing: .serving, members: members, departures: departures)))
             for keeper in keepers where others[keeper.name] != nil {
-                let news = RosterNews(own: keeper, era: .zero, keepers: keepers, retired: [])
+                var news = RosterNews(own: keeper, era: .zero, keepers: keepers, retired: [])
+                news.writeCounts = counts
                 tell(.received(.keeps(kinds, asks: false, roster: news), from: keeper.name))
             }
         }
@@ -80,7 +89,11 @@ struct MajorityTests {
             case .store(let ticket, .listStates):
                 repairs += 1
                 tell(.storeAnswered(ticket, .page([])))
-            case .store(let ticket, _): tell(.storeAnswered(ticket, .done))
+            case .store(let ticket, let request):
+                if case .saveRoster(let news, _) = request { disk.roster = (news, .none) }
+                if case .saveWriteCounts(let counts) = request { disk.writeCounts = counts }
+                tell(.storeAnswered(ticket, .done))
+            case .send(.wrote(let count), "a"): told.append(count)
             case .send(.fence(let questions, _), let peer):
                 guard let verdict = verdicts[peer] else { return }
                 let answers = questions.map { FenceAnswer(number: $0.number, $0.isRepeated ? verdict : .promised) }
@@ -178,5 +191,35 @@ struct MajorityTests {
         host.tell(.ended(1, .other))
         host.wait(.seconds(60))
         #expect(host.repairs == 2)
+    }
+
+    @Test("an older copy of a directory does not stand in for a silent holder", arguments: [true, false])
+    func olderDirectory(isOlder: Bool) {
+        let first = Host(store: .local)
+        first.begin()
+        #expect(first.call())
+        let copy = first.disk
+        #expect(first.call())
+        let host = Host(store: .local, stored: isOlder ? copy : first.disk)
+        host.counts = first.told.suffix(1)
+        host.see(["a": 1], gone: .silent)
+        host.tell(.recoveryAsked(1, Newcomer.activating))
+        host.wait(.seconds(10))
+        host.see(["a": 1, "b": 5])
+        host.tell(.recoveryAsked(2, Newcomer.activating))
+        host.wait(.seconds(10))
+        #expect(host.recoveries.map { if case .run = $0 { true } else { false } } == [!isOlder, true])
+    }
+
+    @Test("a member remembers a count through its restart, whatever a run that went back tells it")
+    func rememberedCount() {
+        let host = Host(store: .local)
+        let count = WriteCount(keeper: 1, run: 1, start: 0, count: 5)
+        for count in [count, WriteCount(keeper: 1, run: 2, start: 4, count: 9)] {
+            host.tell(.received(.wrote(count), from: "a"))
+        }
+        host.wait(.seconds(60))
+        #expect(host.told.count == 1, "an idle directory stops counting")
+        #expect(Host(store: .local, stored: host.disk).machine.writeCounts.known[1] == count)
     }
 }

@@ -116,6 +116,20 @@ import Testing
         #expect(try StoredForm.bytes(of: roster, floor: .none) == StoredForm.bytes(of: Self.roster, floor: .none))
     }
 
+    @Test("write counts travel alone and behind a roster, and have a record of their own")
+    func writeCounts() throws {
+        let count = WriteCount(keeper: 1, run: 2, start: 3, count: 4)
+        var roster = Self.roster
+        roster.writeCounts = [count]
+        for message in [HubMessage.copy(.keeps(["K"], asks: false, roster: roster)), .copy(.wrote(count))] {
+            #expect(try HubMessage.decode(message.encoded) == message)
+            #expect(try message.encoded.hex.hasSuffix("0000000000000001020304"))
+        }
+        let stored = try StoredForm.bytes(ofWriteCounts: [count])
+        #expect(stored.hex == "010c010000000000000001020304")
+        #expect(try StoredForm.writeCounts(from: stored) == [count])
+    }
+
     @Test("what the holders confirmed travels with a state's line")
     func confirmed() throws {
         var copy = Self.copy(hasLine: true)
