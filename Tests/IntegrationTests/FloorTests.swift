@@ -21,11 +21,7 @@ struct FloorTests {
         #expect(graph.arrows.count > 40)
         for target in Set(graph.folders.keys.map(FolderGraph.target)) {
             let circle = graph.circle(in: target)
-            withKnownIssue {
-                if !circle.isEmpty { Issue.record("in a circle, thinnest first:\n\(circle.joined(separator: "\n"))") }
-            } when: {
-                target == "ProcessHub"
-            }
+            #expect(circle.isEmpty, "in a circle, thinnest first:\n\(circle.joined(separator: "\n"))")
         }
     }
 

@@ -55,3 +55,20 @@ package enum HubEffect: Equatable, Sendable {
     case continueWork
     case tell(HubNote)
 }
+
+extension HubEffect {
+    /// The orders that it has for instances that were started before.
+    package var instanceOrders: [(InstanceID, InstanceEvent)] {
+        switch self {
+        case .openInstances(let orders): orders.map { ($0.instance, .open($0)) }
+        case .handOver(let orders): orders.map { ($0.instance, .handOver($0)) }
+        case .sealInstances(let orders): orders.map { ($0.instance, .seal($0)) }
+        case .stopInstances(let orders): orders.map { ($0.instance, .stop($0)) }
+        case .renewInstances(let orders): orders.map { ($0.instance, .renew($0.epoch)) }
+        case .unsealInstances(let instances): instances.map { ($0, .unseal) }
+        case .suspendInstances(let instances): instances.map { ($0, .suspend) }
+        case .resumeInstances(let instances): instances.map { ($0, .resume) }
+        default: []
+        }
+    }
+}

@@ -77,3 +77,21 @@ package enum HubEvent: Equatable, Sendable {
     /// This node's load, without the number of children.
     case loadMeasured(NodeLoad)
 }
+
+extension HubEvent {
+    package init(_ report: InstanceReport) {
+        switch report {
+        case .started(let instances): self = .instancesStarted(instances)
+        case .waits(let instance): self = .instanceWaits(instance)
+        case .letGo(let instance): self = .instanceLetGo(instance)
+        case .made(let instance): self = .instancesMade([instance])
+        case .took(let instance): self = .stateTaken(instance)
+        case .sealed(let instance, let state): self = .instanceSealed(instance, state)
+        case .notSealed(let instance, let why): self = .instanceNotSealed(instance, why)
+        case .failed(let instance, let fault): self = .instanceFailed(instance, fault)
+        case .ended(let instance, let reason): self = .instanceEnded(instance, reason)
+        case .outdated(let instance, let epoch): self = .authorityAnswered(.outdated([instance], by: epoch))
+        case .slept(let instance): self = .instanceSlept(instance)
+        }
+    }
+}

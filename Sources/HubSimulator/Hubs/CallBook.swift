@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 /// The history of calls, outcomes and states, used to check S3, S6, S7 and L4.
 ///
@@ -232,6 +233,27 @@ struct CallBook {
         for (key, record) in records where record.holders.contains(hub.runNumber) {
             records[key]?.holders.remove(hub.runNumber)
             if record.holders.count == 1 { records[key]?.loses = newest }
+        }
+    }
+}
+
+extension CallBook {
+    static func bytes(of state: State) -> [UInt8] {
+        var writer = ByteWriter(capacity: 8)
+        writer.u64(UInt64(state))
+        return writer.bytes
+    }
+
+    static func state(of handed: HandedState) -> State {
+        guard handed.isRecord else { return state(in: handed.bytes) }
+        let contents = try? RecordContents(handed)
+        return state(in: (contents?.changes.last ?? contents?.state)?.bytes ?? [])
+    }
+
+    static func state(in bytes: [UInt8]) -> State {
+        bytes.withUnsafeBytes { memory in
+            var reader = ByteReader(memory)
+            return (try? reader.u64()).map { State($0) } ?? 0
         }
     }
 }

@@ -11,17 +11,16 @@ struct SimulatedFlow {
     var changed: UInt64 = 0
     /// The replies that wait for the machine.
     var answers: [(ticket: Ticket, waiter: CallWaiter, epoch: Epoch)] = []
-    /// The gate is sealed; the state is captured when the current turn ends.
-    var isTaking = false
+    var expectsSnapshots = false
     var idleness: Idleness?
 }
 
 /// What waits for an answer of the machine.
 enum DurabilityQuestion {
-    case recovery(UInt64)
-    case label(UInt64, SealOrder)
-    /// The last state of an ending instance is being saved.
-    case lastState(UInt64)
+    /// Without work, the instance is yet to be made.
+    case recovery(UInt64, WorkID?)
+    case label(UInt64, WorkID)
+    case copies(WorkID)
     case lookup(ChildID)
     case evacuation
     case commit(UInt64, Agenda.Commit)
@@ -89,8 +88,8 @@ extension HostedHub {
             }
         case .store(let ticket, let request): askStore(request, for: ticket)
         case .continueWork: later(.durability(.workContinued), after: storeChance.within(0...100_000))
-        case .snapshot(let number): later(.takesCopy(number), after: 0)
-        case .expectSnapshots: break
+        case .snapshot(let number): post(.snapshotAsked(reader: nil), to: number)
+        case .expectSnapshots(let number, let expects): instances[number]?.flow?.expectsSnapshots = expects
         case .describe(let children): describe(children)
         case .startStandbys(let orders): for order in orders { startStandby(order) }
         case .giveStandby(let standby, let state): give(state, to: standby)
@@ -114,8 +113,8 @@ extension HostedHub {
         case .wake(let child): lookUp(child)
         case .recovered(let ticket, let recovery): recovered(questions.removeValue(forKey: ticket), recovery)
         case .labelled(let ticket, let state):
-            if case .label(let number, let order)? = questions.removeValue(forKey: ticket) {
-                labelled(number, order, state)
+            if case .label(let number, let work)? = questions.removeValue(forKey: ticket) {
+                post(.stateLabelled(work, state), to: number)
             }
         case .finished(let ticket, _):
             if case .evacuation? = questions.removeValue(forKey: ticket) { hasDrained = true }
@@ -163,79 +162,40 @@ extension HostedHub {
 // MARK: - Which state an instance starts from
 
 extension HostedHub {
-    /// - Returns: whether the machine is asked.
-    func recover(_ number: UInt64) -> Bool {
-        guard durability != nil, let instance = instances[number], instance.behaviour.handsOver else { return false }
-        ask(.recovery(number)) { .recoveryAsked($0, instance.activating) }
-        return true
-    }
 
     private func recovered(_ question: DurabilityQuestion?, _ recovery: Recovery) {
         if case .lookup(let child)? = question { return lookedUp(child, recovery) }
         if case .dueLookup(let hint, let stored)? = question { return lookedUp(hint, stored, recovery) }
         if case .events(let child, let request)? = question { return foundEvents(of: child, request, recovery) }
-        guard case .recovery(let number)? = question, let instance = instances[number] else { return }
-        if let order = instance.opening { return recovered(hidden: number, order, recovery) }
-        switch recovery {
-        case .run(let copy, let isUnbroken, let fenced):
-            instances[number]?.take(copy?.state)
-            instances[number]?.line = isUnbroken && instance.order.state == nil ? .unbroken : .newLine
-            instances[number]?.fenced = fenced
-        case .keepOwn(let fenced): instances[number]?.fenced = fenced
-        case .found: break
-        case .retry(let epoch):
-            post(.authorityAnswered(.outdated([instance.id], by: epoch)))
-            return later(.failed(number, .initializerThrew("a later epoch was promised")), after: 0)
-        case .unreachable(let why): return later(.failed(number, .initializerThrew(why)), after: 0)
+        guard case .recovery(let number, let work)? = question, let id = instances[number]?.id else { return }
+        if let work { return post(.recovered(work, recovery), to: number) }
+        if let (why, epoch) = instances[number]?.start.take(recovery) {
+            if let epoch { report(.outdated(id, by: epoch)) }
+            return post(.startFailed(StartFault(.startFailed, why)), to: number)
         }
         promoteStandby(for: number)
         initialize(number)
-    }
-
-    private func recovered(hidden number: UInt64, _ order: OpenOrder, _ recovery: Recovery) {
-        guard let instance = instances[number], instance.phase == .hidden else { return }
-        switch recovery {
-        case .keepOwn(let fenced): instances[number]?.fenced = fenced
-        case .run(nil, _, _) where instance.handed != nil: return failHidden(number)
-        case .run(let copy, _, let fenced):
-            instances[number]?.fenced = fenced
-            return reveal(number, order, with: copy?.state)
-        case .retry(let epoch) where instance.handed == nil:
-            post(.authorityAnswered(.outdated([instance.id], by: epoch)))
-            return failHidden(number)
-        case .unreachable where order.mayBeStale: return later(.recovers(number), after: Time(Limits.settleTime))
-        case .found, .retry, .unreachable: break
-        }
-        reveal(number, order, with: nil)
     }
 }
 
 // MARK: - Children that run here
 
 extension HostedHub {
-    func beginFlow(_ number: UInt64) {
+    func beginFlow(_ number: UInt64, from start: StartingState) {
+        for reply in start.state?.gate.replies ?? [] {
+            later(.forgets(number, reply.request), after: Time(Limits.windowTime))
+        }
         guard durability != nil, let instance = instances[number], instance.behaviour.handsOver else { return }
         var flow = SimulatedFlow()
         flow.idleness = instance.order.child.idle.map { Idleness($0, turns: instance.gate.version, at: now) }
         if let next = flow.idleness?.next { errands.add(.idles(number), at: next.nanoseconds) }
         instances[number]?.flow = flow
-        tell(.began(BegunInstance(number, instance.activating, turns: instance.gate.version, fenced: instance.fenced)))
+        let activating = start.activating(instance.order.child)
+        tell(.began(BegunInstance(number, activating, turns: instance.gate.version, fenced: start.fenced)))
     }
 
-    /// Takes the state as soon as no turn runs.
-    func takeCopy(_ number: UInt64) {
-        guard let changed = instances[number]?.flow?.changed else { return }
-        instances[number]?.flow?.isTaking = false
-        guard instances[number]?.phase == .running else {
-            return tell(.took(number, nil, changed: changed, isLast: false))
-        }
-        _ = instances[number]?.gate.seal()
-        guard let state = instances[number]?.snapshot(at: now) else {
-            instances[number]?.flow?.isTaking = true
-            return
-        }
-        tell(.took(number, state, changed: changed, isLast: false))
-        begin(instances[number]?.gate.unseal() ?? [], number)
+    func callersWait(of number: UInt64) -> Duration {
+        instances[number]?.flow?.answers.map { now.duration(to: $0.waiter.deadline) }.max() ?? .zero
     }
 
     /// Replies once the machine allows it.
@@ -250,11 +210,11 @@ extension HostedHub {
 
     private func release(_ ticket: Ticket, of number: UInt64, _ loss: CopyLoss?) {
         switch questions.removeValue(forKey: ticket) {
-        case .lastState?: return lastStateSaved(number, isSaved: loss == nil)
+        case .copies(let work)?:
+            return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
         case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil)
         default: break
         }
-        if instances[number]?.moveTicket == ticket { instances[number]?.moveTicket = nil }
         let place = instances[number]?.flow?.answers.firstIndex { $0.ticket == ticket }
         guard let place, let held = instances[number]?.flow?.answers.remove(at: place) else { return }
         if loss == nil { return replyNow(held.waiter, held.epoch, of: number) }
@@ -268,36 +228,9 @@ extension HostedHub {
         answer(waiter, .hub(HubFailure(HubError(.deadlineExceeded, "not copied", outcome: .unknown))), late.epoch)
     }
 
-    /// Saves the state of an instance whose turns have ended, unless it failed, was stopped or has moved.
-    ///
-    /// - Returns: whether its end must wait for that.
-    func savesLastState(_ number: UInt64, _ reason: ExitReason) -> Bool {
-        guard let instance = instances[number], let flow = instance.flow, instance.isLastStateSaved == nil else {
-            return false
-        }
-        switch (reason, instance.end?.cause) {
-        case (.failed, _), (_, .stopped): return false
-        case (_, .superseded(_?)) where instance.end?.savesState == false && instance.end?.leavesState == false:
-            return false
-        default: break
-        }
-        instances[number]?.exit = reason
-        tell(.took(number, instances[number]?.snapshot(at: now), changed: flow.changed, isLast: true))
-        ask(.lastState(number)) { .replyWaits(number, $0, changed: flow.changed) }
-        later(.lastStateIsLate(number), after: Time(flow.answers.isEmpty ? Limits.pauseLimit : Limits.childShutdown))
-        return true
-    }
-
-    func lastStateSaved(_ number: UInt64, isSaved: Bool) {
-        guard let reason = instances[number]?.exit, instances[number]?.isLastStateSaved == nil else { return }
-        instances[number]?.isLastStateSaved = isSaved
-        later(.ended(number, reason), after: 0)
-    }
-
-    func endFlow(_ number: UInt64) {
-        guard let instance = instances[number], let flow = instance.flow else { return }
-        let isStopped = instance.end?.cause == .stopped && instance.end?.isScoped == false
-        for held in flow.answers { release(held.ticket, of: number, isStopped ? nil : .ended) }
-        tell(.ended(number, isStopped ? .stopped : .other))
+    func endFlow(_ number: UInt64, _ remains: InstanceEnd.Remains) {
+        guard let flow = instances[number]?.flow else { return }
+        for held in flow.answers { release(held.ticket, of: number, remains.releasesReplies ? nil : .ended) }
+        tell(.ended(number, remains.state))
     }
 }

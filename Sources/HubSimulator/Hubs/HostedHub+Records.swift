@@ -58,6 +58,14 @@ extension HostedHub {
 
     func beginRecord(_ number: UInt64) {
         if let commit = change(agendaOf: number, { $0.begin(since: now) }) { turnEnded(number, commit) }
+        if instances[number]?.record?.writer.agenda.state.isStopAsked == true {
+            post(.stopAsked(isPostponed: true), to: number)
+        }
+    }
+
+    func askToStop(_ number: UInt64) {
+        post(.stopAsked(isPostponed: change(agendaOf: number) { $0.postponesStop() } == true), to: number)
+        wakeAgenda(number, after: 0)
     }
 
     // MARK: Turns
@@ -123,10 +131,11 @@ extension HostedHub {
     func agendaIsDue(_ number: UInt64) {
         guard let instance = instances[number], let wake = instance.record?.wake, wake <= now else { return }
         instances[number]?.record?.wake = nil
-        guard instance.phase == .running || instance.phase == .sealed,
+        guard instance.life.phase == .serving,
             let step = change(
                 agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: instance.gate.runningCount > 0) })
         else { return }
+        if step.stops { askToStop(number) }
         for timer in step.timers { fire(timer, in: number) }
         for send in step.sends {
             world.marks.reach(.record(.send))

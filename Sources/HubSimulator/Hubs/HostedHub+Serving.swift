@@ -9,7 +9,7 @@ internal import HubWire
 struct HeldCall {
     let hub: HubID
     let child: ChildID
-    let waiter: CallWaiter
+    var waiter: CallWaiter
     let mode: CallMode
     let deadline: Instant
 }
@@ -21,6 +21,8 @@ extension HostedHub {
         guard let number = open[call.child] else {
             return answer(call.waiter, .refusal(whereabouts(of: call.child)))
         }
+        var call = call
+        call.waiter.deadline = call.deadline
         let turn = resident.mintTurn()
         guard let admission = admit(turn, call, number), let epoch = instances[number]?.gate.epoch else { return }
         world.note(call: call.waiter.number, self, "to \(call.child) arrives at \(epoch): \(admission)")
@@ -88,43 +90,45 @@ extension HostedHub {
         } else {
             execute(caller, in: number)
         }
-        let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
         world.executedOn.append(seat)
-        // The instance is ending, so its successor will not see this call.
-        if instance.phase == .ending { world.calls.beginsAnew(child, on: self) }
-        let stored = caller.request.map { _ in StoredReply(bytes: [], isFailure: false) }
-        let ended = instances[number]?.gate.finish(turn, reply: stored)
-        if let request = caller.request {
-            instances[number]?.gate.settle(below: caller.oldestOpen, of: request.caller)
-            later(.forgets(number, request), after: Time(Limits.windowTime))
-        }
+        // Its successor will not see this call.
+        if instance.book.isStopping { world.calls.beginsAnew(child, on: self) }
         if instance.flow != nil, storeChance.below(8) == 0 {
             later(.looks(number), after: storeChance.within(0...(.milliseconds(20))))
         }
-        let answered = instances[number]?.take([turn] + (ended?.answered ?? [])) ?? []
-        instances[number]?.flow?.changed = instance.gate.version + 1
-        if instance.flow != nil { tell(.changed(number, instance.gate.version + 1)) }
+        finish(turn, of: number, for: caller)
+    }
+
+    /// - Parameter caller: `nil` if no caller gets a result.
+    private func finish(_ turn: TurnID, of number: UInt64, for caller: CallWaiter?) {
+        let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
+        let stored = caller?.request.map { _ in StoredReply(bytes: [], isFailure: false) }
+        let needsSnapshot = caller != nil && instances[number]?.flow?.expectsSnapshots == true
+        guard let (ended, takes) = instances[number]?.life.endTurn(turn, reply: stored, needsSnapshot: needsSnapshot),
+            let (version, epoch) = instances[number].map({ ($0.gate.version, $0.gate.epoch) })
+        else { return }
+        if let caller, let request = caller.request {
+            instances[number]?.gate.settle(below: caller.oldestOpen, of: request.caller)
+            later(.forgets(number, request), after: Time(Limits.windowTime))
+        }
+        instances[number]?.flow?.changed = version
+        if instances[number]?.flow != nil, !takes { tell(.changed(number, version)) }
         turnEnded(number, commit)
-        for waiter in answered { reply(waiter, instance.gate.epoch, of: number) }
+        for waiter in instances[number]?.take([turn] + (ended?.answered ?? [])) ?? [] {
+            let cancelled = HubFailure(HubError(.processStopped, "cancelled", outcome: .unknown))
+            if caller == nil { answer(waiter, .hub(cancelled), epoch) } else { reply(waiter, epoch, of: number) }
+        }
         begin(ended?.starts ?? [], number)
-        if ended?.isSealed ?? false { turnsEnded(number) }
-        if instance.flow?.isTaking ?? false { takeCopy(number) }
+        if instances[number]?.life.isPaused == true { post(.changed, to: number) }
     }
 
     /// Runs a turn at once, if the gate allows it.
     @discardableResult
     func looks(_ number: UInt64, _ body: () -> Void = {}) -> Bool {
-        guard let gate = instances[number]?.gate, gate.isOpen, gate.runningCount == 0, !resident.isHolding else {
-            return false
-        }
         let turn = resident.mintTurn()
-        _ = instances[number]?.gate.admitLocal(turn: turn, chain: [])
+        guard !resident.isHolding, instances[number]?.gate.admitOwn(turn: turn) == true else { return false }
         body()
-        let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
-        _ = instances[number]?.gate.finish(turn)
-        instances[number]?.flow?.changed = gate.version + 1
-        tell(.changed(number, gate.version + 1))
-        turnEnded(number, commit)
+        finish(turn, of: number, for: nil)
         return true
     }
 
@@ -160,27 +164,10 @@ extension HostedHub {
         return false
     }
 
-    /// Closes an instance to calls and refuses the waiting ones.
-    ///
-    /// - Parameter isFirm: whether the turns that run are cancelled.
-    func close(_ number: UInt64, _ refusal: Refusal, isFirm: Bool) {
-        guard let instance = instances[number], let stop = instances[number]?.gate.stop() else { return }
-        let (child, epoch) = (instance.id.child, instance.gate.epoch)
-        if case .redirect(let route) = refusal {
-            routes.close(child, epoch, successor: route)
-        } else {
-            routes.close(child, epoch, successor: nil)
-        }
-        for waiter in instances[number]?.take(stop.refused) ?? [] { answer(waiter, .refusal(refusal), epoch) }
-        if isFirm {
-            // Cancellation is cooperative, so some turns run to completion.
-            for turn in stop.cancelled where callChance.below(2) == 0 {
-                _ = instances[number]?.gate.finish(turn)
-                let failure = HubFailure(HubError(.processStopped, "cancelled", outcome: .unknown))
-                for waiter in instances[number]?.take([turn]) ?? [] { answer(waiter, .hub(failure), epoch) }
-            }
-        }
-        routeChanged(of: child)
+    /// Cancellation is cooperative: some turns of an ending instance stop, and the others run to completion.
+    func cancel(_ turns: [TurnID], of number: UInt64) {
+        guard instances[number]?.life.phase == .ending else { return }
+        for turn in turns where callChance.below(2) == 0 { finish(turn, of: number, for: nil) }
     }
 
     // MARK: - Answers

@@ -14,9 +14,8 @@ extension HostedHub {
         let isBusy =
             instance.gate.runningCount > 0 || instance.record?.writer.agenda.maySleep(isStored: true, at: wall) == false
         guard idleness.look(turns: instance.gate.version, isBusy: isBusy, isSaved: isSaved, at: now) != .sleeps else {
-            instances[number]?.sleeps = true
             world.desiredEntries.slept(instance.id.child, on: self)
-            return begin(ending: number, .normal)
+            return post(.idled, to: number)
         }
         instances[number]?.flow?.idleness = idleness
         errands.add(.idles(number), at: idleness.next.nanoseconds)

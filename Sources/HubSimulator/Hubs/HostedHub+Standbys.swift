@@ -51,7 +51,7 @@ extension HostedHub {
         guard world.plan.conditions.hubs.copies > 1, let child = instances[number]?.order.child else { return }
         let ticket = resident.mint()
         promoting[ticket] = child.id
-        tell(.promotionAsked(ticket, child, isWanted: instances[number]?.handed != nil))
+        tell(.promotionAsked(ticket, child, isWanted: instances[number]?.start.state != nil))
     }
 
     func promoted(_ id: InstanceID?, for ticket: Ticket) {

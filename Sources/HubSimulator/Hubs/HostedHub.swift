@@ -229,18 +229,14 @@ extension HostedHub {
 
     private func perform(_ effect: consuming HubEffect) {
         world.note(effect, self)
+        for (instance, order) in effect.instanceOrders { give(order, to: instance) }
         switch consume effect {
         case .send(let message, let peer): send(message, to: peer)
         case .startInstances(let orders): for order in orders { make(order) }
-        case .openInstances(let orders): for order in orders { open(order) }
-        case .handOver(let orders): for order in orders { handOver(order) }
-        case .sealInstances(let orders): for order in orders { seal(order) }
-        case .unsealInstances(let instances): for instance in instances { unseal(instance) }
+        case .openInstances, .handOver, .sealInstances, .unsealInstances, .stopInstances, .renewInstances,
+            .suspendInstances, .resumeInstances:
+            break
         case .countTurns(let instances): for instance in instances { count(instance) }
-        case .stopInstances(let orders): for order in orders { end(order) }
-        case .renewInstances(let orders): for order in orders { renew(order) }
-        case .suspendInstances(let instances): for instance in instances { suspend(instance) }
-        case .resumeInstances(let instances): for instance in instances { resume(instance) }
         case .publish(let rows): publish(rows)
         case .answer(let operation, let answers): answered(operation.number, answers)
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)

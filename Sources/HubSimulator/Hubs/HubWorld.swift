@@ -227,7 +227,7 @@ final class HubWorld {
         for number in hub.operations.keys.sorted() {
             if let work = hub.operations[number] { desiredEntries.forgotten(work, hub) }
         }
-        for call in hub.calls.values { calls.end(call.number, .forgotten, on: hub) }
+        for (_, call) in hub.calls.sorted(by: { $0.key < $1.key }) { calls.end(call.number, .forgotten, on: hub) }
         calls.died(hub)
         remains.removeAll { $0.at + .seconds(15) < now }
         let registry = HubRegistry(

@@ -38,7 +38,7 @@ public final class HubActorSystem: DistributedActorSystem, Sendable {
         if let id = Placement.current?.claim(for: type) { return id }
         let number = unplacedActors.add(1, ordering: .relaxed).newValue
         // An empty hub id is invalid, so no lookup can match it.
-        return ProcessID(ProcessID(hub: "", child: ChildID("unplaced-\(number)")), info: .unplaced())
+        return ProcessID(ProcessID(hub: "", child: ChildID("unplaced-\(number)")), info: InstanceInfo())
     }
 
     /// Nothing to do: an instance becomes reachable when its initializer has returned, not when its properties are set.

@@ -29,11 +29,9 @@ extension CallDriver {
         guard instance.husk == nil else { return false }
         let turn = mintTurn()
         cast.arm(deadlines.add(.action { self.expire(cast, turn, of: instance) }, at: cast.deadline))
-        let admission = instance.gate.withLock {
-            $0.arrive(
-                turn, from: .local(hint: .none), chain: [], deadline: cast.deadline, waiter: .cast(cast),
-                at: Clock.elapsed())
-        }
+        let (admission, _) = instance.arrive(
+            turn, from: .local(hint: .none), chain: [], deadline: cast.deadline, waiter: .cast(cast),
+            at: Clock.elapsed())
         switch admission {
         case .run: run(cast, turn: turn, in: instance)
         case .waiting: break
@@ -69,10 +67,8 @@ extension CallDriver {
             } catch {
                 self.meters.count(.failedCast)
             }
-            scope.end()
             self.disarm(cast)
-            instance.disown(turn)
-            self.finish(turn, of: instance)
+            self.endTurn(scope, of: instance, isAwaited: false)
         }
         cast.handle.runs(task)
     }

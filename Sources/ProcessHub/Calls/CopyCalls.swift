@@ -44,30 +44,9 @@ extension Instance {
     /// Why a copied update must still not be acknowledged: the next owner may already have read the older state.
     var lostLease: CopyLoss? { isOwned ? nil : .notStored("the node's lease ended before the state was saved") }
 
-    /// Holds the next turn back if the reply to the one that is ending needs a snapshot. That reply would otherwise wait
-    /// for the next turn, which may be long or may itself wait for the reply. Pass the result to ``copyChanges(during:)``.
-    ///
-    /// - Parameter method: `nil` if the turn has no reply that waits.
-    func pauseForSnapshot(after method: MethodPlan?) -> Sealing? {
-        guard let copies, let method, !kind.isConcurrent, copies.needsSnapshot(after: method),
-            gate.withLock({ $0.runningCount == 1 })
-        else { return nil }
-        return pauseTurns()
-    }
-
-    /// Call this after a turn has ended.
-    func copyChanges(during pause: Sealing?) {
-        if let pause { owner.copies?.snapshot(self, during: pause) } else { copies?.copyChanges() }
-    }
-
-    /// Whether a turn that runs in this instance waits for the calls of this chain.
-    func runs(anyOf chain: [TurnID]) -> Bool {
-        !chain.isEmpty && gate.withLock { $0.awaits(chain) }
-    }
-
     /// A passive replica accepts only read-only methods.
     func admits(_ method: MethodName) -> Bool {
-        guard owner.hub.isOfCopies, info.facts.role == .passive else { return true }
+        guard owner.hub.isOfCopies, role == .passive else { return true }
         return kind.replication?.reads.contains(method) ?? false
     }
 }
@@ -154,7 +133,7 @@ extension CallDriver {
         let isCopy = instance.owner.hub.isOfCopies
         let held = isCopy ? instance.owner.held?(instance.child) : nil
         let age = held.map { $0.since.duration(to: Clock.elapsed()) } ?? .zero
-        let version = isCopy ? held?.version : instance.gate.withLock { $0.version }
+        let version = isCopy ? held?.version : instance.readGate { $0.version }
         target.answered.withLock { $0 = (version, age) }
     }
 }

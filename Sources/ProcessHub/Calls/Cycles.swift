@@ -22,10 +22,10 @@ extension CallDriver {
         at instance: Instance, after time: Duration = Limits.cycleProbes.lowerBound, last: TurnID? = nil
     ) {
         guard waits.watch(instance, for: .cycles) else { return }
-        let last = last ?? instance.gate.withLock { $0.awaitedTurn }
+        let last = last ?? instance.readGate { $0.awaitedTurn }
         let action: @Sendable () -> Void = {
             self.waits.unwatch(instance, for: .cycles)
-            guard let turn = instance.gate.withLock({ $0.awaitedTurn }) else { return }
+            guard let turn = instance.readGate({ $0.awaitedTurn }) else { return }
             let range = Limits.cycleProbes
             self.watchCycles(
                 at: instance, after: turn == last ? min(time * 2, range.upperBound) : range.lowerBound, last: turn)
@@ -71,11 +71,12 @@ extension CallDriver {
     }
 
     private func pass(_ probe: CycleProbe, at turn: TurnID, of request: RequestID?, _ instance: Instance) -> [TurnID] {
-        let (next, failed) = instance.gate.withLock { $0.pass(probe, at: turn, of: request) }
-        if failed.isEmpty { return next.map { [$0] } ?? [] }
+        let step = instance.pass(probe, at: turn, of: request)
+        if case .follow(let next) = step { return [next] }
+        guard case .fail(let failed) = step else { return [] }
         let error = HubError(.deadlock, closing: probe, at: instance.id)
         meters.count(.brokenCycle)
-        for waiter in failed {
+        for waiter in failed.compactMap(instance.takeWaiter) {
             switch waiter {
             case .local(let continuation): continuation.resume(returning: .failed(error))
             case .wire(let call): answer(call, .error(error))

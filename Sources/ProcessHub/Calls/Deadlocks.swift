@@ -17,7 +17,7 @@ extension CallDriver {
     func watchCallBacks(
         of instance: Instance, after time: Duration = Limits.waitProbes.lowerBound, last: UInt64? = nil
     ) {
-        guard instance.gate.withLock({ $0.hasWaitingCallBacks }), waits.watch(instance, for: .callBacks) else { return }
+        guard instance.readGate({ $0.hasWaitingCallBacks }), waits.watch(instance, for: .callBacks) else { return }
         let action: @Sendable () -> Void = {
             self.waits.unwatch(instance, for: .callBacks)
             let newest = self.probeCallBacks(of: instance)
@@ -29,9 +29,9 @@ extension CallDriver {
     }
 
     private func probeCallBacks(of instance: Instance) -> UInt64? {
-        let blocking = instance.gate.withLock { $0.blockingTurns }
+        let blocking = instance.readGate { $0.blockingTurns }
         guard let newest = waits.newest(of: blocking) else { return nil }
-        let stalled = instance.gate.withLock { $0.blockingTurns == blocking ? $0.stalledTurns : [] }
+        let stalled = instance.readGate { $0.blockingTurns == blocking ? $0.stalledTurns : [] }
         if stalled.isEmpty { return newest }
         let probe = WaitProbe(id: mintTurn(), stalled: Array(stalled.prefix(Limits.probedTurns)))
         spread(probe, Set(probe.stalled), from: blocking)
@@ -71,9 +71,11 @@ extension CallDriver {
     private func reach(
         _ turn: TurnID, of request: RequestID?, from caller: TurnID, at instance: Instance, _ stalled: Set<TurnID>
     ) -> [TurnID] {
-        let found = instance.gate.withLock { $0.probe(turn, of: request, from: caller, stalling: stalled) }
-        if !found.starts.isEmpty { run(found.starts, in: instance) }
-        return found.awaited
+        switch instance.probe(turn, of: request, from: caller, stalling: stalled) {
+        case .waits(let turns): return turns
+        case .started(let turn): run([turn], in: instance)
+        }
+        return []
     }
 
     func send(_ probe: WaitProbe, after call: RemoteCall, to node: NodeName) {

@@ -10,14 +10,10 @@ final class HoldBoard: Sendable {
     private let isInUse = Atomic(false)
 
     subscript(hub: HubID) -> Holds { hubs.withLock { $0[hub] } ?? Holds() }
-
-    /// - Returns: the holds until now.
-    func replace(with holds: Holds, of hub: HubID) -> Holds {
+    func replace(with holds: Holds, of hub: HubID) {
         hubs.withLock { hubs in
-            let before = hubs[hub] ?? Holds()
             hubs[hub] = holds.isEmpty ? nil : holds
             isInUse.store(!hubs.isEmpty, ordering: .relaxed)
-            return before
         }
     }
 

@@ -6,14 +6,14 @@ internal import Synchronization
 extension CallDriver {
     /// The local processes that cannot end until the calling code returns. That code is their initializer, body or
     /// `terminate`, or one of their turns is waiting for it.
-    func occupied(among children: [ChildID], of hub: HubID) -> [any Occupied] {
+    func occupied(among children: [ChildID], of hub: HubID) -> [Instance] {
         let (process, chain) = (Placement.current?.process, CallFrame.current.chain)
         if process == nil, chain.isEmpty { return [] }
-        return children.compactMap { child -> (any Occupied)? in
+        return children.compactMap { child -> Instance? in
             let id = ProcessID(hub: hub, child: child)
             if let process, process.id == id { return process }
             guard !chain.isEmpty, let instance = table.instance(id) else { return nil }
-            return instance.gate.withLock { gate in chain.contains { gate.runs($0) } } ? instance : nil
+            return instance.readGate { gate in chain.contains { gate.runs($0) } } ? instance : nil
         }
     }
 }

@@ -9,8 +9,6 @@ internal import Synchronization
 struct LocalTurn: Sendable {
     let instance: Instance
     let scope: TurnScope
-    /// The called method; `nil` for a closure.
-    var method: MethodPlan?
 
     var actor: any DistributedActor { instance.actor }
     @usableFromInline var process: AnyObject { instance.actor as AnyObject }
@@ -59,7 +57,7 @@ extension CallDriver {
             if !frame.boundsLocalTurns, instance.copies?.isSynchronous != true, !instance.mayInterrupt(method),
                 let scope = admit(frame, to: instance, method)
             {
-                try await run(LocalTurn(instance: instance, scope: scope, method: method), method, arguments, result)
+                try await run(LocalTurn(instance: instance, scope: scope), method, arguments, result)
                 if scope.id.givesWay { await Task.yield() }
                 return nil
             }
@@ -75,8 +73,7 @@ extension CallDriver {
         _ instance: Instance, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace, _ frame: CallFrame
     ) async throws -> Bool {
         Placement.waitsForHub()
-        guard case .entered(var turn) = try await enter(instance, frame, method) else { return false }
-        turn.method = method
+        guard case .entered(let turn) = try await enter(instance, frame, method) else { return false }
         if frame.boundsLocalTurns || instance.mayInterrupt(method) {
             try await runInTask(turn, method, arguments, result, until: frame.boundsLocalTurns ? frame.limit : nil)
         } else {
@@ -130,7 +127,7 @@ extension CallDriver {
         guard !pause.isOn, instance.isOwned, (outer?.depth ?? 0) < Limits.chainTurns else { return nil }
         guard instance.husk == nil, holds.hold(on: .serving, of: instance) == nil else { return nil }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
-        guard case .run = instance.gate.withLock({ $0.admitLocal(turn: scope.id, chain: []) }) else { return nil }
+        guard case .run = instance.admit(scope.id) else { return nil }
         return scope
     }
 
@@ -148,11 +145,11 @@ extension CallDriver {
         if let refusal = holds.refusal(by: instance) { throw refusal }
         guard instance.husk == nil else { return .elsewhere }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
-        var admission = instance.gate.withLock { $0.admitLocal(turn: scope.id, chain: []) }
+        var admission = instance.admit(scope.id)
         var chain: [TurnID] = []
         if case .wait = admission, let outer {
             chain = outer.chain
-            admission = instance.gate.withLock { $0.admitLocal(turn: scope.id, chain: chain) }
+            admission = instance.admit(scope.id, chain: chain)
         }
         switch admission {
         case .run: return .entered(LocalTurn(instance: instance, scope: scope))
@@ -208,14 +205,12 @@ extension CallDriver {
         defer { deadlines.cancel(timer) }
         // A task that is already cancelled still gets its turn, as on any actor. It does not wait for a move, which may
         // itself be waiting for that task.
-        let isCancellable = !Task.isCancelled || instance.isPaused
+        let isCancellable = !Task.isCancelled || instance.read { $0.isBodyBarred || $0.body == .cancelled }
         return await withTaskCancellationHandler {
             await withUnsafeContinuation { continuation in
-                let admission = instance.gate.withLock {
-                    $0.arrive(
-                        turn, from: .local(hint: .none), chain: chain, deadline: deadline,
-                        waiter: .local(continuation), at: now)
-                }
+                let (admission, _) = instance.arrive(
+                    turn, from: .local(hint: .none), chain: chain, deadline: deadline, waiter: .local(continuation),
+                    at: now)
                 switch admission {
                 case .run: continuation.resume(returning: .run)
                 case .refuse(.stopped): continuation.resume(returning: .refused(.notHere))
@@ -234,72 +229,15 @@ extension CallDriver {
         }
     }
 
-    /// Removes a local call from a gate's queue, if it is still queued.
-    func withdraw(_ turn: TurnID, of instance: Instance, _ reason: Refusal) {
-        let withdrawal = instance.gate.withLock { $0.withdraw(turn) }
-        for waiter in withdrawal.refused { refuse(waiter, reason) }
-    }
-
-    func refuse(_ waiter: Waiter, _ refusal: Refusal) {
-        switch waiter {
-        case .local(let continuation): continuation.resume(returning: .refused(refusal))
-        case .wire(let call): answer(call, .refusal(refusal))
-        case .cast(let cast): drop(cast)
-        }
-    }
-
     /// Ends a local caller's turn.
     ///
     /// - Throws: ``HubError`` if the instance lost its quorum or lease meanwhile. This replaces the turn's result.
     @usableFromInline
     func leave(_ turn: LocalTurn) throws {
-        turn.scope.end()
-        guard !finish(turn.scope.id, of: turn.instance, method: turn.method) || !turn.instance.isOwned else { return }
-        throw HubError(interrupted: "\(turn.instance.id)" + (turn.method.map { ".\($0.name)" } ?? ""))
-    }
-
-    /// Ends a turn and starts the turns that were waiting for it.
-    ///
-    /// - Returns: `false` if the turn was interrupted.
-    @discardableResult
-    func finish(_ turn: TurnID, of instance: Instance, method: MethodPlan? = nil) -> Bool {
-        let pause = instance.pauseForSnapshot(after: method)
-        let record = instance.info.record?.turnEnds()
-        let next = instance.gate.withLock { gate in
-            defer { instance.copies?.turnEnded(gate.version, of: record?.isChanged == true ? nil : method) }
-            return gate.finish(turn)
+        let (scope, instance) = (turn.scope, turn.instance)
+        guard endTurn(scope, of: instance, isAwaited: scope.method != nil).wasInterrupted || !instance.isOwned else {
+            return
         }
-        instance.turnOver(turn)
-        instance.copyChanges(during: pause)
-        instance.info.record?.turnEnded(record?.commit, in: instance)
-        if let call = follow(next, in: instance) { run(call) }
-        return next?.wasInterrupted != true
-    }
-
-    /// Runs the turns that a gate admitted when it opened.
-    func run(_ starts: [InstanceGate.Start], in instance: Instance) {
-        if let call = follow(InstanceGate.FollowUp(starts: starts), in: instance) { run(call) }
-    }
-
-    /// Performs the gate's follow-up actions after a turn.
-    ///
-    /// - Returns: a newly admitted wire call, which the caller must run.
-    func follow(_ next: InstanceGate.FollowUp?, in instance: Instance, answering answer: Answer? = nil) -> WireCall? {
-        defer { instance.turnEnded() }
-        guard let next else { return nil }
-        if next.isSealed { instance.turnsAreOver() }
-        for waiter in next.answers {
-            if case .wire(let call) = waiter { reply(call, answer ?? .refusal(.replyGone), instance.epoch) }
-        }
-        var first: WireCall?
-        for start in next.starts {
-            switch start.waiter {
-            case .local(let continuation): continuation.resume(returning: .run)
-            case .cast(let cast): run(cast, turn: start.turn, in: instance)
-            case .wire(let call):
-                if first == nil { first = call } else { run(call) }
-            }
-        }
-        return first
+        throw HubError(interrupted: "\(instance.id)" + (scope.method.map { ".\($0.name)" } ?? ""))
     }
 }

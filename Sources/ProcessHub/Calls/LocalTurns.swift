@@ -73,7 +73,6 @@ extension CallDriver {
             }
             method.noteTurn(of: began.duration(to: Clock.elapsed()))
             // End the turn first, so that a synchronous caller waits for its changes to be copied.
-            turn.instance.disown(turn.scope.id)
             do { try leave(turn) } catch { failure = error }
             answer.promise.fulfill(failure.map { .failure($0) } ?? .success(()))
         }

@@ -23,7 +23,9 @@ extension CallDriver {
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
         let record = info.adopt(
             ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))
-        if let instance = info.instance { record.open(instance) }
+        if let instance = info.instance, instance.state.withLock({ $0.isPublished && $0.life.phase == .serving }) {
+            record.open(instance)
+        }
         return record
     }
 }
@@ -161,10 +163,8 @@ extension CallDriver {
         // Nobody reads the result of a send.
         if isFinal, once.awaitsCommit { answer = .result([]) }
         let (reply, end) = (isFinal ? answer.stored : nil, self.wall)
-        record.state.withLock { state in
-            state.agenda.finish(once, keeping: reply, at: end)
-            state.holds -= holds
-        }
+        record.state.withLock { $0.agenda.finish(once, keeping: reply, at: end) }
+        record.release(holds)
         return answer
     }
 
@@ -211,15 +211,14 @@ extension CallDriver {
         instance.own(task, as: scope.id)
         await CallFrame.$current.withValue(CallFrame(in: scope)) { await body() }
         if let timer { deadlines.cancel(timer) }
-        instance.disown(scope.id)
-        try? leave(LocalTurn(instance: instance, scope: scope, method: method))
+        endTurn(scope, of: instance, isAwaited: method != nil)
         return true
     }
 
     private func ownTurn(in instance: Instance, of method: MethodPlan?) async -> TurnID? {
-        if instance.gate.withLock({ $0.isRetired }) {
+        if instance.readGate({ $0.isRetired }) {
             let turn = mintTurn()
-            return instance.isOwned && instance.gate.withLock { $0.admitOwn(turn: turn) } ? turn : nil
+            return instance.isOwned && instance.admitOwn(turn) ? turn : nil
         }
         guard case .entered(let turn)? = try? await enter(instance, CallFrame(), method) else { return nil }
         return turn.scope.id

@@ -17,21 +17,8 @@ final class ReplyMemory: Sendable {
     /// - Parameter limit: in bytes.
     init(limit: Int) { self.limit = limit }
 
-    /// Ends a turn and caches its reply.
-    ///
-    /// - Parameter isChanged: the turn counts as a change even if its method is read-only.
-    func finish(
-        _ call: WireCall, _ reply: StoredReply?, isChanged: Bool = false, at now: Instant, sweeping deadlines: Deadlines
-    ) -> (next: InstanceGate.FollowUp?, epoch: Epoch) {
-        let (next, epoch, growth) = call.instance.gate.withLock { gate in
-            let before = gate.replyBytes
-            let next = gate.finish(call.turn, reply: reply)
-            if let copies = call.instance.copies {
-                copies.turnEnded(gate.version, of: isChanged ? nil : call.method)
-                if call.oldestOpen > 0 { gate.settle(below: call.oldestOpen, of: call.request.caller) }
-            }
-            return (next, gate.epoch, gate.replyBytes - before)
-        }
+    /// Tracks the reply that a gate has cached, so that it expires.
+    func remember(_ call: WireCall, growth: Int, at now: Instant, sweeping deadlines: Deadlines) {
         let key = ExpiryRing.Key(owner: call.instance, request: call.request)
         let (evicted, mustSweep, isOver) = state.withLock { state in
             defer { state.isSwept = true }
@@ -41,13 +28,12 @@ final class ReplyMemory: Sendable {
         if let evicted { forget(evicted) }
         if mustSweep { armSweep(deadlines, at: now.advanced(by: Limits.windowTime)) }
         if isOver { shed() }
-        return (next, epoch)
     }
 
     /// Tracks the cached replies that an instance brought from another node, so that they expire.
     func adopt(_ gate: GateCopy, of instance: Instance, at now: Instant, sweeping deadlines: Deadlines) {
         guard !gate.replies.isEmpty else { return }
-        let growth = instance.gate.withLock { $0.replyBytes }
+        let growth = instance.readGate { $0.replyBytes }
         let (evicted, mustSweep, isOver) = state.withLock { state in
             defer { state.isSwept = true }
             state.bytes += growth
@@ -63,11 +49,7 @@ final class ReplyMemory: Sendable {
 
     private func forget(_ key: ExpiryRing.Key) {
         guard let instance = key.owner as? Instance else { return }
-        let freed = instance.gate.withLock { gate in
-            let before = gate.replyBytes
-            gate.forget(key.request)
-            return before - gate.replyBytes
-        }
+        let freed = instance.forget(key.request)
         if freed > 0 { state.withLock { $0.bytes -= freed } }
     }
 
@@ -75,7 +57,7 @@ final class ReplyMemory: Sendable {
     private func shed() {
         while let key = state.withLock({ $0.bytes > limit ? $0.ring.popOldest() : nil }) {
             guard let instance = key.owner as? Instance else { continue }
-            let freed = instance.gate.withLock { $0.dropReply(to: key.request) }
+            let freed = instance.dropReply(to: key.request)
             state.withLock { $0.bytes -= freed }
         }
     }

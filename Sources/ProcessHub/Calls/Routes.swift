@@ -36,16 +36,6 @@ extension CallDriver {
 
 // MARK: - Instances of this node
 
-/// Why an instance closes, which determines what happens to the calls queued at its gate.
-enum Closing: Equatable, Sendable {
-    /// The process was stopped.
-    case stopped
-    /// The instance ended. Calls wait until the table shows whether there is a next activation.
-    case ended
-    /// The process continues at this route.
-    case superseded(Route)
-}
-
 extension CallDriver {
     /// Lets calls reach an instance.
     ///
@@ -57,52 +47,9 @@ extension CallDriver {
         return displaced
     }
 
-    /// Gives a running instance a higher epoch and updates its route.
-    func renew(_ instance: Instance, under epoch: Epoch) {
-        instance.copies?.renewed(under: epoch)
-        instance.gate.withLock { $0.take(epoch) }
-        instance.info.update { $0.epoch = epoch }
-        raise(instance.id, to: Route(node: name, epoch: epoch), isComing: false)
-    }
-
-    /// Makes an instance unreachable and refuses its queued calls.
-    ///
-    /// - Parameter cancellingTurns: whether turns that have a task of their own are cancelled.
-    func close(_ instance: Instance, _ closing: Closing, cancellingTurns: Bool) {
-        let refusal: Refusal
-        switch closing {
-        case .stopped:
-            refusal = .stopped
-            table.close(instance, successor: nil)
-        case .ended:
-            refusal = .notHere
-            table.close(instance, successor: nil)
-        case .superseded(let route):
-            refusal = .redirect(route)
-            table.close(instance, successor: route)
-        }
-        let stop = instance.gate.withLock { $0.stop() }
-        turnAway(stop.refused, from: instance, closing, with: refusal)
-        if cancellingTurns { for turn in stop.cancelled { instance.cancel(turn) } }
+    /// Makes an instance unreachable.
+    func close(_ instance: Instance, successor: Route?) {
+        table.close(instance, successor: successor)
         if waiting.hasCallersOfProcesses { changed(instance.id) }
-    }
-
-    /// Lets no more calls reach an instance that goes on for its sends.
-    func retire(_ instance: Instance) {
-        turnAway(instance.gate.withLock { $0.retire() }, from: instance, .ended, with: .notHere)
-    }
-
-    private func turnAway(_ waiters: [Waiter], from instance: Instance, _ closing: Closing, with refusal: Refusal) {
-        var casts: [LocalCast] = []
-        for waiter in waiters {
-            if case .cast(let cast) = waiter, closing != .stopped {
-                casts.append(cast)
-            } else if case .wire(let call) = waiter, closing == .ended, instance.runs(anyOf: call.chain) {
-                refuse(waiter, .stopped)  // The next instance waits for the turn that waits for this call.
-            } else {
-                refuse(waiter, refusal)
-            }
-        }
-        if !casts.isEmpty { forward(casts, after: refusal, at: instance) }
     }
 }

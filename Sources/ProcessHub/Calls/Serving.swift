@@ -100,12 +100,9 @@ extension CallDriver {
     /// Submits a call to its process's gate.
     func enter(_ call: WireCall, _ mode: CallMode, isTracked: Bool, at now: Instant) {
         guard call.instance.isOwned else { return refuse(call, .partitioned, .none) }
-        let (admission, epoch) = call.instance.gate.withLock { gate in
-            let admission = gate.arrive(
-                call.turn, from: .wire(call.request, mode), chain: call.chain, deadline: call.deadline,
-                waiter: .wire(call), at: now)
-            return (admission, gate.epoch)
-        }
+        let (admission, epoch) = call.instance.arrive(
+            call.turn, from: .wire(call.request, mode), chain: call.chain, deadline: call.deadline, waiter: .wire(call),
+            at: now)
         switch admission {
         case .run:
             if !isTracked { track(call) }
@@ -193,22 +190,9 @@ extension CallDriver {
         }
         let isInterrupted = hasRun && call.instance.isInterrupted(call.turn)
         if isInterrupted { answer = .error(HubError(interrupted: call.place)) }
-        scope.end()
-        call.instance.disown(call.turn)
-        let snapshot = call.instance.pauseForSnapshot(after: call.wantsAnswer ? call.method : nil)
-        let record = call.instance.info.record?.turnEnds()
-        let (next, epoch) = memory.finish(
-            call, answer.stored, isChanged: record?.isChanged == true, at: Clock.elapsed(), sweeping: deadlines)
-        call.instance.turnOver(call.turn)
-        // The turn's own task takes the snapshot that its reply waits for, unless it was cancelled.
-        let isOwn = snapshot != nil && !Task.isCancelled
-        if !isOwn { call.instance.copyChanges(during: snapshot) }
-        // Before the reply, so that readers are shown the events that the reply shows.
-        call.instance.info.record?.turnEnded(record?.commit, in: call.instance)
-        if isInterrupted { self.answer(call, answer, epoch) } else { reply(call, answer, epoch) }
-        let following = follow(next, in: call.instance, answering: answer)
-        if isOwn { await call.instance.owner.copies?.snapshot(call.instance, during: snapshot, in: call) }
-        return following
+        let after = endTurn(scope, of: call.instance, isAwaited: call.wantsAnswer, wire: (call, answer, !isInterrupted))
+        if let id = after.taking { await call.instance.owner.host.perform(.takeState, id, for: call.instance) }
+        return after.next
     }
 
     @inline(__always)
@@ -266,10 +250,10 @@ extension CallDriver {
 
     /// Answers an attempt at most once; later answers are dropped.
     func answer(_ call: WireCall, _ answer: Answer) {
-        self.answer(call, answer, call.instance.gate.withLock { $0.epoch })
+        self.answer(call, answer, call.instance.epoch)
     }
 
-    private func answer(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
+    func answer(_ call: WireCall, _ answer: Answer, _ epoch: Epoch) {
         let (isFirst, timer, charge) = call.claimAnswer()
         if let timer { untrack(call, timer) }
         if charge > 0 { discharge(charge, of: call.instance) }
@@ -294,7 +278,7 @@ extension CallDriver {
     /// error without waiting for the turn.
     func expire(_ call: WireCall) {
         if pause.drop(call) { return refuse(call, .deadlinePassed, .none) }
-        let turn = withdraw(call, .deadlinePassed)
+        let turn = withdraw(call.turn, call.request, of: call.instance, .deadlinePassed)
         if turn != nil { overdue(call.place) }
         // Answer before cancelling, because the cancelled turn's error would be less specific.
         answer(
@@ -306,19 +290,12 @@ extension CallDriver {
     /// The caller cancelled.
     func cancel(_ call: WireCall) {
         if pause.drop(call) { return refuse(call, .cancelled, .none) }
-        if let turn = withdraw(call, .cancelled) { call.instance.cancel(turn) }
+        if let turn = withdraw(call.turn, call.request, of: call.instance, .cancelled) { call.instance.cancel(turn) }
     }
 
     /// Discards the held calls of a closed connection.
     func dropHeld(from session: PeerSession) {
         for call in pause.drop(from: session) { refuse(call, .cancelled, .none) }
-    }
-
-    /// - Returns: the turn to cancel, if it is running and no other attempt waits for it.
-    private func withdraw(_ call: WireCall, _ reason: Refusal) -> TurnID? {
-        let withdrawal = call.instance.gate.withLock { $0.withdraw(call.turn, of: call.request) }
-        for waiter in withdrawal.refused { refuse(waiter, reason) }
-        return withdrawal.cancelled
     }
 
     /// Reports a turn that is running past its deadline. Always counted; logging is rate-limited.

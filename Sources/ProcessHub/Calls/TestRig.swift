@@ -30,7 +30,7 @@ package final class TestRig: Sendable {
 
     func noteCrash() { hasCrashed.store(true, ordering: .relaxed) }
 
-    func note(_ report: InstanceOwner.Report, in hub: HubID) {
+    func note(_ report: InstanceReport, in hub: HubID) {
         switch report {
         case .notSealed(let instance, let fault) where fault != .busy: note(fault.text, of: instance.child, in: hub)
         case .failed(let instance, .initializerThrew(let why)): note(why, of: instance.child, in: hub)

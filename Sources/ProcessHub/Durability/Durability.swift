@@ -99,7 +99,7 @@ final class Durability: Sendable {
             defer { state = State(isOver: true) }
             return state
         }
-        for instance in last.instances.values { instance.copies?.end(.other) }
+        for instance in last.instances.values { instance.copies?.end(.ended) }
         for answer in last.waiting.values { answer(.finished(Unfinished(child: "", why: "the hub has ended"))) }
     }
 }
@@ -187,7 +187,7 @@ extension Durability {
     /// The turns that count in a conflict.
     func turns(of instance: Instance) -> UInt64 {
         instance.copies.flatMap { flow in driver.look { $0.acknowledgedTurns(of: flow.id) } }
-            ?? instance.gate.withLock { $0.version }
+            ?? instance.readGate { $0.version }
     }
 }
 
@@ -230,29 +230,18 @@ extension Durability: CopyKeeper {
     }
 
     func began(_ instance: Instance, _ activating: Activating, fenced: Fenced?) {
-        guard let flow = instance.copies, !flow.hasBegun.exchange(true, ordering: .relaxed) else { return }
+        guard let flow = instance.copies else { return }
         state.withLock { if !$0.isOver { $0.instances[flow.id] = instance } }
-        let turns = instance.gate.withLock { $0.version }
+        let turns = instance.readGate { $0.version }
         driver.postSoon(.began(BegunInstance(flow.id, activating, turns: turns, fenced: fenced)))
         if let time = flow.child.idle { idle.watch(instance, flow.id, time, turns: turns) }
     }
 
-    func snapshot(_ instance: Instance, during pause: Instance.Sealing?, in task: any TurnTask) async {
+    func took(_ result: Result<HandedState, SealFault>, of instance: Instance) {
         guard let flow = instance.copies else { return }
         if instance.kind.hasNoBody { flow.hasNoBody() }
-        do throws(SealFault) {
-            let state = try await instances.snapshot(of: instance, during: pause) {
-                task.cancel()
-                self.notTaken(flow, .noState("it did not return in time"))
-            }
-            flow.took(state)
-        } catch {
-            notTaken(flow, error)
-        }
-    }
-
-    private func notTaken(_ flow: CopyFlow, _ fault: SealFault) {
-        flow.took(nil)
+        flow.took(try? result.get())
+        guard case .failure(let fault) = result, fault != .busy else { return }
         log.fault("could not snapshot a process's state for replication", flow.child.id, fault.text)
     }
 
@@ -262,11 +251,11 @@ extension Durability: CopyKeeper {
 
     var hasEarlierReleases: Bool { settings.sendsCopies && driver.look { $0.hasEarlierReleases } }
 
-    func ended(_ instance: Instance, _ ending: DurabilityEvent.Ending) {
+    func ended(_ instance: Instance, _ remains: InstanceEnd.Remains) {
         guard let flow = instance.copies else { return }
-        flow.end(ending)
+        flow.end(remains.releasesReplies ? nil : .ended)
         idle.forget(flow.id)
-        if state.withLock({ $0.instances.removeValue(forKey: flow.id) }) != nil { post(.ended(flow.id, ending)) }
+        if state.withLock({ $0.instances.removeValue(forKey: flow.id) }) != nil { post(.ended(flow.id, remains.state)) }
     }
 }
 
@@ -283,7 +272,7 @@ extension Durability {
         case .store(let ticket, let request): storage?.perform(request, for: ticket)
         // The task only posts. Other threads add their questions to the batch until it runs.
         case .continueWork: Task.detached { self.post(.workContinued) }
-        case .snapshot(let flow): if let instance = instance(flow) { snapshot(instance, during: nil) }
+        case .snapshot(let flow): instance(flow)?.post(.snapshotAsked(reader: nil))
         case .expectSnapshots(let flow, let expects):
             instance(flow)?.copies?.expectsSnapshots.store(expects, ordering: .relaxed)
         case .release(let flow, let tickets, let loss): instance(flow)?.copies?.release(tickets, loss)

@@ -60,14 +60,14 @@ final class IdleWatch: Sendable {
 
     private func look(at flow: FlowID) -> (Idleness.Finding, next: Instant)? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
-        let (turns, isInTurn) = instance.gate.withLock { ($0.version, $0.runningCount > 0) }
+        let (turns, isInTurn) = instance.readGate { ($0.version, $0.runningCount > 0) }
         let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
         let maySleep = instance.info.record?.state.withLock { $0.agenda.maySleep(isStored: isStored, at: wall) }
         let changed = instance.copies?.changed ?? 0
         let finding = idleness.look(
             turns: turns, isBusy: isInTurn || maySleep == false,
             isSaved: driver.look { $0.isSaved(flow, changed: changed) }, at: now)
-        if finding == .sleeps { instances.sleep(instance) } else { watched.withLock { $0[flow]?.idleness = idleness } }
+        if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[flow]?.idleness = idleness } }
         return (finding, idleness.next)
     }
 }

@@ -47,7 +47,7 @@ final class StandbyInstances: Sendable {
                 hub: hub.ofCopies, shownAs: hub, kinds: Set(settings.kinds.keys), of: calls.kinds, records: records,
                 signal: signal,
                 held: { [driver] child in driver.look { $0.replica(of: child) }.map { ($0.copy.turns, $0.since) } },
-                onStopRequest: { [instances] in instances.endAsAsked($0) }, report: { self.heard($0) })
+                on: instances, report: { self.heard($0) })
             if !state.isOver { state.owner = owner }
             return owner
         }
@@ -64,7 +64,7 @@ final class StandbyInstances: Sendable {
 
     func start(_ orders: [StartOrder]) { instances.start(orders, for: owner) }
 
-    private func heard(_ report: InstanceOwner.Report) {
+    private func heard(_ report: InstanceReport) {
         switch report {
         case .started(let standbys):
             guard state.withLock({ $0.isOver }) else {
@@ -95,7 +95,8 @@ final class StandbyInstances: Sendable {
     /// Takes a standby out of service, so that a new instance can use its actor.
     func retire(_ standby: InstanceID) async -> Instance? {
         guard let instance = instances.instance(standby, of: owner) else { return nil }
-        await instances.retire(instance)
+        instance.post(.promoted)
+        await instance.untilEnded()
         return instance
     }
 

@@ -152,7 +152,7 @@ extension HookDispatcher: StartHooks {
         }
     }
 
-    func alter(_ child: Child, _ cause: ActivationCause, in start: any Occupied) async -> Child {
+    func alter(_ child: Child, _ cause: ActivationCause, in start: Instance?) async -> Child {
         var child = child
         let (hooks, readers) = listeners(of: Hook.alterKey)
         for registered in hooks {

@@ -77,25 +77,12 @@ final class HubEffectHandler: Sendable {
             hub: hub, kinds: kinds, of: instances.calls.kinds, hooks: dispatcher, copies: durability, records: records,
             signal: durability.standbys.signal, tenure: claimant?.tenure,
             maySuspend: claimant != nil || !(configuration.partition is Divergence),
-            onStopRequest: { instances.endAsAsked($0) }
+            on: instances
         ) { report in
             hooks.note(report)
             instances.calls.observatory.note(report, in: hub)
             instances.calls.rig?.note(report, in: hub)
-            switch report {
-            case .started(let activations): state.post(.instancesStarted(activations))
-            case .waits(let activation): state.post(.instanceWaits(activation))
-            case .letGo(let activation): state.post(.instanceLetGo(activation))
-            case .made(let activation): state.post(.instancesMade([activation]))
-            case .took(let activation): state.post(.stateTaken(activation))
-            case .sealed(let activation, let taken): state.post(.instanceSealed(activation, taken))
-            case .notSealed(let activation, let why): state.post(.instanceNotSealed(activation, why))
-            case .failed(let activation, let fault): state.post(.instanceFailed(activation, fault))
-            case .ended(let activation, let reason): state.post(.instanceEnded(activation, reason))
-            case .outdated(let activation, let epoch):
-                state.post(.authorityAnswered(.outdated([activation], by: epoch)))
-            case .slept(let activation): state.post(.instanceSlept(activation))
-            }
+            state.post(HubEvent(report))
         }
     }
 
@@ -116,17 +103,13 @@ final class HubEffectHandler: Sendable {
         case .startInstances(let orders):
             if storage == nil { warnOfSleepers(in: orders) }
             instances.start(orders, for: owner)
-        case .openInstances(let orders): instances.open(orders, for: owner)
-        case .handOver(let orders): instances.handOver(orders, for: owner)
-        case .sealInstances(let orders): instances.seal(orders, for: owner)
-        case .unsealInstances(let activations): instances.unseal(activations, for: owner)
+        case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
+            .resumeInstances:
+            for (instance, order) in effect.instanceOrders { instances.post(order, to: instance, of: owner) }
         case .countTurns(let activations): count(activations)
         case .stopInstances(let orders):
             shutDown.withLock { for order in orders where order.cause == .shutdown { $0.insert(order.instance.child) } }
             instances.stop(orders, for: owner)
-        case .renewInstances(let orders): instances.renew(orders, for: owner)
-        case .suspendInstances(let activations): instances.suspend(activations, for: owner)
-        case .resumeInstances(let activations): instances.resume(activations, for: owner)
         case .publish(let rows): publish(rows)
         case .answer(let number, let answers): state.operation(number)?.answer(answers)
         case .record(let records):
@@ -225,7 +208,9 @@ extension HubEffectHandler {
         case .quorumChanged(let hasQuorum, let members, let size):
             isPartitioned.store(!hasQuorum, ordering: .relaxed)
             durability.post(.quorumChanged(hasQuorum))
-            if !hasQuorum { instances.interruptEnding(of: hub) }
+            if !hasQuorum {
+                for instance in instances.all where instance.owner === owner { instance.post(.quorumLost) }
+            }
             let metadata: Logger.Metadata = ["members": "\(members)", "of": "\(size)"]
             if hasQuorum {
                 logger.notice("this side of the cluster has quorum: processes run", metadata: metadata)

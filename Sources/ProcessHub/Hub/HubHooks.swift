@@ -87,7 +87,7 @@ final class HubHooks: Sendable {
     }
 
     /// Reports successful and failed starts.
-    func note(_ report: InstanceOwner.Report) {
+    func note(_ report: InstanceReport) {
         guard dispatcher.isListening else { return }
         switch report {
         case .started(let instances):

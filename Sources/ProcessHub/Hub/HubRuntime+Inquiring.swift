@@ -125,7 +125,7 @@ extension HubRuntime {
             let instance = instances.instance(InstanceID(child: child, epoch: epoch), of: handler.owner)
         else { return [] }
         do throws(SealFault) {
-            guard let state = try await instances.snapshot(of: instance, during: nil) else { return [] }
+            guard let state = try await instances.snapshot(of: instance) else { return [] }
             return (try? [StoredState(child, FoundCopy(state: state, number: 0))]) ?? []
         } catch {
             throw HubError(.notStored, "\(child): \(error.text)", outcome: .notExecuted)

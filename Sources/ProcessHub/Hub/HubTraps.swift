@@ -57,7 +57,7 @@ final class HubTraps: Sendable {
     func end() {
         reading.withLock { $0 }?.cancel()
         isRead.open()
-        _ = instances.calls.holds.replace(with: Holds(), of: hub)
+        instances.calls.holds.replace(with: Holds(), of: hub)
     }
 
     // MARK: The store

@@ -8,14 +8,6 @@ internal import Synchronization
 // Only an actor can apply a journal, so one is made to read a journaled state that no instance has.
 
 extension Instances {
-    private final class Scratch: Occupied {
-        let id: ProcessID
-
-        init(_ id: ProcessID) { self.id = id }
-
-        func waitsForHub() {}
-        func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void) {}
-    }
 
     /// A state whose journal is applied to it. Any other state is returned as it is.
     ///
@@ -24,9 +16,8 @@ extension Instances {
         guard state.isRecord, let plan = calls.kinds.plan(of: child.kind), let handover = plan.handover,
             let type = plan.type as? any Journaled.Type, try !RecordContents(state).changes.isEmpty
         else { return state }
-        let facts = InstanceInfo.Facts(
-            epoch: .none, activation: .fresh, role: .passive, metadata: child.metadata, tags: child.tags)
-        let info = InstanceInfo(facts, calls.home?.environment(of: hub))
+        let info = InstanceInfo(calls.home?.environment(of: hub))
+        info.update { ($0.role, $0.metadata, $0.tags) = (.passive, child.metadata, child.tags) }
         let actor = try await make(type, from: child, as: ProcessID(ProcessID(hub: hub, child: child.id), info: info))
         try await handover.give(state, actor, calls.stateCodec)
         info.record?.state.withLock { $0.writer.forgetJournal() }
@@ -37,7 +28,7 @@ extension Instances {
         -> any DistributedActor
     {
         let arguments = try calls.codec.decode(P.Arguments.self, from: child.arguments)
-        return try await Placement.$current.withValue(Placement(id: id, type: type, of: Scratch(id))) {
+        return try await Placement.$current.withValue(Placement(id: id, type: type, of: nil)) {
             try await P(arguments, actorSystem: self.actorSystem)
         }
     }

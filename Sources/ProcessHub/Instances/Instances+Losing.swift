@@ -6,10 +6,6 @@ internal import Synchronization
 // Gives up instances whose code is on a thread that will never go on. None of their code is called again.
 
 extension Instances {
-    /// Every instance of this node, whether it is reachable or not.
-    var all: [Instance] {
-        calls.table.instances() + state.withLock { $0.hidden.instances + $0.ending.values.flatMap(\.self) }
-    }
 
     /// The processes that cannot go on without the parked thread: the one whose code it runs, and the callers that
     /// share its task.
@@ -42,19 +38,8 @@ extension Instances {
     /// Reports whatever this node has of a process as failed.
     func lose(_ id: ProcessID, to error: HubError) {
         failTurns(of: id, with: error)
-        let fault = StartFault(error.code, error.message)
-        for start in state.withLock({ $0.starts.all }) where start.id == id { giveUp(start, fault) }
-        for instance in all where instance.id == id {
-            let isHidden = state.withLock { $0.hidden.take(id, instance.epoch) } != nil
-            if instance.beginEnding() {
-                instance.info.end()
-                calls.close(instance, .ended, cancellingTurns: true)
-                instance.cancelBody()
-            }
-            let text = error.message
-            hasEnded(
-                instance, End(reason: .failed(text), exit: .failed(text), closing: .ended, shutdown: .zero), !isHidden)
-            if isHidden { instance.owner.report(.failed(instance.activation, fault)) }
+        for instance in state.withLock({ $0.starts }) + all where instance.id == id {
+            instance.post(.lost(error.code, error.message))
         }
     }
 }

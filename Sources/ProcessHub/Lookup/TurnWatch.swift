@@ -64,7 +64,7 @@ final class TurnWatch: Sendable {
     func look(at part: Int) {
         let busy = table.instances(inPart: part).filter(\.isBusy)
         let running = busy.flatMap { instance in instance.turnsOfCallers.map { ($0, instance) } }
-        let queues = busy.map { (id: $0.id, length: $0.gate.withLock { $0.waitingCount }) }.filter { $0.length > 0 }
+        let queues = busy.map { (id: $0.id, length: $0.readGate { $0.waitingCount }) }.filter { $0.length > 0 }
         let queued = queues.sorted { $0.length > $1.length }.prefix(ObservationLimits.ranked).map(\.id)
         let (overdue, tell) = state.withLock { state in
             state.queued[part] = queued.isEmpty ? nil : queued

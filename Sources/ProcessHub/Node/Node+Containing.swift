@@ -39,7 +39,7 @@ extension Node {
     func poolStalled() {
         calls.meters.count(.poolStall)
         // Code outside an actor cannot be told from code that is merely suspended.
-        let others = instances.all.filter(\.isBusy).map(\.id) + instances.state.withLock { $0.starts.all }.map(\.id)
+        let others = instances.all.filter(\.isBusy).map(\.id) + instances.state.withLock { $0.starts }.map(\.id)
         let holders = threadHolders()
         setCordon { $0.isBlocked = true }
         logger.error(

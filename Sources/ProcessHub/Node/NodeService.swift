@@ -189,7 +189,7 @@ extension Node {
             // Reserve time to stop the processes that do not move.
             await components.drain(within: Clock.elapsed().duration(to: endOfStops) - Limits.childShutdown)
         }
-        await instances.stopAll(.shutdown, by: endOfStops)
+        await instances.stopAll(by: endOfStops)
         if lifecycle.leftBecause == nil { await components.keep(by: endOfStops) }
         components.end()
         if lifecycle.leftBecause == nil { await membership.leave() }

@@ -121,7 +121,7 @@ extension Node {
             return ProcessLoad(
                 hub: instance.owner.shownHub.rawValue, id: id.child.rawValue, kind: instance.kind.kind.rawValue,
                 node: name.rawValue, callsPerSecond: Double(load.calls) / seconds,
-                busy: busy, waiting: instance.gate.withLock { $0.waitingCount })
+                busy: busy, waiting: instance.readGate { $0.waitingCount })
         }
     }
 }

@@ -86,7 +86,7 @@ extension Observatory {
         }
     }
 
-    func note(_ report: InstanceOwner.Report, in hub: HubID) {
+    func note(_ report: InstanceReport, in hub: HubID) {
         guard case .failed(let instance, let fault) = report else { return }
         switch fault {
         case .initializerThrew(let text):

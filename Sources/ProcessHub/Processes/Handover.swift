@@ -155,7 +155,8 @@ extension Handover {
                 }
                 if let appended { return appended }
                 if isHeld {
-                    try await Task.sleep(for: .milliseconds(1))
+                    await record.untilReleased()
+                    try Task.checkCancellation()
                     continue
                 }
             }

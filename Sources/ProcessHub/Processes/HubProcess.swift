@@ -101,13 +101,9 @@ public enum Turns: Hashable, Sendable {
 
 /// Why an instance ended. More reasons may come with later versions.
 public struct TerminationReason: Hashable, Sendable, CustomStringConvertible {
-    private enum Wrapped: Hashable {
-        case stopped, shutdown, superseded, idle
-        case failed(String)
-    }
+    private let wrapped: InstanceEnd.Reason
 
-    private let wrapped: Wrapped
-    private init(_ wrapped: Wrapped) { self.wrapped = wrapped }
+    init(_ wrapped: InstanceEnd.Reason) { self.wrapped = wrapped }
 
     /// The process was stopped explicitly or stopped itself.
     public static let stopped = TerminationReason(.stopped)
@@ -129,7 +125,7 @@ public struct TerminationReason: Hashable, Sendable, CustomStringConvertible {
         switch wrapped {
         case .stopped: "stopped"
         case .shutdown: "shutdown"
-        case .superseded: "superseded"
+        case .superseded, .promoted: "superseded"
         case .idle: "idle"
         case .failed(let failure): "failed: \(failure)"
         }

@@ -19,7 +19,7 @@ public struct ProcessContext: Sendable {
 
     /// The epoch of this activation. Pass it to your database as a fencing token against older writers. It is
     /// ``Epoch/none`` for an actor that you initialized directly.
-    public var epoch: Epoch { info.facts.epoch }
+    public var epoch: Epoch { info.epoch }
     /// Where this activation's initial state came from.
     public var activation: Activation { info.facts.activation }
     /// The clock to read and sleep on, so that a test can advance it. See <doc:TestingYourProcesses>.
@@ -60,6 +60,6 @@ public struct ProcessContext: Sendable {
 extension HubProcess {
     /// Information about this process.
     public var context: ProcessContext {
-        ProcessContext(id: id, info: id.info ?? .unplaced(), actorSystem: actorSystem)
+        ProcessContext(id: id, info: id.info ?? InstanceInfo(), actorSystem: actorSystem)
     }
 }

@@ -82,7 +82,7 @@ extension HubProcess {
     ) async throws {
         let record = ownRecord
         record.state.withLock { ($0.holds, $0.keptCalls) = ($0.holds + 1, $0.keptCalls + 1) }
-        defer { record.state.withLock { $0.holds -= 1 } }
+        defer { record.release(1) }
         let (target, purpose) = (try Other.resolve(id: process.id, using: actorSystem), CallPurpose(.keep(process.id)))
         var frame = CallFrame.current
         frame.purpose = purpose
@@ -97,7 +97,7 @@ extension HubProcess {
     }
 
     private nonisolated var ownRecord: ProcessRecord {
-        actorSystem.calls.record(of: id.info ?? .unplaced(), actorSystem.plan(of: Self.self))
+        actorSystem.calls.record(of: id.info ?? InstanceInfo(), actorSystem.plan(of: Self.self))
     }
 
     nonisolated func changeAgenda(_ body: (inout Agenda) throws(HubError) -> Void) throws(HubError) {

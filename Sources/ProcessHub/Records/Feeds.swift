@@ -96,7 +96,7 @@ extension Records {
     private func look(at feed: FeedDriver) {
         let source = source(of: feed.child)
         let instance = calls.table.instance(ProcessID(hub: hub, child: feed.child))
-        let isCutOff = calls.isPartitioned(hub) || instance?.gate.withLock { $0.isSuspended } == true
+        let isCutOff = calls.isPartitioned(hub) || instance?.readGate { $0.isSuspended } == true
         change(feed) { state in
             state.feed.isCutOff = isCutOff
             state.feed.moved(to: source, at: Clock.elapsed())

@@ -126,7 +126,9 @@ extension Records {
 
     /// Undoes ``shortened(_:of:for:)`` on the target.
     func whole(_ handed: HandedState, of child: ChildID, under epoch: Epoch) -> HandedState? {
-        let hidden = instances.state.withLock { $0.hidden.find(ProcessID(hub: hub, child: child), epoch) }
+        let hidden = instances.offDuty(ProcessID(hub: hub, child: child)).first {
+            $0.phase == .hidden && $0.epoch == epoch
+        }
         return handed.joined(to: hidden?.info.record?.state.withLock { $0.writer.journal })
     }
 }

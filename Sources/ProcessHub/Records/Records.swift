@@ -28,6 +28,8 @@ final class Records: Sendable {
         var orphans: [ObjectIdentifier: ProcessRecord] = [:]
         var lastFeed = UInt64.random(in: 0..<1 << 40)
         var feeds = Feeds()
+        /// Opens when an orphan has done something.
+        var progress: Latch?
         var isOver = false
     }
 
@@ -56,15 +58,21 @@ final class Records: Sendable {
     /// Lets the sends of ended instances go on while they advance, for at most half of the time that the node has left.
     func untilSent(by end: Instant) async {
         let end = Clock.elapsed().advanced(by: Clock.elapsed().duration(to: end) / 2)
-        var (fewest, patience) = (Int.max, end)
-        repeat {
-            let count = unsent.reduce(0) { $0 + $1.state.withLock { $0.agenda.state.sendCount } }
-            if count < fewest { (fewest, patience) = (count, min(end, Clock.elapsed().advanced(by: Limits.lastSends))) }
-            guard fewest > 0, (try? await Task.sleep(for: .milliseconds(5))) != nil else { break }
-        } while Clock.elapsed() < patience
+        await untilSent(by: end, patience: Limits.lastSends)
         for record in unsent { record.change { $0.agenda.abandonSends() } }
-        let last = Clock.elapsed().advanced(by: Limits.pauseLimit)
-        while !unsent.isEmpty, Clock.elapsed() < last, (try? await Task.sleep(for: .milliseconds(5))) != nil {}
+        await untilSent(by: Clock.elapsed().advanced(by: Limits.pauseLimit), patience: Limits.pauseLimit)
+    }
+
+    /// - Parameter patience: how long to wait for the next send to end.
+    private func untilSent(by end: Instant, patience: Duration) async {
+        var (fewest, due) = (Int.max, end)
+        while Clock.elapsed() < due {
+            let progress = Latch()
+            state.withLock { $0.progress = progress }
+            let count = unsent.reduce(0) { $0 + $1.state.withLock { $0.agenda.state.sendCount } }
+            if count < fewest { (fewest, due) = (count, min(end, Clock.elapsed().advanced(by: patience))) }
+            guard count > 0, await progress.wait(atMost: Clock.elapsed().duration(to: due)) else { return }
+        }
     }
 
     private var unsent: [ProcessRecord] {
@@ -101,11 +109,6 @@ extension Records: RecordKeeper {
         state.withLock { if !$0.isOver { $0.publishers[instance.child] = record } }
     }
 
-    func retire(_ instance: Instance) {
-        calls.retire(instance)
-        instance.cancelBody()
-    }
-
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool) {
         alarms.remove(record)
         let isKept = state.withLock { state in
@@ -125,6 +128,7 @@ extension Records: RecordKeeper {
 
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord) {
         let step = work.step
+        if work.instance == nil { state.withLock { $0.progress.take() }?.open() }
         if !work.slices.isEmpty { send(work.slices, of: work.id.child, for: record) }
         if work.isDone {
             alarms.remove(record)
@@ -159,7 +163,7 @@ extension Records: RecordKeeper {
     }
 
     private func compact(_ instance: Instance, for record: ProcessRecord) async {
-        if instance.kind.record.isJournaled, (try? await instances.snapshot(of: instance, during: nil)) != nil {
+        if instance.kind.record.isJournaled, (try? await instances.snapshot(of: instance)) != nil {
             return record.state.withLock { $0.isCompacting = false }
         }
         // The next move takes the whole state.
@@ -185,10 +189,8 @@ extension Records {
             }
             let error = isDue ? await call(timer, method, in: instance, at: began) : nil
             let end = wall
-            failed = record.state.withLock { state in
-                state.holds -= holds
-                return state.agenda.fired(timer, error: error, began: began, at: end)
-            }
+            failed = record.state.withLock { $0.agenda.fired(timer, error: error, began: began, at: end) }
+            record.release(holds)
         }
         if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
         guard let failed else { return }

@@ -86,7 +86,7 @@ package struct CopiedState: Sendable {
     /// - Returns: whether it was taken; `nil` if the process gives no state.
     package func snapshot() async -> Bool? {
         do {
-            guard let state = try await runtime.instances.snapshot(of: instance, during: nil) else { return false }
+            guard let state = try await runtime.instances.snapshot(of: instance) else { return false }
             flow.took(state)
             // The machine answers in order, so it then knows of the snapshot.
             _ = await runtime.durability.ask { .flushAsked($0, awaitsEnded: false) }

@@ -22,12 +22,8 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// An instance is about to take calls.
     func began(_ instance: Instance, _ activating: Activating, fenced: Fenced?)
 
-    /// Takes an instance's state for its copies.
-    ///
-    /// - Parameters:
-    ///   - pause: a pause of its turns to use and to end.
-    ///   - task: cancels the current task, if the process takes too long.
-    func snapshot(_ instance: Instance, during pause: Instance.Sealing?, in task: any TurnTask) async
+    /// An instance has given its state for its copies, or has failed to.
+    func took(_ result: Result<HandedState, SealFault>, of instance: Instance)
 
     /// Gives a moving state its line; `nil` if it must not move.
     func label(_ state: HandedState, of flow: FlowID) async -> HandedState?
@@ -35,15 +31,7 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// Whether a member may need the state of a losing instance sent as a rival.
     var hasEarlierReleases: Bool { get }
 
-    func ended(_ instance: Instance, _ ending: DurabilityEvent.Ending)
-}
-
-extension CopyKeeper {
-    /// Takes the state in a task of its own, which has a time limit.
-    func snapshot(_ instance: Instance, during pause: Instance.Sealing?) {
-        let handle = TurnHandle()
-        handle.runs(Task.detached { await self.snapshot(instance, during: pause, in: handle) })
-    }
+    func ended(_ instance: Instance, _ remains: InstanceEnd.Remains)
 }
 
 /// Reports an instance's turns and snapshots to the machine, and holds its replies until the machine releases them.
@@ -58,9 +46,8 @@ final class CopyFlow: Sendable {
     private struct State {
         var waiters: [Waiter] = []
         var lastTicket: Ticket = 0
-        var hasEnded = false
-        /// Whether no reply is left that the end can take back: the last state is held, or a stop discarded it.
-        var isFinal = false
+        /// The answer to all later replies, once the machine has no more.
+        var verdict: CopyLoss??
     }
 
     let id: FlowID
@@ -69,10 +56,6 @@ final class CopyFlow: Sendable {
     let isSynchronous: Bool
     /// `false` if the other instances are independent and receive no state.
     let hasState: Bool
-    /// Whether the machine knows of the instance.
-    let hasBegun = Atomic(false)
-    /// Whether the instance ended because it was idle, with its state saved.
-    let isAsleep = Atomic(false)
     /// See ``DurabilityEffect/expectSnapshots(_:_:)``.
     let expectsSnapshots = Atomic(false)
     private let isStill = Atomic(false)
@@ -107,9 +90,9 @@ final class CopyFlow: Sendable {
     }
 
     /// Whether the reply to a turn that is about to end will wait for a snapshot that has yet to be taken.
-    func needsSnapshot(after method: MethodPlan) -> Bool {
+    func needsSnapshot(after method: MethodPlan?) -> Bool {
         expectsSnapshots.load(ordering: .relaxed)
-            && (!reads.contains(method.name) || changed > takenTurns.load(ordering: .relaxed))
+            && (method.map { !reads.contains($0.name) } ?? true || changed > takenTurns.load(ordering: .relaxed))
     }
 
     /// Schedules a snapshot if a turn has changed the state.
@@ -135,27 +118,27 @@ final class CopyFlow: Sendable {
     func suspended() { post(.suspended(id)) }
     func lostConflict() { post(.lostConflict(id)) }
 
-    /// Answers the waiting replies after the instance has ended. A stop sends them, because it discards the state.
-    func end(_ ending: DurabilityEvent.Ending) {
-        let (left, isFinal) = state.withLock { state in
-            defer { state.waiters = [] }
-            (state.hasEnded, state.isFinal) = (true, state.isFinal || ending == .stopped)
-            return (state.waiters, state.isFinal)
+    /// Answers the waiting replies and all later ones, after the instance has ended.
+    func end(_ loss: CopyLoss?) {
+        let left = state.withLock { state in
+            state.verdict = .some(loss)
+            return exchange(&state.waiters, with: [])
         }
-        for waiter in left { waiter.go(isFinal ? nil : .ended) }
+        for waiter in left { waiter.go(loss) }
     }
 
     // MARK: Replies
 
     /// Calls `go` with `nil` once the copies have all changes so far, or with the reason if that fails.
     func afterHeld(by deadline: Instant?, _ go: @escaping @Sendable (CopyLoss?) -> Void) {
-        let (ticket, hasEnded, isFinal) = state.withLock { state in
+        let (ticket, verdict) = state.withLock { state in
             state.lastTicket += 1
-            if !state.hasEnded { state.waiters.append(Waiter(ticket: state.lastTicket, deadline: deadline, go: go)) }
-            return (state.lastTicket, state.hasEnded, state.isFinal)
+            if state.verdict == nil {
+                state.waiters.append(Waiter(ticket: state.lastTicket, deadline: deadline, go: go))
+            }
+            return (state.lastTicket, state.verdict)
         }
-        guard hasEnded else { return post(.replyWaits(id, ticket, changed: changed)) }
-        go(isFinal ? nil : .ended)
+        if let verdict { go(verdict) } else { post(.replyWaits(id, ticket, changed: changed)) }
     }
 
     func release(_ tickets: [Ticket], _ loss: CopyLoss?) {
@@ -176,28 +159,4 @@ final class CopyFlow: Sendable {
         let last = state.withLock { $0.waiters.lazy.compactMap(\.deadline).max() }
         return last.map { max(.zero, Clock.elapsed().duration(to: $0)) } ?? .zero
     }
-
-    /// Waits until the copies have all changes so far.
-    ///
-    /// - Parameters:
-    ///   - time: the usual time limit.
-    ///   - longest: the time limit while callers are waiting for replies.
-    /// - Returns: whether they have.
-    func untilHeld(atMost time: Duration, forCallers longest: Duration) async -> Bool {
-        let (isOver, isHeld) = (Latch(), Promise<Bool>())
-        afterHeld(by: nil) { loss in
-            isHeld.fulfill(loss == nil)
-            isOver.open()
-        }
-        let end = Clock.elapsed().advanced(by: longest)
-        var wait = time
-        while await !isOver.wait(atMost: wait) {
-            wait = min(callersWait, Clock.elapsed().duration(to: end))
-            if wait <= .zero { return false }
-        }
-        return await isHeld.value()
-    }
-
-    /// The copies have the last state, so a reply that asks after the end has nothing to wait for.
-    func lastIsHeld() { state.withLock { $0.isFinal = true } }
 }

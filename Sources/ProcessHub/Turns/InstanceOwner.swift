@@ -13,31 +13,11 @@ protocol StartHooks: Sendable {
     /// Returns the child as altered by the hooks.
     ///
     /// - Parameter start: the start in progress.
-    func alter(_ child: Child, _ cause: ActivationCause, in start: any Occupied) async -> Child
+    func alter(_ child: Child, _ cause: ActivationCause, in start: Instance?) async -> Child
 }
 
 /// The local hub that orders instances and receives reports about them.
 final class InstanceOwner: Sendable {
-    /// The result of an order, or an event raised by an instance.
-    enum Report: Sendable {
-        case started([InstanceID])
-        /// Its initializer waits for the hub.
-        case waits(InstanceID)
-        /// The instance is stopping, and ends after the turn that awaits the stop.
-        case letGo(InstanceID)
-        /// A hidden instance is ready to be opened.
-        case made(InstanceID)
-        /// A hidden instance has applied its state.
-        case took(InstanceID)
-        case sealed(InstanceID, HandedState)
-        case notSealed(InstanceID, SealFault)
-        case failed(InstanceID, StartFault)
-        case ended(InstanceID, ExitReason)
-        /// The instance was idle, and its state is saved.
-        case slept(InstanceID)
-        /// The recovered state has a later epoch than the instance. A failure report follows.
-        case outdated(InstanceID, by: Epoch)
-    }
 
     let hub: HubID
     /// The hub id visible to the processes.
@@ -55,18 +35,16 @@ final class InstanceOwner: Sendable {
     let maySuspend: Bool
     /// The kinds that the hub may run on this node.
     private let plans: [ProcessKind: KindPlan]
-    /// Ends an instance that asked for it.
-    let onStopRequest: @Sendable (Instance) -> Void
+    let host: any InstanceHost
     /// May be called on any thread, never under a lock.
-    let report: @Sendable (Report) -> Void
+    let report: @Sendable (InstanceReport) -> Void
 
     init(
         hub: HubID, shownAs shownHub: HubID? = nil, kinds: Set<ProcessKind>, of registered: Kinds,
         hooks: (any StartHooks)? = nil, copies: (any CopyKeeper)? = nil, records: (any RecordKeeper)? = nil,
         signal: RoleSignal = .none,
         held: (@Sendable (ChildID) -> (version: UInt64, since: Instant)?)? = nil, tenure: Tenure? = nil,
-        maySuspend: Bool = false, onStopRequest: @escaping @Sendable (Instance) -> Void,
-        report: @escaping @Sendable (Report) -> Void
+        maySuspend: Bool = false, on host: any InstanceHost, report: @escaping @Sendable (InstanceReport) -> Void
     ) {
         self.hub = hub
         self.shownHub = shownHub ?? hub
@@ -79,7 +57,7 @@ final class InstanceOwner: Sendable {
         self.maySuspend = maySuspend
         let plans = kinds.compactMap { registered.plan(of: $0) }
         self.plans = Dictionary(uniqueKeysWithValues: plans.map { ($0.kind, $0) })
-        self.onStopRequest = onStopRequest
+        self.host = host
         self.report = report
     }
 

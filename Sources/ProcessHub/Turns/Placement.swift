@@ -4,38 +4,25 @@ internal import Distributed
 internal import HubCore
 internal import Synchronization
 
-/// A running or starting instance whose own code may wait for the hub.
-protocol Occupied: AnyObject, Sendable {
-    var id: ProcessID { get }
-
-    /// Reports that the initializer, if it is still running, is waiting for the hub.
-    func waitsForHub()
-
-    /// Registers code that awaits the instance's stop but must return before the instance can end.
-    ///
-    /// - Parameter tell: called when the stop arrives, to unblock that code.
-    func awaitsOwnStop(_ tell: @escaping @Sendable () -> Void)
-}
-
 /// The task-local context of process code outside a turn: the initializer, the body or `terminate`.
 final class Placement: Sendable {
     @TaskLocal static var current: Placement?
 
-    let process: any Occupied
+    let process: Instance?
     /// The identity that an initializer is to give its actor.
     private let id: ProcessID?
     private let type: ObjectIdentifier?
     private let isClaimed = Atomic<Bool>(false)
     private let isWaiting = Atomic<Bool>(false)
 
-    init(id: ProcessID, type: any DistributedActor.Type, of process: any Occupied) {
+    init(id: ProcessID, type: any DistributedActor.Type, of process: Instance?) {
         self.process = process
         self.id = id
         self.type = ObjectIdentifier(type)
     }
 
     /// A body or a `terminate`.
-    init(in process: any Occupied) {
+    init(in process: Instance?) {
         self.process = process
         id = nil
         type = nil
@@ -54,6 +41,6 @@ final class Placement: Sendable {
     /// Reports, at most once, that the current code is about to wait for a hub operation or another process.
     static func waitsForHub() {
         guard let current, !current.isWaiting.exchange(true, ordering: .relaxed) else { return }
-        current.process.waitsForHub()
+        if let process = current.process, process.phase == .making { process.owner.report(.waits(process.activation)) }
     }
 }

@@ -9,8 +9,6 @@ protocol RecordKeeper: AnyObject, Sendable {
     /// The time on the clock that processes read.
     var wall: WallTime { get }
     func opened(_ record: ProcessRecord, of instance: Instance)
-    /// Ends the body and the calls of an instance whose stop waits for its sends.
-    func retire(_ instance: Instance)
     func perform(_ work: ProcessRecord.Work, for record: ProcessRecord)
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)
     /// Gives the hidden instance of a move the journal of the instance that still serves.
@@ -40,6 +38,8 @@ final class ProcessRecord: Sendable {
         var targets: [NodeName: JournalPosition] = [:]
         /// While it is above zero, the process's state and its record may disagree, and no snapshot is taken.
         var holds = 0
+        /// Opens when `holds` is zero again.
+        fileprivate var released: Latch?
         /// Counts timers and sends. A state that was read before one of them does not belong to the record.
         var keptCalls = 0
         /// Whether nothing that is added now could take effect.
@@ -122,7 +122,7 @@ extension ProcessRecord {
 
     /// The instance takes calls. A passive replica's record stays as it is until the replica takes over.
     func open(_ instance: Instance) {
-        if instance.owner.hub.isOfCopies, instance.info.facts.role == .passive { return }
+        if instance.owner.hub.isOfCopies, instance.role == .passive { return }
         begin(instance, isFirst: false)
         let commit = state.withLock { state -> Agenda.Commit?? in
             guard case .begun(let commit) = state.phase else { return nil }
@@ -130,29 +130,20 @@ extension ProcessRecord {
             return commit
         }
         guard let commit else { return }
-        if state.withLock({ $0.agenda.state.isStopAsked }) { instance.owner.records?.retire(instance) }
+        if state.withLock({ $0.agenda.state.isStopAsked }) { instance.post(.stopAsked(isPostponed: true)) }
         instance.owner.records?.opened(self, of: instance)
         turnEnded(commit, in: instance)
     }
 
     /// See ``Agenda/postponesStop()``.
     func postponesStop(of instance: Instance) -> Bool {
-        guard state.withLock({ $0.instance != nil && $0.agenda.postponesStop() }) else { return false }
-        instance.owner.records?.retire(instance)
-        proceed()
-        return true
-    }
-
-    /// The same for a stop that the initializer has asked for. ``open(_:)`` then keeps calls out.
-    func postponesFirstStop(of instance: Instance) -> Bool {
-        guard instance.info.facts.role == .active, !instance.isEnding else { return false }
+        guard instance.role == .active else { return false }
         begin(instance, isFirst: false)
         return state.withLock { $0.agenda.postponesStop() }
     }
 
     /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
     func end(_ instance: Instance, isStopped: Bool, goesOn: Bool) {
-        if instance.isHidden.load(ordering: .relaxed) || instance.info.facts.role == .passive { return }
         begin(instance, isFirst: false)
         let home = state.withLock { state in
             (state.phase, state.instance, state.isClosed) = (.ended(isStopped: isStopped, goesOn: goesOn), nil, true)
@@ -235,13 +226,21 @@ extension ProcessRecord {
 }
 
 extension ProcessRecord {
-    /// Waits for the timers, sends and calls with keys that a concurrent kind is executing.
-    func holdsEnded(atMost time: Duration) async -> Bool {
-        let end = Clock.elapsed().advanced(by: time)
-        while state.withLock({ $0.holds > 0 }) {
-            guard Clock.elapsed() < end, (try? await Task.sleep(for: .milliseconds(1))) != nil else { return false }
-        }
-        return true
+    /// Waits until the process's state and its record agree, or the task is cancelled.
+    func untilReleased() async {
+        _ = await state.withLock { state in
+            if state.holds > 0, state.released == nil { state.released = Latch() }
+            return state.released
+        }?.waitUnlessCancelled()
+    }
+
+    /// Ends what was added to `holds`.
+    func release(_ holds: Int) {
+        guard holds > 0 else { return }
+        state.withLock { state in
+            state.holds -= holds
+            return state.holds == 0 ? state.released.take() : nil
+        }?.open()
     }
 }
 

@@ -119,7 +119,7 @@ struct CallPauseTests {
             let second = Task { try await subject.hold() }
             let id = ProcessID(hub: "h", child: "s")
             try await eventually {
-                pair.far.node.calls.table.instance(id)?.gate.withLock { $0.waitingCount } == 1
+                pair.far.node.calls.table.instance(id)?.readGate { $0.waitingCount } == 1
             }
             hold(pair.far.node)
             script.turn.open()

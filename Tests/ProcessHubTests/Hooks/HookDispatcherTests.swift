@@ -87,15 +87,10 @@ struct HookDispatcherTests {
                 child.tags.insert("\(cause)")
             },
         ])
-        let start = PendingStart(
-            StartOrder(
-                child: Child(Bench.self, id: "c", .init(start: 1), tags: ["t"]), epoch: .none, activation: .fresh,
-                cause: .failover, deadline: patience),
-            owner: InstanceOwner(hub: "h", kinds: [], of: .ofProcesses, onStopRequest: { _ in }, report: { _ in }),
-            batch: StartBatch())
-        let unchanged = await hanging.alter(start.order.child, .failover, in: start)
+        let original = Child(Bench.self, id: "c", .init(start: 1), tags: ["t"])
+        let unchanged = await hanging.alter(original, .failover, in: nil)
         #expect(unchanged.tags == ["t"])
-        let child = await hooks.alter(start.order.child, .failover, in: start)
+        let child = await hooks.alter(original, .failover, in: nil)
         #expect(child.tags == ["t", "failover"])
         #expect(try child.arguments(of: Bench.self)?.start == 2)
         #expect(try child.arguments(of: Other.self) == nil)

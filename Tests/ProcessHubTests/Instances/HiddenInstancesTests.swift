@@ -28,7 +28,7 @@ struct HiddenInstancesTests {
             let ended = Mutex<Set<ChildID>>([])
             let made = Mutex<Set<ChildID>>([])
             let owner = InstanceOwner(
-                hub: hub.id, kinds: [Late.kind, Bench.kind], of: node.calls.kinds, onStopRequest: { _ in }
+                hub: hub.id, kinds: [Late.kind, Bench.kind], of: node.calls.kinds, on: node.instances
             ) { report in
                 switch report {
                 case .made(let instance): _ = made.withLock { $0.insert(instance.child) }

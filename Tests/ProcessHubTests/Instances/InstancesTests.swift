@@ -192,7 +192,7 @@ struct InstancesTests {
             let ended = Mutex<[InstanceID]>([])
             let owner = InstanceOwner(
                 hub: hub.id, kinds: [Subject.kind], of: hub.node.calls.kinds,
-                onStopRequest: { instances.endAsAsked($0) }
+                on: instances
             ) { report in
                 if case .ended(let activation, _) = report { ended.withLock { $0.append(activation) } }
             }
@@ -203,9 +203,9 @@ struct InstancesTests {
             instances.start([order], for: owner)
             let id = owner.process("s")
             try await eventually { hub.node.calls.table.instance(id) != nil }
-            instances.endAsAsked(try #require(hub.node.calls.table.instance(id)))
+            try #require(hub.node.calls.table.instance(id)).post(.stopAsked(isPostponed: false))
             let old = InstanceID(child: "s", epoch: epochs[0])
-            instances.renew([RenewOrder(instance: old, epoch: epochs[1])], for: owner)
+            instances.post(.renew(epochs[1]), to: old, of: owner)
             let renewed = InstanceID(child: "s", epoch: epochs[1])
             instances.stop([StopOrder(instance: renewed, shutdown: .seconds(5), cause: .stopped)], for: owner)
             #expect(ended.withLock(\.self).isEmpty)
@@ -223,7 +223,7 @@ struct InstancesTests {
             let reports = Mutex<[String]>([])
             let owner = InstanceOwner(
                 hub: hub.id, kinds: [Subject.kind, Bench.kind, Blocker.kind], of: node.calls.kinds,
-                onStopRequest: { instances.endAsAsked($0) }
+                on: instances
             ) { report in
                 let texts =
                     switch report {
@@ -246,11 +246,9 @@ struct InstancesTests {
                 StartOrder(child: $0, epoch: epoch, activation: .fresh, cause: .start, deadline: .seconds(60))
             }
             defer { Blocker.isReleased.store(true, ordering: .relaxed) }
-            let batch = StartBatch()
-            let starts = orders.map { PendingStart($0, owner: owner, batch: batch) }
-            #expect(instances.insert(starts))
+            let queue = try #require(instances.queue(orders, for: owner))
             // A thread of the pool that waits may be one too many: there are as few as cores, and tests run beside each other.
-            Thread.detachNewThread { instances.work(through: StartQueue(starts)) }
+            Thread.detachNewThread { instances.work(through: queue) }
             try await eventually { Blocker.isBlocking.load(ordering: .relaxed) }
             let stop = StopOrder(instance: orders[1].instance, shutdown: .seconds(5), cause: .stopped)
             instances.stop([stop], for: owner)
@@ -306,28 +304,6 @@ struct InstancesTests {
             #expect(hub.node.calls.table[near]?.route?.node == "c")
             let minted = try await hub.place("s", Subject.Script()).epoch
             #expect(minted > epoch(inDays: 3))
-        }
-    }
-
-    @Test("a stop between the end of the initializer and the first call does not leak the instance")
-    func stoppedWhileOpened() async throws {
-        try await hub { hub in
-            let child = Child(Bench.self, id: "c", .init())
-            let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
-            let order = StartOrder(
-                child: child, epoch: epoch, activation: .fresh, cause: .start, deadline: .seconds(5))
-            let owner = InstanceOwner(
-                hub: "x", kinds: [Bench.kind], of: hub.node.calls.kinds, onStopRequest: { _ in }, report: { _ in })
-            let start = PendingStart(order, owner: owner, batch: StartBatch())
-            let stop = StopOrder(instance: order.instance, shutdown: .seconds(1), cause: .stopped)
-            guard case .open = start.finish().fate else {
-                Issue.record("it was not stopped yet")
-                return
-            }
-            #expect(start.stop(stop))
-            #expect(start.opened() == stop)
-            // From here on it is found where calls find it.
-            #expect(!start.stop(stop))
         }
     }
 

@@ -29,7 +29,7 @@ struct UsualPartsTests {
                 let started = Latch()
                 let ended = Mutex<[InstanceID]>([])
                 let owner = InstanceOwner(
-                    hub: hub.id, kinds: [Settler.kind], of: node.calls.kinds, onStopRequest: { _ in }
+                    hub: hub.id, kinds: [Settler.kind], of: node.calls.kinds, on: node.instances
                 ) {
                     if case .ended(let activation, _) = $0 { ended.withLock { $0.append(activation) } }
                     if case .started = $0 { started.open() }

@@ -31,7 +31,7 @@ struct EarlyEndTests {
             Latecomer.onInit.withLock {
                 $0 = {
                     let meter = instances.calls.table.instance(ProcessID(hub: "h", child: "m"))
-                    if let meter { instances.begin(ending: meter, Instances.End(.shutdown, meter)) }
+                    meter?.post(.nodeLeaves)
                     first.fulfill(meter)
                 }
             }

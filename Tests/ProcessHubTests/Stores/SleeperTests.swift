@@ -77,7 +77,7 @@ struct SleeperTests {
             for id in ids {
                 _ = try await hub.process(id, as: Meter.self, orStart: .init(), idle: .seconds(600)).add(7)
                 let instance = try #require(hub.node.calls.table.instance(ProcessID(hub: "h", child: id)))
-                hub.runtime.instances.sleep(instance)
+                instance.post(.idled)
                 await instance.untilEnded()
                 try await hub.stop(id)
                 #expect(try await hub.runtime.sleeping([id]).first == nil)

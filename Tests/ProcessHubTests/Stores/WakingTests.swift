@@ -71,7 +71,7 @@ struct WakingTests {
         try await cluster.agree(on: [id])
         #expect(try await cluster.hubs[0].process(id, as: Napper.self).add(7) == 7)
         for hub in cluster.hubs {
-            hub.node.calls.table.instance(ProcessID(hub: "h", child: id)).map(hub.runtime.instances.sleep)
+            hub.node.calls.table.instance(ProcessID(hub: "h", child: id))?.post(.idled)
         }
         try await cluster.agree(on: [])
     }

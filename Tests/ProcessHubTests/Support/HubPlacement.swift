@@ -32,7 +32,7 @@ extension Hub {
         let promise = Promise<StartFault?>()
         let owner = InstanceOwner(
             hub: self.id, kinds: runtime.kinds, of: node.calls.kinds,
-            onStopRequest: { [instances = node.instances] in instances.endAsAsked($0) }
+            on: node.instances
         ) { report in
             switch report {
             case .started: promise.fulfill(nil)

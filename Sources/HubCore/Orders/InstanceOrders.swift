@@ -127,3 +127,16 @@ package struct StopOrder: Equatable, Sendable {
         case superseded(Route?)
     }
 }
+
+extension SealFault {
+    /// A description for operators.
+    package var text: String {
+        switch self {
+        case .busy: "a call to it ran, or waited for replicas or the store, for too long"
+        case .bodyRuns: "its run() did not end in time after it was cancelled"
+        case .noState(let reason): "its state could not be captured: \(reason)"
+        case .earlierRelease: "it has timers, keys, sends, events or a journal, which the target's release lacks"
+        case .tooLarge(let bytes): "its state has \(bytes) bytes, more than \(Limits.stateBytes)"
+        }
+    }
+}

@@ -1,26 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
-internal import HubWire
-
-// Suspension without quorum, modelled on the runtime: instances keep their state and refuse calls.
-
-extension HostedHub {
-    func suspend(_ id: InstanceID) {
-        guard let number = places[id], let instance = instances[number], instance.phase == .running else { return }
-        if instance.flow != nil { tell(.suspended(number)) }
-        let refused = instances[number]?.gate.suspend() ?? []
-        for waiter in instances[number]?.take(refused) ?? [] { answer(waiter, .refusal(.partitioned), id.epoch) }
-    }
-
-    func resume(_ id: InstanceID) {
-        guard let number = places[id], let instance = instances[number], instance.phase == .running else { return }
-        world.calls.goesOn(id.child, with: instance.state, on: self)
-        begin(instances[number]?.gate.open() ?? [], number)
-    }
-}
-
-// MARK: - S10
 
 /// Tracks quorum independently of the machine, from the largest view that the node has seen.
 struct SideBook {

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Why and how an instance ends, for the process, its hub and its callers.
+package struct InstanceEnd: Sendable {
+    package enum Reason: Hashable, Sendable {
+        case stopped, shutdown, superseded, idle, promoted
+        case failed(String)
+    }
+
+    /// What becomes of the state, the waiting replies and the sends of an instance that has ended.
+    package struct Remains: Sendable {
+        package let state: DurabilityEvent.Ending
+        /// The replies that still wait may leave: the copies have the last state, or a stop discards it.
+        package let releasesReplies: Bool
+        /// `nil` if its record never acted. Sends go on from here unless a successor is sure to have them.
+        package let record: (isStopped: Bool, sendsGoOn: Bool)?
+    }
+
+    package var reason: Reason
+    package var exit = ExitReason.stopped
+    /// The answer to waiting calls. After `notHere` they wait for the next instance.
+    package var refusal = Refusal.notHere
+    /// `nil` unless the hub has ordered the end.
+    package var order: StopOrder?
+    /// Running turns get the shutdown time before they are cancelled.
+    var isGentle = false
+    var isLastStateHeld = false
+
+    /// The instance lost to a duplicate, which may merge its state.
+    package var leavesState: Bool { order?.leavesState == true }
+    /// The process moves without a handover.
+    var savesState: Bool { order?.savesState == true }
+    package var successor: Route? { if case .redirect(let route) = refusal { route } else { nil } }
+    private var isFailure: Bool { if case .failed = exit { true } else { false } }
+
+    /// Whether a successor needs the last state from the copies. One that may have caused a failure is not copied.
+    func copiesLastState(_ facts: InstanceFacts, isStopAsked: Bool) -> Bool {
+        guard facts.copies != .none, refusal == .notHere || savesState || leavesState, !isFailure else { return false }
+        // The stop is not recorded yet, so replies that wait still need their save.
+        return !isStopAsked || facts.copies == .synchronous || facts.hasRecord
+    }
+
+    func remains(_ facts: InstanceFacts, hasStarted: Bool, isHidden: Bool, isStopAsked: Bool) -> Remains {
+        let isDiscarded = refusal == .stopped && order?.isScoped != true
+        let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
+        let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
+        let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
+        return Remains(
+            state: isDiscarded ? .stopped : .other, releasesReplies: isDiscarded || isLastStateHeld,
+            record: isHidden || facts.isPassive ? nil : (isStopped, isStopped || (hasStarted && !isKept)))
+    }
+}
+
+extension InstanceEnd {
+    init(_ order: StopOrder) {
+        switch order.cause {
+        case .stopped: self.init(reason: .stopped, refusal: .stopped)
+        case .shutdown: self.init(reason: .shutdown)
+        case .superseded(let route):
+            self.init(reason: .superseded, refusal: route.map(Refusal.redirect) ?? .notHere, isGentle: true)
+        }
+        self.order = order
+    }
+
+    static let asked = InstanceEnd(reason: .stopped, exit: .normal, isGentle: true)
+    static func failed(_ why: String) -> InstanceEnd { InstanceEnd(reason: .failed(why), exit: .failed(why)) }
+}

@@ -1,0 +1,615 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The whole life of an instance, from its start order to its end. The runtime and the simulator both run it.
+///
+/// An instance is in one ``Phase``. Whatever keeps its turns from starting is a pause. Pauses queue, and the first one
+/// goes through its stages. After each event, the gate and the body follow from the phase and the pauses.
+package struct InstanceState: Sendable {
+    package enum Phase: Comparable, Sendable {
+        /// Its actor is being made. → hidden, serving, ending, ended
+        case making
+        /// The target of a move. → serving, ending
+        case hidden
+        /// Calls reach it, unless its gate is retired because its own stop awaits its sends. → ending
+        case serving
+        /// Its turns and body end, its last state is copied, and `terminate` runs. → ended
+        case ending
+        case ended
+    }
+
+    package enum Body: Sendable {
+        /// It starts as soon as it may. → runs, over
+        case due
+        /// → cancelled, over
+        case runs
+        /// → due
+        case cancelled
+        case over
+    }
+
+    private indirect enum Purpose {
+        /// stages: over
+        case start
+        /// turns or record, taking
+        case snapshot(reader: UInt64?)
+        /// turns, body, taking, labelling, copies, over
+        case move(SealOrder)
+        /// turns, body, working
+        case merge(HandoverOrder)
+        /// working
+        case handover(HandoverOrder)
+        /// working, and over until it asks again
+        case opening(StartingState)
+        /// working
+        case roleChange
+        /// turns. It stays reachable while they run, because they may need their call-backs.
+        case lingering(InstanceEnd)
+        /// turns, cancelledTurns, rival, taking, copies, working
+        case end
+    }
+
+    /// What a pause waits for.
+    private indirect enum Stage {
+        case turns, cancelledTurns, body, record, rival, labelling, working
+        /// The gate goes with the state.
+        case taking(GateCopy)
+        /// `limit` holds while callers wait for their replies.
+        case copies(HandedState, limit: Instant)
+        /// Only an order or its timer ends it.
+        case over
+    }
+
+    private struct Pause {
+        var purpose: Purpose
+        var due: Instant?
+        var stage = Stage.turns
+
+        var isMove: Bool { if case .move = purpose { true } else { false } }
+        var isSnapshot: Bool { if case .snapshot = purpose { true } else { false } }
+        var isLingering: Bool { if case .lingering = purpose { true } else { false } }
+
+        var barsBody: Bool {
+            switch (purpose, stage) {
+            case (.snapshot, _), (.move, .turns), (.merge, .turns): false
+            default: true
+            }
+        }
+    }
+
+    /// What few instances have, in one word.
+    private indirect enum Note {
+        case none
+        /// What a hidden instance was given.
+        case state(HandedState)
+        /// How it ends, or will end when it has been made.
+        case end(InstanceEnd)
+        /// The report of its end, until that of its start has left.
+        case owed(InstanceReport)
+    }
+
+    /// The handling of one event.
+    private struct Step {
+        let facts: InstanceFacts
+        let now: Instant
+        var effects: [InstanceEffect] = []
+
+        mutating func add(_ effect: InstanceEffect) {
+            if effects.isEmpty { effects.reserveCapacity(8) }
+            effects.append(effect)
+        }
+
+        func after(_ time: Duration) -> Instant { now.advanced(by: time) }
+    }
+
+    /// Calls arrive and are withdrawn here directly. They end in ``endTurn(_:reply:needsSnapshot:)``.
+    package var gate: Gate
+    private var pauses: [Pause] = []
+    private var note = Note.none
+    /// The work that the first pause waits for.
+    private var work: WorkID = 0
+    package private(set) var phase = Phase.making
+    package private(set) var body = Body.due
+    /// The process has asked to be stopped, which decides the exit that is reported.
+    package private(set) var isStopAsked = false
+    /// `false` in the `terminate` of one that never owned its child or state. A database must refuse its writes.
+    package private(set) var ownsEpoch = true
+    /// It was made for a move, and has not served.
+    private var isHidden: Bool
+    private var hasServed = false
+    /// `false` once its hub has no more use for a report, as after a failed start.
+    private var reportsEnd = true
+    private var isReportingStart = false
+
+    package init(_ order: StartOrder, isConcurrent: Bool = false) {
+        gate = Gate(epoch: order.epoch, concurrent: isConcurrent, held: true)
+        isHidden = order.isHidden
+    }
+
+    /// Whether the end of a turn must be followed by `changed`.
+    package var isPaused: Bool { !pauses.isEmpty }
+    /// Whether a move or a suspension keeps the body from running.
+    package var isBodyBarred: Bool { gate.isSuspended || pauses.contains { $0.barsBody } }
+    package var isBodyRunning: Bool { body == .runs || body == .cancelled }
+    package var end: InstanceEnd? { if case .end(let end) = note { end } else { nil } }
+    private var isQuiet: Bool { gate.runningCount == 0 && !isBodyRunning }
+    private var nextTick: Instant? { pauses.reduce(into: nil) { Instant.lower(&$0, to: $1.due) } }
+    private func id(_ step: Step) -> InstanceID { InstanceID(child: step.facts.child, epoch: gate.epoch) }
+
+    /// Whether a stop request from outside a turn holds. It may only mean that the body was cancelled.
+    package var heedsStopOfBody: Bool { isStopAsked || gate.isRetired || (phase <= .serving && body != .cancelled) }
+
+    /// - Parameter needsSnapshot: the reply waits for a snapshot. The next turn is then held back until that is taken,
+    ///   because it may be long or may itself wait for the reply.
+    /// - Returns: what follows at the gate, and whether a snapshot does.
+    package mutating func endTurn(_ turn: TurnID, reply: StoredReply?, needsSnapshot: Bool) -> (Ended?, Bool) {
+        let takes = needsSnapshot && pauses.isEmpty && phase == .serving && gate.runningCount == 1
+        if takes { pause(.snapshot(reader: nil)) }
+        return (gate.finish(turn, reply: reply), takes)
+    }
+
+    package mutating func handle(_ event: InstanceEvent, _ facts: InstanceFacts, at now: Instant) -> [InstanceEffect] {
+        var (step, timer) = (Step(facts: facts, now: now), nextTick)
+        if case .timePassed = event { timer = nil }
+        apply(event, &step)
+        while !pauses.isEmpty, proceed(&step) {}
+        if pauses.isEmpty { pauses = [] }  // An idle instance keeps no storage.
+        steerGateAndBody(&step)
+        if nextTick != timer { step.add(.setTimer(nextTick)) }
+        return step.effects
+    }
+
+    private mutating func apply(_ event: InstanceEvent, _ step: inout Step) {
+        switch (event, phase) {
+        case (.initializing(let time), .making) where reportsEnd:
+            pauses = [Pause(purpose: .start, due: step.after(time), stage: .over)]
+        case (.made(let start), .making): made(from: start, &step)
+        case (.startFailed(let fault), .making):
+            fail(fault, &step)
+            (phase, pauses) = (.ended, [])
+            step.add(.forget)
+        case (.stateRefused(let why), .making):
+            ownsEpoch = false
+            fail(.initializerThrew(why), ending: .failed(why), &step)
+        case (.startReported, _):
+            isReportingStart = false
+            if case .owed(let report) = note { reportEnd(report, &step) }
+
+        case (.handOver(let order), .hidden) where !order.state.isRival: pause(.handover(order))
+        case (.open(let order), .hidden): open(order, &step)
+
+        case (.snapshotAsked(let reader), .serving) where !pauses.contains { $0.isMove || $0.isLingering }:
+            pause(.snapshot(reader: reader), until: step.after(Limits.pauseLimit))
+        case (.snapshotAsked(let reader), _): step.add(.snapshot(.failure(.busy), reader: reader))
+        case (.seal(let order), .serving):
+            lift(where: { $0.isMove || $0.isSnapshot }, &step)
+            pause(.move(order), until: step.after(order.retention))
+        case (.unseal, .serving): lift(where: \.isMove, &step)
+        case (.handOver(let order), .serving) where order.state.isRival:
+            lift(where: \.isSnapshot, &step)
+            pause(.merge(order), until: step.after(Limits.retention))
+        case (.renew(let epoch), .serving), (.renew(let epoch), .ending):
+            gate.take(epoch, as: .newLine)
+            step.add(.renewed(epoch))
+        case (.suspend, .serving):
+            step.effects += [.refuse(gate.suspend(), .partitioned), .suspended, .cancelTurns(gate.runningTurns)]
+        case (.resume, .serving) where gate.isSuspended:
+            _ = gate.open()  // No call waits at a suspended gate.
+            if isPaused { _ = gate.seal() }
+        // The hub does not suspend an instance that it has stopped.
+        case (.quorumLost, _) where phase == .ending || pauses.contains(where: \.isLingering):
+            gate.interrupt()
+            step.add(.cancelTurns(gate.runningTurns))
+
+        case (.stop(let order), _): stop(order, &step)
+        case (.stopAsked(let isPostponed), _): stopAsked(isPostponed: isPostponed, &step)
+        case (.bodyEnded(let failure), _):
+            body = body == .cancelled ? .due : .over
+            if body == .over, let failure { begin(.failed(failure), &step) }
+        case (.idled, .serving): begin(InstanceEnd(reason: .idle, exit: .normal, isGentle: true), &step)
+        case (.replaced(let exit), .serving): begin(InstanceEnd(reason: .superseded, exit: exit), &step)
+        case (.promoted, .serving):
+            reportsEnd = false
+            begin(InstanceEnd(reason: .promoted, isGentle: true), &step)
+        case (.nodeLeaves, .making): if end == nil { note = .end(InstanceEnd(reason: .shutdown)) }
+        case (.nodeLeaves, _): begin(InstanceEnd(reason: .shutdown), &step)
+        case (.lost(let code, let why), _): lose(code, why, &step)
+
+        case (.stateTaken(work, let result), _): taken(result, &step)
+        case (.stateLabelled(work, let state), _): labelled(state, &step)
+        case (.stateHeld(work, let isHeld, let callersWait), _): copied(isHeld, callersWait, &step)
+        case (.recovered(work, let recovery), _): recovered(recovery, &step)
+        case (.done(work, let failure), _): done(failure, &step)
+        case (.timePassed(let callersWait), _): timePassed(callersWait, &step)
+        default: if let refusal = event.refusal { step.add(.report(refusal)) }
+        }
+    }
+
+    private mutating func steerGateAndBody(_ step: inout Step) {
+        if phase == .serving, !isPaused, !gate.isSuspended, case let turns = gate.open(), !turns.isEmpty {
+            step.add(.runTurns(turns))
+        }
+        let mayRun = phase == .serving && !gate.isRetired && !step.facts.isHeld && !isBodyBarred
+        if body == .runs, !mayRun {
+            body = .cancelled
+            step.add(.cancelBody)
+        } else if body == .due, mayRun {
+            body = step.facts.hasBody && !step.facts.isPassive ? .runs : .over
+            if body == .runs { step.add(.startBody) }
+        }
+    }
+}
+
+// MARK: - Starting
+
+extension InstanceState {
+    private mutating func made(from start: StartingState?, _ step: inout Step) {
+        pauses = []
+        if let end {
+            guard end.order != nil else { return fail(.nodeLeaves, ending: end, &step) }
+            if !isHidden { reportStart(&step) }
+            return begin(end, &step)
+        }
+        guard isHidden else { return serve(from: start, &step) }
+        phase = .hidden
+        step.effects += [.hide, .report(.made(id(step)))]
+    }
+
+    /// Reports once that the start has failed, which also answers a stop that waited for it.
+    private mutating func fail(_ fault: StartFault, ending: InstanceEnd? = nil, _ step: inout Step) {
+        let (isNews, isStopped) = (reportsEnd, end?.order != nil)
+        reportsEnd = false
+        if let ending { begin(ending, &step) }
+        if isNews { step.add(.report(.failed(id(step), fault))) }
+        if isNews, isStopped { step.add(.report(.ended(id(step), .stopped))) }
+    }
+
+    /// Stops waiting for the initializer. If that returns after all, its actor is terminated.
+    private mutating func giveUp(_ fault: StartFault, _ step: inout Step) {
+        step.add(.cancelBody)
+        fail(fault, &step)
+        (pauses, note) = ([], .end(.failed("its initializer did not return in time")))
+        step.add(.forget)
+    }
+
+    private mutating func open(_ order: OpenOrder, _ step: inout Step) {
+        lift(where: { _ in true }, &step)
+        gate.take(order.epoch, as: .newLine)
+        var own: HandedState?
+        if case .state(let state) = note { own = state }
+        pause(.opening(StartingState(order, own: own)))
+    }
+
+    private mutating func recovered(_ recovery: Recovery, _ step: inout Step) {
+        guard case .opening(var start)? = pauses.first?.purpose else { return }
+        _ = start.take(recovery)
+        switch recovery {
+        case .run(let copy?, _, _):
+            start.isUnbroken = false
+            pauses[0].purpose = .opening(start)
+            ask(.give(copy.state), &step)
+        case .run where start.own != nil: done("it was stopped after the state that moved", &step)
+        // A moved state may have updates that no other has, so it runs, and saves nothing until that is resolved.
+        case .retry(let epoch) where start.own == nil:
+            step.add(.report(.outdated(id(step), by: epoch)))
+            done(StartingState.outranked, &step)
+        case .unreachable where !start.isHandedOver: wait(for: .over, until: step.after(Limits.settleTime))
+        default: serve(from: start, &step)
+        }
+    }
+
+    private mutating func serve(from start: StartingState?, _ step: inout Step) {
+        lift(where: { _ in true }, &step)
+        if let start, let copy = start.state?.gate {
+            let line: Continuation = start.isUnbroken ? .unbroken : .newLine
+            gate = Gate(continuing: copy, under: gate.epoch, as: line, concurrent: step.facts.isConcurrent)
+        }
+        if isHidden, step.facts.hearsRole { pause(.roleChange) }
+        (phase, note, isHidden, hasServed) = (.serving, .none, false, true)
+        step.add(.enter(start))
+        if isStopAsked, step.facts.hasRecord {
+            _ = gate.retire()
+            step.add(.postponeStop)
+        }
+        if isStopAsked, !gate.isRetired { begin(.asked, &step) } else { step.add(.publish) }
+        reportStart(&step)
+    }
+
+    private mutating func reportStart(_ step: inout Step) {
+        isReportingStart = true
+        step.add(.reportStart)
+    }
+}
+
+// MARK: - Pauses
+
+extension InstanceState {
+    private mutating func pause(_ purpose: Purpose, until due: Instant? = nil) {
+        pauses.append(Pause(purpose: purpose, due: due))
+        _ = gate.seal()
+    }
+
+    /// Ends pauses before their work is done, and answers who waits for them. An unseal or an end answers a move.
+    private mutating func lift(where isLifted: (Pause) -> Bool, _ step: inout Step) {
+        while let index = pauses.firstIndex(where: isLifted) {
+            if case .taking = pauses[index].stage { step.add(.cancelTaking) }
+            switch pauses[index].purpose {
+            case .snapshot, .merge: abort(index, .busy, &step)
+            default: remove(index)
+            }
+        }
+    }
+
+    private mutating func remove(_ index: Int) {
+        if index == 0 { work &+= 1 }
+        pauses.remove(at: index)
+    }
+
+    private mutating func wait(for stage: Stage, until due: Instant? = nil) {
+        work &+= 1
+        (pauses[0].stage, pauses[0].due) = (stage, due)
+    }
+
+    private mutating func ask(
+        _ asked: InstanceEffect.Work, as stage: Stage = .working, within time: Duration? = nil, _ step: inout Step
+    ) {
+        wait(for: stage, until: time.map(step.after))
+        step.add(.begin(asked, work))
+    }
+
+    /// Takes the first pause to its next stage, if it waits for turns or a body that have ended.
+    private mutating func proceed(_ step: inout Step) -> Bool {
+        let (facts, isBusy) = (step.facts, gate.runningCount > 0)
+        switch (pauses[0].purpose, pauses[0].stage) {
+        // The turns of a concurrent kind may overlap for ever, so its state is taken while they are suspended.
+        case (.snapshot, .turns) where facts.isConcurrent && facts.hasRecord:
+            ask(.awaitRecord, as: .record, within: Limits.pauseLimit, &step)
+        case (.snapshot, .turns) where facts.isConcurrent || !isBusy, (.move, .body) where isQuiet: take(&step)
+        case (.move, .turns) where !isBusy, (.merge, .turns) where !isBusy:
+            wait(for: .body, until: step.after(facts.shutdown))
+        case (.merge(let order), .body) where isQuiet: ask(.merge(order.state, gate.copyOfFinishedTurns()), &step)
+        case (.handover(let order), .turns): ask(.give(order.state), &step)
+        case (.opening(let start), .turns):
+            // A synchronous reply would wait for the fence anyway. Before it, the state can still be exchanged.
+            let asks = facts.copies == .synchronous || (facts.copies != .none && !start.isHandedOver)
+            if asks { ask(.recover(start), &step) } else { serve(from: start, &step) }
+        case (.roleChange, .turns): ask(.tellRole, &step)
+        case (.lingering(let end), _) where !isBusy: begin(end, by: pauses[0].due, &step)
+        case (.end, .turns) where isQuiet, (.end, .cancelledTurns) where isQuiet: leaveRivalState(&step)
+        default: return false
+        }
+        return true
+    }
+
+    private mutating func take(_ step: inout Step) {
+        ask(.takeState, as: .taking(gate.copyOfFinishedTurns()), within: Limits.handoverTime, &step)
+    }
+
+    private mutating func taken(_ result: Result<HandedState, SealFault>, _ step: inout Step) {
+        var state: HandedState
+        do { state = try result.get() } catch { return abort(0, error, &step) }
+        guard state.byteCount <= Limits.stateBytes else { return abort(0, .tooLarge(state.byteCount), &step) }
+        guard case .taking(let copy) = pauses[0].stage else {
+            state.isRival = true
+            step.add(.report(.sealed(id(step), state)))
+            return copyLastState(&step)
+        }
+        state.gate = copy
+        // A renewal may have come meanwhile.
+        if copy.epoch != gate.epoch { (state.gate.epoch, state.gate.since) = (gate.epoch, gate.since) }
+        switch pauses[0].purpose {
+        case .snapshot(let reader):
+            remove(0)
+            step.add(.snapshot(.success(state), reader: reader))
+        case .move where step.facts.copies == .none: handOver(state, &step)
+        case .move: ask(.label(state), as: .labelling, &step)
+        default:
+            step.add(.copyLast(state))
+            let time = max(Limits.pauseLimit, end?.savesState == true ? shutdown(step) : .zero)
+            ask(.awaitCopies, as: .copies(state, limit: step.after(shutdown(step))), within: time, &step)
+        }
+    }
+
+    /// The replies that wait for the copies are sent before a move.
+    private mutating func labelled(_ state: HandedState?, _ step: inout Step) {
+        guard let state, case .move(let order) = pauses[0].purpose else {
+            return abort(0, .noState("it may be outdated"), &step)
+        }
+        guard step.facts.copies == .synchronous else { return handOver(state, &step) }
+        ask(.awaitCopies, as: .copies(state, limit: step.after(order.retention)), within: Limits.pauseLimit / 2, &step)
+    }
+
+    private mutating func copied(_ isHeld: Bool, _ callersWait: Duration, _ step: inout Step) {
+        guard pauses[0].isMove, case .copies(let state, _) = pauses[0].stage else {
+            return terminate(isLastStateHeld: isHeld, &step)
+        }
+        if isHeld || callersWait <= .zero { handOver(state, &step) } else { abort(0, .busy, &step) }
+    }
+
+    private mutating func handOver(_ state: HandedState, _ step: inout Step) {
+        if case .move(let order) = pauses[0].purpose { step.add(.report(.sealed(order.instance, state))) }
+        wait(for: .over)
+    }
+
+    private mutating func done(_ failure: String?, _ step: inout Step) {
+        switch (pauses[0].purpose, failure) {
+        case (.snapshot, _): take(&step)
+        case (.merge, let why?): abort(0, .noState(why), &step)
+        case (.merge(let order), nil):
+            remove(0)
+            step.effects += [.altered, .report(.took(order.instance))]
+        case (.handover, let why?):
+            step.add(.warn(.notHandedOver(why)))
+            fail(.initializerThrew(why), ending: InstanceEnd(reason: .superseded), &step)
+        case (.handover(let order), nil):
+            remove(0)
+            note = .state(order.state)
+            step.add(.report(.took(order.instance)))
+        case (.opening, let why?): fail(.initializerThrew(why), ending: .failed(why), &step)
+        case (.opening(let start), nil): serve(from: start, &step)
+        case (.end, _): finish(&step)
+        default: remove(0)
+        }
+    }
+
+    /// A pause does not get the state that it is for. The gate opens at once, without an unseal.
+    private mutating func abort(_ index: Int, _ fault: SealFault, _ step: inout Step) {
+        switch (pauses[index].purpose, pauses[index].stage) {
+        case (.end, .rival):
+            if fault != .busy { step.add(.warn(.notMerged(fault.text))) }
+            return copyLastState(&step)
+        case (.end, _): return terminate(isLastStateHeld: false, &step)
+        case (.snapshot(let reader), _): step.add(.snapshot(.failure(fault), reader: reader))
+        case (.move(let order), _): step.add(.report(.notSealed(order.instance, fault)))
+        case (.merge(let order), _): step.effects += [.warn(.notMerged(fault.text)), .report(.took(order.instance))]
+        default: break
+        }
+        remove(index)
+    }
+
+    private mutating func timePassed(_ callersWait: Duration, _ step: inout Step) {
+        guard let index = pauses.firstIndex(where: { $0.due.map { $0 <= step.now } == true }) else { return }
+        switch (pauses[index].purpose, pauses[index].stage) {
+        case (.start, _): giveUp(.timedOut, &step)
+        case (.opening, _): wait(for: .turns)
+        case (.lingering(let end), _): begin(end, by: step.now, &step)
+        case (_, .copies(_, let limit)) where callersWait > .zero && step.now < limit:
+            pauses[index].due = min(limit, step.after(callersWait))
+        case (_, .copies): copied(false, callersWait, &step)
+        case (_, .taking), (_, .rival):
+            step.add(.cancelTaking)
+            abort(index, .noState("it did not return in time"), &step)
+        case (.end, .turns): cancelTurns(within: min(shutdown(step), Limits.leaving) * Limits.lateShutdownShare, &step)
+        case (.end, .cancelledTurns):
+            let unfinished = (isBodyRunning ? ["run()"] : []) + gate.runningTurns.map { "turn \($0)" }
+            step.add(.warn(.abandoned(unfinished: unfinished.joined(separator: ", "))))
+            copyLastState(&step)
+        case (.end, _):
+            step.add(.warn(.abandoned(unfinished: "terminate")))
+            finish(&step)
+        case (_, .body): abort(index, .bodyRuns, &step)
+        default: abort(index, .busy, &step)
+        }
+    }
+}
+
+// MARK: - Ending
+
+extension InstanceState {
+    private func shutdown(_ step: Step) -> Duration { end?.order?.shutdown ?? step.facts.shutdown }
+
+    private mutating func stop(_ order: StopOrder, _ step: inout Step) {
+        var end = InstanceEnd(order)
+        let mayBeOwn = phase != .serving || order.cause == .stopped || order.cause == .superseded(nil)
+        let (isOwn, isAwaited) = (step.facts.awaitsOwnStop && mayBeOwn, order.chain.contains(where: gate.runs))
+        if isOwn || isAwaited { end.isGentle = true }
+        switch phase {
+        case _ where !reportsEnd: step.add(.report(.ended(order.instance, .stopped)))
+        case .making: note = .end(end)
+        case .serving where order.savesState:
+            // No redirect yet: a node that knew the next epoch would reject this instance's last state.
+            if step.facts.copies != .none { end.refusal = .notHere }
+            lift(where: { _ in true }, &step)
+            pause(.lingering(end), until: step.after(order.shutdown))
+        case .hidden, .serving:
+            begin(end, &step)
+            if isAwaited { step.add(.report(.letGo(order.instance))) }
+        case .ending, .ended: break
+        }
+        if isOwn { step.add(.releaseOwnStop) }
+    }
+
+    private mutating func stopAsked(isPostponed: Bool, _ step: inout Step) {
+        guard phase != .ended else { return }
+        isStopAsked = true
+        guard phase == .serving else { return }
+        guard isPostponed else { return begin(.asked, &step) }
+        if let move = pauses.first, move.isMove {
+            // A state that was taken before lacks the request. If it has left, only an end can stop the child.
+            switch move.stage {
+            case .over: return begin(.asked, &step)
+            case .taking, .labelling, .copies: abort(0, .busy, &step)
+            default: break
+            }
+        }
+        isStopAsked = false
+        step.add(.refuse(gate.retire(), .notHere))
+    }
+
+    /// Every end begins here, and only the first counts.
+    ///
+    /// - Parameter due: when the turns of a gentle end are cancelled, if they have already had some of their time.
+    private mutating func begin(_ end: InstanceEnd, by due: Instant? = nil, _ step: inout Step) {
+        guard phase < .ending else { return }
+        lift(where: { _ in true }, &step)
+        (phase, note) = (.ending, .end(end))
+        step.add(.withdraw(end, isAwaited: !isHidden && (end.refusal == .notHere || end.savesState)))
+        if case let refused = gate.stop().refused, !refused.isEmpty { step.add(.refuse(refused, end.refusal)) }
+        pause(.end, until: due ?? step.after(shutdown(step)))
+        if !end.isGentle { cancelTurns(within: shutdown(step), &step) }
+    }
+
+    private mutating func cancelTurns(within time: Duration, _ step: inout Step) {
+        if gate.runningCount > 0 { step.add(.cancelTurns(gate.runningTurns)) }
+        wait(for: .cancelledTurns, until: step.after(time))
+    }
+
+    private mutating func leaveRivalState(_ step: inout Step) {
+        guard end?.leavesState == true, step.facts.handsOver else { return copyLastState(&step) }
+        let copy = GateCopy(epoch: gate.epoch, version: gate.version, since: gate.epoch)
+        ask(.takeRivalState(copy), as: .rival, within: Limits.handoverTime, &step)
+    }
+
+    private mutating func copyLastState(_ step: inout Step) {
+        guard hasServed, end?.copiesLastState(step.facts, isStopAsked: isStopAsked) == true else {
+            return terminate(isLastStateHeld: nil, &step)
+        }
+        if isQuiet { take(&step) } else { terminate(isLastStateHeld: false, &step) }
+    }
+
+    /// - Parameter isLastStateHeld: `nil` if the copies do not need it.
+    private mutating func terminate(isLastStateHeld: Bool?, _ step: inout Step) {
+        guard var end else { return }
+        if let isLastStateHeld {
+            end.isLastStateHeld = isLastStateHeld
+            if !isLastStateHeld, end.reason == .idle {
+                end.exit = .failed("its state could not be stored before sleeping")
+            }
+            note = .end(end)
+        }
+        guard step.facts.terminates, end.reason != .promoted else { return finish(&step) }
+        if isHidden || step.facts.isPassive { ownsEpoch = false }
+        ask(.terminate(end), within: shutdown(step), &step)
+    }
+
+    /// None of its code is called again, or waited for.
+    private mutating func lose(_ code: HubError.Code, _ why: String, _ step: inout Step) {
+        switch phase {
+        case .making: return giveUp(StartFault(code, why), &step)
+        case .hidden: fail(StartFault(code, why), ending: .failed(why), &step)
+        case .serving: begin(.failed(why), &step)
+        case .ending: note = .end(.failed(why))
+        case .ended: return
+        }
+        finish(&step)
+    }
+
+    private mutating func finish(_ step: inout Step) {
+        guard let end else { return }
+        remove(0)
+        phase = .ended
+        if end.reason != .promoted {
+            let remains = end.remains(step.facts, hasStarted: reportsEnd, isHidden: isHidden, isStopAsked: isStopAsked)
+            step.add(.leave(remains))
+        }
+        let sleeps = end.reason == .idle && end.exit == .normal && !isStopAsked
+        reportEnd(sleeps ? .slept(id(step)) : .ended(id(step), isStopAsked ? .normal : end.exit), &step)
+    }
+
+    /// A start is reported before its end (S13). Orders reach the instance until then, so that no other answer overtakes.
+    private mutating func reportEnd(_ report: InstanceReport, _ step: inout Step) {
+        guard !isReportingStart else { return note = .owed(report) }
+        if reportsEnd { step.add(.report(report)) }
+        (reportsEnd, note) = (false, .none)
+        step.add(.forget)
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The state that an instance starts from.
+package struct StartingState: Sendable {
+    /// `nil` if it starts empty.
+    package private(set) var state: HandedState?
+    package private(set) var activation: Activation
+    package private(set) var fenced: Fenced?
+    /// The state that came with a move.
+    let own: HandedState?
+    let epoch: Epoch
+    /// `own` came straight from an instance that served until then.
+    var isHandedOver = false
+    /// `state` holds every update that was acknowledged.
+    var isUnbroken = false
+
+    static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
+
+    package init(_ order: StartOrder) {
+        (state, own, epoch, activation) = (order.state, order.state, order.epoch, order.activation)
+    }
+
+    init(_ order: OpenOrder, own: HandedState?) {
+        (state, self.own, epoch, activation) = (own, own, order.epoch, order.activation)
+        (isHandedOver, isUnbroken) = (!order.mayBeStale, order.activation == .handedOver)
+    }
+
+    package func activating(_ child: Child) -> Activating {
+        var activating = Activating(child, under: epoch, own: own)
+        activating.isHandedOver = isHandedOver
+        return activating
+    }
+
+    /// Takes what the copies have.
+    ///
+    /// - Returns: why the process must not start, and the epoch that its next start must exceed.
+    package mutating func take(_ recovery: Recovery) -> (why: String, above: Epoch?)? {
+        switch recovery {
+        case .run(let copy, let isUnbroken, let fenced):
+            (state, self.isUnbroken, self.fenced) = (copy?.state, isUnbroken && own == nil, fenced)
+            if let copy { activation = .restored(version: copy.turns, age: copy.age) }
+        case .keepOwn(let fenced): self.fenced = fenced
+        case .found: break
+        case .retry(let epoch): return (Self.outranked, epoch)
+        case .unreachable(let why): return (why, nil)
+        }
+        return nil
+    }
+}
+
+extension StartOrder {
+    /// Whether the copies are asked before the actor is made, because a predecessor may have left a state.
+    package var recovers: Bool { !isHidden && (cause != .start || child.idle != nil) }
+}

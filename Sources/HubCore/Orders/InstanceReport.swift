@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The answer to an order, or news of an instance, for its hub.
+package enum InstanceReport: Equatable, Sendable {
+    case started([InstanceID])
+    /// Its initializer waits for the hub.
+    case waits(InstanceID)
+    /// The instance is stopping, and ends after the turn that awaits the stop.
+    case letGo(InstanceID)
+    /// A hidden instance is ready to be opened.
+    case made(InstanceID)
+    /// The instance has applied a state that was handed over.
+    case took(InstanceID)
+    indirect case sealed(InstanceID, HandedState)
+    case notSealed(InstanceID, SealFault)
+    case failed(InstanceID, StartFault)
+    case ended(InstanceID, ExitReason)
+    /// The instance was idle, and its state is saved.
+    case slept(InstanceID)
+    /// The recovered state has a later epoch than the instance. A failure report follows.
+    case outdated(InstanceID, by: Epoch)
+}

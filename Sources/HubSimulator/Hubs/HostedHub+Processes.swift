@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+// Runs each instance's `InstanceState`, and plays the code of its process.
+extension HostedHub {
+    func post(_ event: InstanceEvent, to number: UInt64) {
+        guard var instance = instances.removeValue(forKey: number) else { return }
+        var facts = InstanceFacts(child: instance.id.child, shutdown: instance.order.child.shutdown)
+        (facts.handsOver, facts.hasRecord) = (instance.behaviour.handsOver, instance.record != nil)
+        if facts.handsOver, durability != nil { facts.copies = .synchronous }
+        let (old, wasHidden, isPerforming) = (instance.id, instance.life.phase == .hidden, !instance.effects.isEmpty)
+        let effects = instance.life.handle(event, facts, at: now)
+        instance.book.check(event, effects, instance.life)
+        instance.effects += effects
+        instance.id.epoch = instance.gate.epoch
+        instances[number] = instance
+        if let fault = instance.book.faults.first, world.meddler == nil {
+            complain(.contract, "\(old.child): \(fault)")
+        }
+        if instance.id != old {
+            (places[old], places[instance.id]) = (nil, number)
+            if open[old.child] == number {
+                routes.renew(old.child, from: old.epoch, at: Route(node: name, epoch: instance.id.epoch))
+            }
+        }
+        if wasHidden, instance.life.phase >= .ending {
+            // If all nodes leave at once, none takes the child.
+            let isLeft = world.hubs(of: id).allSatisfy { $0.view?.standing == .leaving }
+            if isLeft { world.calls.beginsAnew(old.child, on: self) }
+            world.calls.dropped(old.child, on: self)
+        }
+        while !isPerforming, let instance = instances[number], let effect = instance.effects.first {
+            perform(effect, instance, number)
+            instances[number]?.effects.removeFirst()
+        }
+    }
+
+    func report(_ report: InstanceReport) {
+        switch report {
+        case .failed(_, let fault): world.marks.reach(.startFault(fault.kind))
+        case .ended(_, let reason): world.marks.reach(.exit(reason.kind))
+        default: break
+        }
+        guard case .started(let new) = report, case .instancesStarted(let others) = inbox.last else {
+            return post(HubEvent(report))
+        }
+        inbox[inbox.count - 1] = .instancesStarted(others + new)
+    }
+
+    private func perform(_ effect: InstanceEffect, _ instance: SimulatedInstance, _ number: UInt64) {
+        let (child, changed) = (instance.id.child, instance.flow?.changed ?? 0)
+        switch effect {
+        case .report(.sealed(let id, var state)):
+            world.meddler?.change(&state)
+            report(.sealed(id, state))
+            if world.meddler?.servesAfterSealing == true { begin(instances[number]?.gate.open() ?? [], number) }
+        case .report(let news): report(news)
+        case .reportStart:
+            report(.started([instance.id]))
+            later(.instance(number, .startReported), after: 0)
+        case .setTimer(let due?): errands.add(.timer(number, due), at: due.nanoseconds)
+        case .enter(let start): beginFlow(number, from: start ?? instance.start)
+        case .publish: publish(instance, number)
+        case .withdraw(let end, _):
+            if end.leavesState, instance.flow != nil { tell(.lostConflict(number)) }
+            if open[child] == number { open[child] = nil }
+            routes.close(child, instance.id.epoch, successor: end.successor)
+            routeChanged(of: child)
+        case .leave(let remains):
+            endFlow(number, remains)
+            guard instance.life.isStopAsked, world.isNew(child) else { break }
+            world.calls.givesUp(instance.state, of: child, on: self)
+            world.desiredEntries.slept(child, on: self)
+        case .forget:
+            if instance.gate.runningCount == 0, !instance.waiters.isEmpty {
+                complain(.contract, "\(child) leaves a call")
+            }
+            instances[number] = nil
+            if places[instance.id] == number { places[instance.id] = nil }
+        case .runTurns(let turns): begin(turns, number)
+        case .refuse(let turns, let refusal):
+            for waiter in instances[number]?.take(turns) ?? [] { answer(waiter, .refusal(refusal), instance.id.epoch) }
+        case .cancelTurns(let turns): cancel(turns, of: number)
+        case .cancelBody: later(.instance(number, .bodyEnded(failure: nil)), after: time(of: instance))
+        case .postponeStop: askToStop(number)
+        case .renewed(let epoch):
+            if instance.flow != nil { tell(.renewed(number, epoch)) }
+            routeChanged(of: child)
+        case .suspended: if instance.flow != nil { tell(.suspended(number)) }
+        case .snapshot(let result, _): tell(.took(number, try? result.get(), changed: changed, isLast: false))
+        case .copyLast(let state): tell(.took(number, state, changed: changed, isLast: true))
+        case .begin(.label(let state), let id): ask(.label(number, id)) { .sealed(number, $0, state) }
+        case .begin(.awaitCopies, let id): ask(.copies(id)) { .replyWaits(number, $0, changed: changed) }
+        case .begin(.recover(let start), let id):
+            ask(.recovery(number, id)) { .recoveryAsked($0, start.activating(instance.order.child)) }
+        case .begin(.terminate, let id): later(.instance(number, .done(id)), after: time(of: instance))
+        case .begin(let work, let id): later(.works(number, work, id), after: chance.within(0...100_000))
+        case .setTimer(nil), .warn, .hide, .startBody, .releaseOwnStop, .altered, .cancelTaking: break
+        }
+    }
+
+    private func publish(_ instance: SimulatedInstance, _ number: UInt64) {
+        let child = instance.id.child
+        instances[number]?.openSince = world.now
+        if let other = open[child].flatMap({ instances[$0] }), other.id.epoch > instance.id.epoch {
+            return post(.replaced(.stopped), to: number)
+        }
+        let displaced = open.updateValue(number, forKey: child)
+        world.calls.goesOn(child, with: instance.state, on: self)
+        routes.open(child, at: Route(node: name, epoch: instance.id.epoch))
+        if let displaced { post(.replaced(.stopped), to: displaced) }
+        beginRecord(number)
+        routeChanged(of: child)
+        switch instance.behaviour {
+        case .exit: later(.ends(number, .normal), after: chance.within(0...(.seconds(3))))
+        case .crash: later(.ends(number, .failed("crash")), after: chance.within(0...100_000))
+        case .tired: later(.ends(number, .failed("tired")), after: chance.within(.milliseconds(50)...(.seconds(5))))
+        case .ok, .slow, .lazy, .fail, .flaky, .hang, .rare: break
+        }
+        if world.isNew(child), !world.isClosing, chance.below(3) == 0 {
+            later(.ends(number, .normal), after: chance.within(0...(chance.below(4) == 0 ? 1_000_000 : .seconds(12))))
+        }
+    }
+
+    // MARK: - The process's code
+
+    /// How long its cancelled body, or its `terminate`, takes.
+    private func time(of instance: SimulatedInstance) -> Time {
+        chance.within(0...(instance.behaviour == .lazy ? .milliseconds(500) : 100_000))
+    }
+
+    func initialize(_ number: UInt64) {
+        guard let instance = instances[number] else { return }
+        instances[number]?.take(instance.start.state)
+        var (event, span) = (InstanceEvent.made(instance.start), 0...Time(200_000))
+        switch instance.behaviour {
+        case .ok, .lazy, .exit, .crash, .tired, .rare: break
+        case .slow: span = .milliseconds(100)...(.milliseconds(1_500))
+        case .fail, .flaky:
+            span = 0...(.milliseconds(5))
+            if instance.behaviour == .fail || chance.below(10) < 3 { event = .startFailed(.initializerThrew("fail")) }
+        case .hang:
+            if world.plan.profile == nil, number % 4 == 0 { report(.waits(instance.id)) }
+            return
+        }
+        later(.instance(number, event), after: chance.within(span))
+    }
+
+    func ends(_ number: UInt64, _ reason: ExitReason) {
+        guard let instance = instances[number], open[instance.id.child] == number else { return }
+        if reason != .normal, instance.life.body != .runs { return later(.ends(number, reason), after: .seconds(1)) }
+        world.calls.beginsAnew(instance.id.child, on: self)
+        if case .failed(let why) = reason { post(.bodyEnded(failure: why), to: number) } else { askToStop(number) }
+    }
+
+    func finish(_ work: InstanceEffect.Work, _ id: WorkID, of number: UInt64) {
+        guard let instance = instances[number] else { return }
+        switch work {
+        case .takeState where instance.book.isSealed && !instance.book.isStopping && chance.below(20) == 0:
+            post(.stateTaken(id, .failure(.noState("it threw"))), to: number)
+        case .takeState:
+            if let state = instances[number]?.snapshot(at: now) { post(.stateTaken(id, .success(state)), to: number) }
+        case .takeRivalState: post(.stateTaken(id, .failure(.busy)), to: number)
+        // A process of another release may be unable to read the state.
+        case .give where !world.canRead(instance.id.child, on: seat):
+            post(.done(id, failure: "it cannot use the state"), to: number)
+        case .give(let state) where instance.life.phase == .hidden:
+            instances[number]?.take(state)
+            world.calls.took(CallBook.state(of: state), of: instance.id.child, on: self)
+            post(.done(id), to: number)
+        default: post(.done(id), to: number)
+        }
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// Checks the invariants of one ``InstanceState`` from its events and effects.
+struct InstanceBook {
+    private var (phase, epoch) = (InstanceState.Phase.making, Epoch.none)
+    private var (isStartAnswered, isEndReported, isStopOrdered, isStopAsked) = (false, false, false, false)
+    private var (openStops, openSeals, openSnapshots) = (0, 0, 0)
+    private var (isBodyRunning, isHandedOver) = (false, false)
+    /// Whether a move has sealed it.
+    private(set) var isSealed = false
+    private(set) var timer: Instant?
+    private(set) var faults: [String] = []
+
+    private mutating func expect(_ holds: Bool, _ rule: StaticString) { if !holds { faults.append("\(rule)") } }
+
+    mutating func check(_ event: InstanceEvent, _ effects: [InstanceEffect], _ life: InstanceState) {
+        switch event {
+        case .stop: (openStops, isStopOrdered) = (openStops + 1, true)
+        case .seal: (openSeals, isSealed, isHandedOver) = (1, true, false)
+        case .unseal: (openSeals, isSealed, isHandedOver) = (0, false, false)
+        case .snapshotAsked: openSnapshots += 1
+        case .stopAsked(let isPostponed) where phase != .ended: isStopAsked = !isPostponed || life.phase != .serving
+        case .bodyEnded: isBodyRunning = false
+        case .timePassed: timer = nil
+        default: break
+        }
+        expect(life.phase >= phase && life.gate.epoch >= epoch, "phases and epochs only advance")
+        (phase, epoch) = (life.phase, life.gate.epoch)
+        for effect in effects { check(effect, life) }
+        expect(!life.gate.isOpen || (phase == .serving && !life.isPaused), "calls start only while it serves")
+        expect(!isHandedOver || (!life.gate.isOpen && life.gate.runningCount == 0), "no turn follows a handover")
+        expect(phase < .ending || life.gate.waitingCount == 0, "an end answers every queued call")
+        expect(phase < .ending || (timer != nil) == (phase == .ending), "an end has a time limit, and leaves no timer")
+    }
+
+    private mutating func check(_ effect: InstanceEffect, _ life: InstanceState) {
+        switch effect {
+        case .setTimer(let due): timer = due
+        case .snapshot: openSnapshots = max(0, openSnapshots - 1)
+        case .startBody:
+            expect(!isBodyRunning && phase == .serving && !life.isBodyBarred, "one body runs, while it serves")
+            isBodyRunning = true
+        case .reportStart, .report(.failed):
+            expect(!isStartAnswered && !isEndReported, "a start is answered once, before its end (S13)")
+            isStartAnswered = true
+        case .report(.sealed(_, let state)) where state.isRival: break
+        case .report(.sealed), .report(.notSealed):
+            expect(openSeals == 1, "a seal is answered once")
+            openSeals = 0
+            if case .report(.sealed) = effect { isHandedOver = true }
+        case .report(.ended), .report(.slept):
+            expect(!isEndReported || openStops > 0, "an end is reported once")
+            (isEndReported, openStops) = (true, 0)
+        case .leave: expect(!isStopAsked || life.isStopAsked, "a stop request decides the exit")
+        case .forget:
+            expect(isStartAnswered || isEndReported, "every start is answered")
+            expect(openStops == 0 && openSnapshots == 0, "every stop and snapshot is answered")
+        default: break
+        }
+    }
+
+    /// Whether it ends, or has been ordered to.
+    var isStopping: Bool { isStopOrdered || phase >= .ending }
+}

@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Logging
+internal import Synchronization
+
+// Effects never block, and run no process code on their thread.
+extension Instances: InstanceHost {
+    var holds: HoldBoard { calls.holds }
+
+    func perform(_ effect: InstanceEffect, for instance: Instance) {
+        switch effect {
+        case .report(let report): instance.owner.report(report)
+        case .reportStart: StartBatch.report([(instance.activation, instance)])
+        case .setTimer(let due): setTimer(of: instance, to: due)
+        case .warn(let warning): log(warning, of: instance)
+        case .hide: list(instance, isOffDuty: true)
+        case .enter(let start): enter(instance, from: start)
+        case .publish: publish(instance)
+        case .withdraw(let end, let isAwaited):
+            if isAwaited { instance.state.withLock { $0.errands.lastTurn = calls.mintTurn() } }
+            list(instance, isOffDuty: true)
+            if end.leavesState { instance.copies?.lostConflict() }
+            calls.close(instance, successor: end.successor)
+        case .leave(let remains): leave(remains, of: instance)
+        case .forget:
+            list(instance, isOffDuty: false)
+            if instance.phase == .ended { instance.info.release(instance) }
+        case .runTurns(let turns): calls.run(turns, in: instance)
+        case .refuse(let turns, let refusal): calls.turnAway(turns, from: instance, with: refusal)
+        case .cancelTurns(let turns): turns.forEach(instance.cancel)
+        case .startBody: startBody(of: instance)
+        case .cancelBody: instance.state.withLock { $0.task }?.cancel()
+        case .releaseOwnStop:
+            for tell in instance.state.withLock({ exchange(&$0.errands.ownStops, with: []) }) { tell() }
+        case .postponeStop: instance.info.requestStop(always: true)
+        case .renewed(let epoch):
+            instance.copies?.renewed(under: epoch)
+            if !instance.isEnding {
+                calls.raise(instance.id, to: Route(node: calls.name, epoch: epoch), isComing: false)
+            }
+        case .suspended: instance.copies?.suspended()
+        case .altered: instance.copies?.altered()
+        case .snapshot(let result, nil): instance.owner.copies?.took(result, of: instance)
+        case .snapshot(let result, let reader?):
+            instance.state.withLock { $0.errands.readers.removeValue(forKey: reader) }?.fulfill(result)
+        case .copyLast(let state): instance.copies?.took(state, isLast: true)
+        case .begin(let work, let id):
+            // Detached, so it inherits no deadline, call chain or priority. The instance keeps its time limit.
+            let handle = TurnHandle()
+            instance.state.withLock { $0.errands.taker = handle }
+            handle.runs(Task.detached { await self.perform(work, id, for: instance) })
+        case .cancelTaking: instance.state.withLock { $0.errands.taker.take() }?.cancel()
+        }
+    }
+
+    private func setTimer(of instance: Instance, to due: Instant?) {
+        let timer = due.map {
+            calls.deadlines.add(
+                .action { instance.post(.timePassed(callersWait: instance.copies?.callersWait ?? .zero)) }, at: $0)
+        }
+        if let old = instance.state.withLock({ exchange(&$0.errands.timer, with: timer) }) {
+            calls.deadlines.cancel(old)
+        }
+    }
+
+    private func enter(_ instance: Instance, from start: StartingState?) {
+        if let start { instance.info.update { $0.activation = start.activation } }
+        if let gate = start?.state?.gate {
+            calls.memory.adopt(gate, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
+        }
+        if instance.role == .active { instance.info.record?.begin(instance, isFirst: true) }
+        guard let child = instance.copies?.child else { return }
+        let activating = start?.activating(child) ?? Activating(child, under: instance.epoch)
+        instance.owner.copies?.began(instance, activating, fenced: start?.fenced)
+    }
+
+    private func publish(_ instance: Instance) {
+        instance.state.withLock { $0.isPublished = true }
+        // Before any call, so that a reader who comes after the first finds the process's events.
+        instance.info.record?.open(instance)
+        let displaced = calls.open(instance)
+        if displaced !== instance { list(instance, isOffDuty: false) }
+        displaced?.post(.replaced(.stopped))
+    }
+
+    private func leave(_ remains: InstanceEnd.Remains, of instance: Instance) {
+        // The hub keeps the state of a husk, if no copy has it.
+        if let state = instance.husk?.state, instance.copies?.hasState != true {
+            instance.owner.report(.sealed(instance.activation, state))
+        }
+        instance.owner.copies?.ended(instance, remains)
+        guard let (isStopped, sendsGoOn) = remains.record else { return }
+        instance.info.record?.end(instance, isStopped: isStopped, goesOn: sendsGoOn && !calls.hasCrashed)
+    }
+
+    private func startBody(of instance: Instance) {
+        let (strand, handle) = (calls.rig?.hand.clock.beginStrand(), TurnHandle())
+        instance.state.withLock { $0.task = handle }
+        // The instance owns the task, which ends with the body.
+        handle.runs(
+            Task.detached { await ManualClock.Strand.$current.withValue(strand) { await self.runBody(of: instance) } })
+    }
+
+    private func log(_ warning: InstanceEffect.Warning, of instance: Instance) {
+        let (level, text, key, detail): (Logger.Level, Logger.Message, String, String) =
+            switch warning {
+            case .abandoned(let rest):
+                (.warning, "a process did not stop in time and was abandoned", "unfinished", rest)
+            case .notMerged(let why):
+                (.error, "could not merge two instances of a process: the state of one is lost", "error", why)
+            case .notHandedOver(let why):
+                (.error, "a process could not restore the handover state; the old instance keeps running", "error", why)
+            }
+        logger.log(
+            level: level, text, metadata: ["process": "\(Escaped("\(instance.id)"))", key: "\(Escaped(detail))"])
+    }
+}

@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import Foundation
+internal import HubCore
+internal import Synchronization
+
+// Makes the actors of new instances, and gives them their states.
+extension Instances {
+    /// Creates instances concurrently, so a slow or throwing initializer delays no other.
+    func start(_ orders: [StartOrder], for owner: InstanceOwner) {
+        guard let queue = queue(orders, for: owner) else { return }
+        guard let hooks = owner.hooks, hooks.preparesStarts else { return begin(queue) }
+        // The task ends when the hooks return or time out.
+        Task.detached {
+            await hooks.prepare(orders)
+            self.begin(queue)
+        }
+    }
+
+    /// - Returns: `nil` if the node is leaving.
+    func queue(_ orders: [StartOrder], for owner: InstanceOwner) -> StartQueue? {
+        var starts: [StartBatch.Start] = []
+        starts.reserveCapacity(orders.count)
+        for order in orders {
+            guard let plan = owner.plan(of: order.child.kind) else {
+                owner.report(.failed(order.instance, .unknownKind))
+                continue
+            }
+            starts.append((order, Instance(order, kind: plan, owner: owner, standIn: standIn)))
+        }
+        let isLeaving = state.withLock { state in
+            for index in starts.indices where !state.isLeaving {
+                starts[index].instance.startPlace.store(Int32(state.starts.count), ordering: .relaxed)
+                state.starts.append(starts[index].instance)
+            }
+            return state.isLeaving
+        }
+        guard isLeaving else { return StartQueue(starts) }
+        for start in starts { start.instance.post(.startFailed(.nodeLeaves)) }
+        return nil
+    }
+
+    private func begin(_ queue: StartQueue) {
+        for _ in 0..<min(Limits.startingTasks, (queue.starts.count - 1) / Limits.startsAtOnce + 1) {
+            // The task ends when the queue is empty. Each instance owns the task launched for it.
+            Task.detached { self.work(through: queue) }
+        }
+    }
+
+    func work(through queue: StartQueue) {
+        while let slice = queue.take() {
+            let batch = StartBatch()
+            for (order, instance) in slice { launch(instance, order, in: batch) }
+            batch.close()
+            giveWay()
+        }
+    }
+
+    /// Yields the CPU. With few cores, starts would make a thread woken for a probe or a call wait a full time slice.
+    /// If other programs keep the cores busy, each yield is slow, so a slow yield backs off for a second.
+    private func giveWay() {
+        let before = Clock.elapsed()
+        guard before.nanoseconds >= nextYield.load(ordering: .relaxed) else { return }
+        sched_yield()
+        let after = Clock.elapsed()
+        guard before.duration(to: after) > .milliseconds(10) else { return }
+        nextYield.store(after.advanced(by: .seconds(1)).nanoseconds, ordering: .relaxed)
+    }
+
+    /// Makes an instance and then runs its body, on this thread until the first suspension.
+    private func launch(_ instance: Instance, _ order: StartOrder, in batch: StartBatch) {
+        let hooks = instance.owner.hooks.flatMap { $0.altersChildren ? $0 : nil }
+        let (strand, handle) = (calls.rig?.hand.clock.beginStrand(), TurnHandle())
+        instance.state.withLock { $0.task = handle }
+        let task = ImmediateTask.begin {
+            guard let strand else { return await self.start(instance, order, hooks, batch) }
+            await ManualClock.Strand.$current.withValue(strand) { await self.start(instance, order, hooks, batch) }
+        }
+        guard instance.state.withLock({ $0.task != nil }) else { return }
+        handle.runs(task)
+        if hooks == nil { instance.post(.initializing(within: order.deadline)) }
+    }
+
+    /// - Parameter hooks: may alter the child first, under their own timeout. The start deadline begins afterwards.
+    private func start(_ instance: Instance, _ order: StartOrder, _ hooks: (any StartHooks)?, _ batch: StartBatch) async
+    {
+        guard let type = instance.kind.type as? any HubProcess.Type else {
+            return instance.post(.startFailed(.unknownKind))
+        }
+        let child = await hooks?.alter(order.child, order.cause, in: instance) ?? order.child
+        if hooks != nil { instance.post(.initializing(within: order.deadline)) }
+        let isHusk = order.isHusk || holds.vacancy(of: instance.id, instance.kind.kind) != nil
+        let result = isHusk ? await makeHusk(instance, order) : await make(type, instance, order, from: child)
+        var runsBody = false
+        instance.post(result) { effect in
+            if case .reportStart = effect { return batch.add((order.instance, instance)) }
+            guard case .startBody = effect, instance.state.withLock({ $0.task != nil }) else { return false }
+            runsBody = true
+            return true
+        }
+        if isHusk { replaceIfThawed(instance) }
+        if runsBody { await runBody(of: instance) }
+    }
+
+    private func make<P: HubProcess>(_ type: P.Type, _ instance: Instance, _ order: StartOrder, from child: Child) async
+        -> InstanceEvent
+    {
+        let (plan, owner, code) = (instance.kind, instance.owner, code(.initializer, of: instance))
+        let arguments: P.Arguments
+        do {
+            arguments = try ProcessCode.$current.withValue(code) {
+                try calls.codec.decode(P.Arguments.self, from: child.arguments)
+            }
+        } catch {
+            return .startFailed(.undecodableArguments("\(error)".capped(bytes: Limits.shownBytes)))
+        }
+        var (start, standby) = (order.state == nil ? nil : StartingState(order), nil as Instance?)
+        if order.recovers, let fault = await recover(instance, order, child.arguments, into: &start, &standby) {
+            return .startFailed(fault)
+        }
+        // The process may have trapped elsewhere during the search. The next start makes a husk.
+        if let hold = holds.vacancy(of: instance.id, plan.kind) {
+            return .startFailed(StartFault(hold.errorCode, hold.reason))
+        }
+        // During a move, calls go to the old instance and do not wait for this one.
+        let turn = order.isHidden ? nil : calls.mintTurn()
+        var process = standby?.actor as? P
+        let info = process?.id.info ?? InstanceInfo(calls.home?.environment(of: owner.shownHub))
+        info.belong(to: instance, order, as: child, start?.activation ?? order.activation)
+        if process == nil {
+            do {
+                let id = ProcessID(ProcessID(hub: owner.shownHub, child: instance.child), info: info)
+                process = try await Placement.$current.withValue(Placement(id: id, type: type, of: instance)) {
+                    try await code.run(as: turn) { try await P(arguments, actorSystem: self.actorSystem) }
+                }
+            } catch {
+                info.release(instance)
+                return .startFailed(.initializerThrew(Self.text(of: error)))
+            }
+        }
+        instance.embody(process, info)
+        if plan.record.isJournaled || plan.record.events != nil { _ = calls.record(of: info, plan) }
+        if order.isHidden {
+            if plan.record.isJournaled { await owner.records?.catchUp(instance) }
+            return .made(nil)
+        }
+        if let state = start?.state {
+            if let failure = await give(state, to: instance, as: turn) { return .stateRefused(failure) }
+        } else if plan.record.isJournaled {
+            _ = await takeState(of: instance)  // The journal begins with the state that the initializer made.
+        }
+        if owner.signal.tells(order.role) { await tellRole(to: instance, as: turn) }
+        return .made(start)
+    }
+
+    /// Makes a husk, or fails the start if none was ordered or it would have no state.
+    private func makeHusk(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
+        let isStandby = instance.owner.hub.isOfCopies
+        let refusal = holds.refusal(ofHusk: instance.id, instance.kind.kind)
+        let refused = InstanceEvent.startFailed(StartFault(refusal.code, refusal.message))
+        guard order.isHusk || isStandby else { return refused }
+        var (start, standby) = (StartingState(order) as StartingState?, nil as Instance?)
+        if order.recovers, let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) {
+            return .startFailed(fault)
+        }
+        if order.isHidden || isStandby { start = nil } else if start?.state == nil { return refused }
+        instance.embody(nil, InstanceInfo())
+        instance.info.belong(to: instance, order, as: order.child, order.activation)
+        instance.husk?.state = start?.state
+        return .made(start)
+    }
+
+    /// Finds the state and the standby for an instance whose predecessor was lost, failed or went to sleep.
+    ///
+    /// - Parameter arguments: the child's arguments after the hooks.
+    private func recover(
+        _ instance: Instance, _ order: StartOrder, _ arguments: [UInt8], into start: inout StartingState?,
+        _ standby: inout Instance?
+    ) async -> StartFault? {
+        guard let copies = instance.owner.copies else { return nil }
+        var (found, child) = (StartingState(order), order.child)
+        let mayHaveState = copies.mayHaveState(instance.kind)
+        if mayHaveState, let (why, epoch) = found.take(await copies.recover(found.activating(child))) {
+            if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }
+            return StartFault(.startFailed, why)
+        }
+        (start, child.arguments) = (found, arguments)
+        let isWanted = order.state == nil && (found.state != nil || !mayHaveState)
+        standby = await copies.promoteStandby(of: child, isWanted: isWanted)
+        return nil
+    }
+}

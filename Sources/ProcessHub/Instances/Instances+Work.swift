@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+// Runs the code of a process outside its turns, and asks its copies.
+extension Instances {
+    func perform(_ work: InstanceEffect.Work, _ id: WorkID, for instance: Instance) async {
+        var result = InstanceEvent.done(id)
+        switch (work, instance.copies, instance.owner.copies) {
+        case (.takeState, _, _): result = .stateTaken(id, await takeState(of: instance))
+        case (.takeRivalState(let gate), _, _): result = .stateTaken(id, await takeRivalState(of: instance, with: gate))
+        case (.give(let state), _, _): result = .done(id, failure: await give(state, to: instance))
+        case (.merge(let state, let gate), _, _): result = .done(id, failure: await merge(state, into: instance, gate))
+        case (.awaitRecord, _, _): await instance.info.record?.untilReleased()
+        case (.tellRole, _, _): await tellRole(to: instance)
+        case (.terminate(let end), _, _): if !calls.hasCrashed { await terminate(instance, end) }
+        case (.label(let state), let flow?, let keeper?):
+            result = .stateLabelled(id, await keeper.label(state, of: flow.id))
+        case (.recover(let start), let flow?, let keeper?):
+            result = .recovered(id, await keeper.recover(start.activating(flow.child)))
+        case (.awaitCopies, let flow?, _):
+            return flow.afterHeld(by: nil) { instance.post(.stateHeld(id, $0 == nil, callersWait: flow.callersWait)) }
+        case (.label, _, _), (.recover, _, _), (.awaitCopies, _, _):
+            preconditionFailure("only an instance with copies asks them")
+        }
+        instance.post(result)
+    }
+
+    /// Briefly pauses an instance between turns and takes its state.
+    ///
+    /// - Returns: `nil` if the instance is moving or ending, or its turns do not end in time.
+    func snapshot(of instance: Instance) async throws(SealFault) -> HandedState? {
+        let (promise, reader) = (Promise<Result<HandedState, SealFault>>(), calls.mintTurn().sequence)
+        instance.state.withLock { $0.errands.readers[reader] = promise }
+        instance.post(.snapshotAsked(reader: reader))
+        let result = await promise.value()
+        return result == .failure(.busy) ? nil : try result.get()
+    }
+
+    /// The result has no gate yet.
+    func takeState(of instance: Instance) async -> Result<HandedState, SealFault> {
+        if let kept = instance.husk?.state { return .success(kept.taken(with: kept.gate)) }
+        guard let handover = instance.kind.handover else { return .failure(.noState("it does not support handover")) }
+        return await run(.takingState, of: instance) { try await handover.take(instance.actor, calls.stateCodec) }
+    }
+
+    private func takeRivalState(of instance: Instance, with gate: GateCopy) async -> Result<HandedState, SealFault> {
+        // A state with copies reaches the survivor through its fence.
+        guard let handover = instance.kind.handover,
+            instance.copies?.hasState != true || instance.owner.copies?.hasEarlierReleases == true
+        else { return .failure(.busy) }
+        instance.info.record?.state.withLock { $0.writer.forgetJournal() }
+        return await run(.merging, of: instance) {
+            let state = try await handover.take(instance.actor, calls.stateCodec).taken(with: gate)
+            return try handover.merges(state, calls.stateCodec) ? .success(state) : .failure(.busy)
+        }.flatMap { $0 }
+    }
+
+    /// - Parameter turn: set if a start waits for this.
+    /// - Returns: the error text; `nil` on success.
+    func give(_ handed: HandedState, to instance: Instance, as turn: TurnID? = nil) async -> String? {
+        if let husk = instance.husk {
+            husk.state = handed
+            return nil
+        }
+        guard let handover = instance.kind.handover else { return "the kind does not support handover on this node" }
+        return await inTime(.givingState, of: instance, as: turn) {
+            try await handover.give(handed, instance.actor, self.calls.stateCodec)
+        }
+    }
+
+    private func merge(_ theirs: HandedState, into instance: Instance, _ gate: GateCopy) async -> String? {
+        instance.info.record?.state.withLock { $0.writer.forgetJournal() }
+        guard let handover = instance.kind.handover,
+            case .success(let mine) = await inTime({ try await self.takeState(of: instance).get().taken(with: gate) })
+        else { return "the surviving instance gave none" }
+        let failure = await inTime(.merging, of: instance) { [codec = calls.stateCodec] in
+            if let state = try handover.resolve(mine, [theirs], codec) {
+                try await handover.give(state, instance.actor, codec)
+            }
+        }
+        // Roll back, so that no partially merged state remains.
+        if failure != nil { _ = await give(mine, to: instance) }
+        return failure
+    }
+
+    func runBody(of instance: Instance) async {
+        var failure: String?
+        do {
+            if let process = instance.actor as? any HubProcess, instance.read({ $0.body == .runs }) {
+                try await Placement.$current.withValue(Placement(in: instance)) {
+                    try await code(.body, of: instance).run { try await process.runLocally() }
+                }
+            }
+        } catch _ where Task.isCancelled {
+            // An error from a cancelled body is not a failure.
+        } catch {
+            logger.error(
+                "a process failed",
+                metadata: ["process": "\(Escaped("\(instance.id)"))", "error": "\(type(of: error))"])
+            failure = String(describing: error).capped(bytes: Limits.shownBytes)
+        }
+        instance.post(.bodyEnded(failure: failure))
+    }
+
+    func tellRole(to instance: Instance, as turn: TurnID? = nil) async {
+        await code(.roleChange, of: instance).run(as: turn) {
+            await (instance.actor as? any HubProcess)?.tell(instance.role)
+        }
+    }
+
+    private func terminate(_ instance: Instance, _ end: InstanceEnd) async {
+        let turn = instance.state.withLock { $0.errands.lastTurn } ?? (end.refusal == .stopped ? calls.mintTurn() : nil)
+        await Placement.$current.withValue(Placement(in: instance)) {
+            await code(.termination, of: instance).run(as: turn) {
+                await (instance.actor as? any HubProcess)?.tell(TerminationReason(end.reason))
+            }
+        }
+    }
+}
+
+extension HubProcess {
+    fileprivate nonisolated func runLocally() async throws { try await whenLocal { try await $0.run() } }
+    fileprivate nonisolated func tell(_ role: Role) async { await whenLocal { await $0.roleChanged(to: role) } }
+    fileprivate nonisolated func tell(_ end: TerminationReason) async { await whenLocal { await $0.terminate(end) } }
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+/// The starts that one worker runs in a row. Those that finish without suspending are reported together.
+final class StartBatch: Sendable {
+    typealias Start = (order: StartOrder, instance: Instance)
+    typealias Started = (id: InstanceID, instance: Instance)
+
+    /// `nil` once the batch is closed.
+    private let started = Mutex<[Started]?>([])
+
+    /// - Returns: `false` if the batch is closed, in which case the caller must report the start.
+    func add(_ start: Started) -> Bool { started.withLock { $0?.append(start) != nil } }
+
+    func close() { Self.report(started.withLock { $0.take() } ?? []) }
+
+    static func report(_ started: [Started]) {
+        started.first?.instance.owner.report(.started(started.map(\.id)))
+        for start in started { start.instance.post(.startReported) }
+    }
+}
+
+/// Starts that several workers take from.
+final class StartQueue: Sendable {
+    let starts: [StartBatch.Start]
+    private let next = Atomic(0)
+
+    init(_ starts: [StartBatch.Start]) { self.starts = starts }
+
+    /// Takes up to `Limits.startsAtOnce` starts.
+    func take() -> ArraySlice<StartBatch.Start>? {
+        let first = next.add(Limits.startsAtOnce, ordering: .relaxed).oldValue
+        return first < starts.count ? starts[first..<min(first + Limits.startsAtOnce, starts.count)] : nil
+    }
+}

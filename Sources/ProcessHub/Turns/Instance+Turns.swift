@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+/// A queued call, to be notified when it is admitted or refused.
+enum Waiter: Sendable {
+    /// A caller on this node, whose own task runs the turn.
+    case local(UnsafeContinuation<TurnAnswer, Never>)
+    /// A call from the wire, which gets a task.
+    case wire(WireCall)
+    /// A cast of this node, which gets a task too.
+    case cast(LocalCast)
+}
+
+enum TurnAnswer: Sendable {
+    case run
+    case refused(Refusal)
+    case failed(HubError)
+}
+
+// What calls do at an instance's gate. Each step is one short lock, and bypasses the instance's effects.
+extension Instance {
+    struct Finished {
+        let next: Ended?
+        let epoch: Epoch
+        /// By how many bytes the cached replies have grown.
+        let growth: Int
+        let takesSnapshot: Bool
+        let isPaused: Bool
+    }
+
+    /// The fast path for a local call. If the call cannot run immediately, queue it with `arrive`.
+    func admit(_ turn: TurnID, chain: [TurnID] = []) -> LocalAdmission {
+        state.withLock { $0.life.gate.admitLocal(turn: turn, chain: chain) }
+    }
+
+    func admitOwn(_ turn: TurnID) -> Bool { state.withLock { $0.life.gate.admitOwn(turn: turn) } }
+
+    func arrive(
+        _ turn: TurnID, from source: CallSource, chain: [TurnID], deadline: Instant, waiter: Waiter, at now: Instant
+    ) -> (admission: Admission, epoch: Epoch) {
+        state.withLock { state in
+            let admission = state.life.gate.arrive(turn, from: source, chain: chain, deadline: deadline, at: now)
+            switch admission {
+            case .waiting, .joined: state.waiters[turn] = waiter
+            case .run, .answer, .redirectHere, .refuse: break
+            }
+            return (admission, state.life.gate.epoch)
+        }
+    }
+
+    /// - Parameter method: `nil` if the turn counts as a change whatever it ran.
+    @inline(__always)
+    func finish(_ turn: TurnID, of method: MethodPlan?, isAwaited: Bool, _ call: WireCall?, _ reply: StoredReply?)
+        -> Finished
+    {
+        let needsSnapshot = isAwaited && copies?.needsSnapshot(after: method) == true && !kind.isConcurrent
+        return state.withLock { state in
+            if !state.turns.isEmpty { state.turns[turn] = nil }
+            let before = call == nil ? 0 : state.life.gate.replyBytes
+            let (next, takes) = state.life.endTurn(turn, reply: reply, needsSnapshot: needsSnapshot)
+            if let copies {
+                copies.turnEnded(state.life.gate.version, of: method)
+                if let call, call.oldestOpen > 0 {
+                    state.life.gate.settle(below: call.oldestOpen, of: call.request.caller)
+                }
+            }
+            return Finished(
+                next: next, epoch: state.life.gate.epoch, growth: call == nil ? 0 : state.life.gate.replyBytes - before,
+                takesSnapshot: takes, isPaused: next != nil && state.life.isPaused)
+        }
+    }
+
+    /// The caller of a turn that the gate has started or refused.
+    func takeWaiter(of turn: TurnID) -> Waiter? { state.withLock { $0.waiters.removeValue(forKey: turn) } }
+
+    func withdraw(_ turn: TurnID, of request: RequestID?) -> Withdrawn {
+        state.withLock { $0.life.gate.withdraw(turn, of: request) }
+    }
+
+    func probe(_ turn: TurnID, of request: RequestID?, from caller: TurnID, stalling stalled: Set<TurnID>) -> Probed {
+        state.withLock { $0.life.gate.probe(turn, of: request, from: caller, stalling: stalled) }
+    }
+
+    func pass(_ probe: CycleProbe, at turn: TurnID, of request: RequestID?) -> CycleProbe.Step {
+        state.withLock { $0.life.gate.pass(probe, at: turn, of: request) }
+    }
+
+    /// - Returns: the bytes that were freed.
+    func dropReply(to request: RequestID) -> Int { state.withLock { $0.life.gate.dropReply(to: request) } }
+
+    /// - Returns: the bytes that were freed.
+    func forget(_ request: RequestID) -> Int {
+        state.withLock { state in
+            let before = state.life.gate.replyBytes
+            _ = state.life.gate.forget(request)
+            return before - state.life.gate.replyBytes
+        }
+    }
+
+    /// Whether a turn that runs in this instance waits for the calls of this chain.
+    func runs(anyOf chain: [TurnID]) -> Bool { !chain.isEmpty && readGate { $0.awaits(chain) } }
+
+    /// Registers a turn's task for cancellation, before the turn starts.
+    func own(_ task: any TurnTask, as turn: TurnID) {
+        if state.withLock({ $0.turns.updateValue(task, forKey: turn) != nil }) { task.cancel() }
+    }
+
+    /// Cancels a turn, even if its task is still being created. A turn in its caller's task is not cancelled.
+    func cancel(_ turn: TurnID) {
+        state.withLock { state -> (any TurnTask)? in
+            if let task = state.turns[turn] { return task }
+            if state.life.gate.runs(turn) { state.turns[turn] = .some(nil) }
+            return nil
+        }?.cancel()
+    }
+
+    /// The turns that have a task of their own.
+    var turnTasks: [TurnID: any TurnTask] { state.withLock { $0.turns.compactMapValues { $0 } } }
+
+    /// The turns that run in tasks of their callers.
+    var turnsOfCallers: [TurnID] {
+        state.withLock { state in state.life.gate.runningTurns.filter { state.turns[$0, default: nil] == nil } }
+    }
+}

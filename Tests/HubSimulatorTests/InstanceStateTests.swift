@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@testable import HubSimulator
+
+/// Plays a hub, a process and a clock around one instance.
+private struct Stage {
+    static let epoch = Epoch(Stamp(time: 1, incarnation: Incarnation(rawValue: 1)))
+    static let state = HandedState(bytes: [1], gate: GateCopy(epoch: epoch, version: 0, since: epoch))
+
+    var life: InstanceState
+    var facts = InstanceFacts(child: "c", shutdown: .seconds(5))
+    var book = InstanceBook()
+    var now = Instant.zero
+    /// For each thing that is under way, the ways in which it can end.
+    var open: [[InstanceEvent]] = [[.made(nil), .made(nil), .made(nil), .startFailed(.timedOut), .stateRefused("no")]]
+    var reports: [InstanceReport] = []
+    var id: InstanceID { InstanceID(child: "c", epoch: life.gate.epoch) }
+
+    init(isHidden: Bool = false, isConcurrent: Bool = false) {
+        var order = StartOrder(
+            child: Child(id: "c", kind: "k"), epoch: Self.epoch, activation: .fresh, cause: .start,
+            deadline: .seconds(9))
+        (order.isHidden, facts.isConcurrent, facts.handsOver) = (isHidden, isConcurrent, true)
+        life = InstanceState(order, isConcurrent: isConcurrent)
+    }
+
+    mutating func post(_ event: InstanceEvent) {
+        let effects = life.handle(event, facts, at: now)
+        book.check(event, effects, life)
+        for effect in effects {
+            switch effect {
+            case .report(let report): reports.append(report)
+            case .reportStart: open.append([.startReported])
+            case .startBody: open.append([.bodyEnded(failure: nil), .bodyEnded(failure: "threw")])
+            case .postponeStop: open.append([.stopAsked(isPostponed: false), .stopAsked(isPostponed: true)])
+            case .begin(.takeState, let id), .begin(.takeRivalState, let id):
+                open.append([.stateTaken(id, .success(Self.state)), .stateTaken(id, .failure(.noState("threw")))])
+            case .begin(.label, let id): open.append([.stateLabelled(id, Self.state), .stateLabelled(id, nil)])
+            case .begin(.awaitCopies, let id):
+                open.append([true, false].map { .stateHeld(id, $0, callersWait: .seconds(1)) })
+            case .begin(.recover, let id):
+                open.append([.found(nil), .unreachable("away"), .retry(above: Self.epoch)].map { .recovered(id, $0) })
+            case .begin(_, let id): open.append([.done(id), .done(id, failure: "threw")])
+            default: break
+            }
+        }
+    }
+
+    /// Lets all that is under way succeed.
+    mutating func settle(steps: Int = .max) {
+        var left = steps
+        while left > 0, !open.isEmpty {
+            post(open.removeFirst()[0])
+            left -= 1
+        }
+    }
+
+    mutating func passTime() {
+        now = book.timer ?? now
+        post(.timePassed(callersWait: .seconds(1)))
+    }
+
+    mutating func step(_ number: UInt64, _ chance: inout SeededGenerator) {
+        var (stop, rival) = (StopOrder(instance: id, shutdown: .seconds(5), cause: .superseded(nil)), Self.state)
+        (stop.savesState, stop.leavesState, rival.isRival) = (chance.below(2) == 0, chance.below(2) == 0, true)
+        switch chance.below(16) {
+        case 0..<6 where !open.isEmpty: post(chance.pick(open.remove(at: chance.below(open.count))))
+        case 6 where life.phase == .serving:
+            let turn = TurnID(incarnation: Incarnation(rawValue: 1), sequence: number)
+            _ = life.gate.arrive(
+                turn, from: .local(hint: .none), chain: [], deadline: Instant(nanoseconds: .max), at: now)
+        case 7 where life.gate.runningCount > 0, 8 where life.gate.runningCount > 0:
+            _ = life.endTurn(life.gate.runningTurns[0], reply: nil, needsSnapshot: chance.below(2) == 0)
+            post(.changed)
+        case 9: passTime()
+        case 10:
+            post(
+                chance.pick([
+                    .stop(stop), .stop(stop), .stopAsked(isPostponed: true), .stopAsked(isPostponed: false), .idled,
+                    .nodeLeaves,
+                    .lost(.trapped, "trap"), .replaced(.stopped),
+                ]))
+        default:
+            facts.isHeld = chance.below(8) == 0
+            post(
+                chance.pick([
+                    .seal(SealOrder(instance: id, retention: .seconds(5))), .unseal, .suspend, .resume, .quorumLost,
+                    .handOver(HandoverOrder(instance: id, state: rival)),
+                    .handOver(HandoverOrder(instance: id, state: Self.state)),
+                    .open(OpenOrder(instance: id, epoch: id.epoch, activation: .handedOver)),
+                    .snapshotAsked(reader: nil),
+                    .renew(Epoch(Stamp(time: number, incarnation: Incarnation(rawValue: 1)))),
+                    .initializing(within: .seconds(9)),
+                ]))
+        }
+    }
+}
+
+@Suite("InstanceState")
+struct InstanceStateTests {
+    @Test("any order of events keeps the invariants, and an end needs nothing but time")
+    func anyOrder() throws {
+        for seed in 1...UInt64(2_000) {
+            var chance = SeededGenerator(seed: seed)
+            var stage = Stage(isHidden: seed % 3 == 0, isConcurrent: seed % 5 == 0)
+            stage.facts.copies = chance.pick([.none, .atIntervals, .synchronous])
+            (stage.facts.hasRecord, stage.facts.hearsRole) = (chance.below(2) == 0, chance.below(2) == 0)
+            for number in 1...UInt64(40) { stage.step(number, &chance) }
+            stage.post(.nodeLeaves)
+            if stage.life.phase == .making { stage.settle(steps: 1) }
+            for _ in 1...12 { stage.passTime() }
+            try #require(stage.life.phase == .ended, "seed \(seed)")
+            stage.settle()
+            try #require(stage.book.faults == [], "seed \(seed)")
+        }
+    }
+
+    @Test("a stop request at any stage of a move decides the exit", arguments: 0...4)
+    func stopDuringMove(steps: Int) {
+        var stage = Stage()
+        stage.facts.copies = .synchronous
+        stage.settle(steps: 2)
+        stage.post(.seal(SealOrder(instance: stage.id, retention: .seconds(5))))
+        stage.settle(steps: steps)
+        let before = stage.reports
+        stage.post(.stopAsked(isPostponed: false))
+        stage.post(.stop(StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .superseded(nil))))
+        stage.settle()
+        #expect(stage.reports == before + [.ended(stage.id, .normal)])
+    }
+
+    @Test("a stop while the actor is made is answered after the start is reported (S13)")
+    func stopWhileMade() {
+        var stage = Stage()
+        stage.facts.terminates = false
+        stage.post(.stop(StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .stopped)))
+        stage.settle(steps: 1)
+        #expect(stage.life.phase == .ended && stage.reports.isEmpty)
+        stage.settle()
+        #expect(stage.reports == [.ended(stage.id, .stopped)])
+    }
+
+    @Test("the end of one pause does not open a gate that another holds")
+    func overlappingPauses() {
+        var stage = Stage()
+        stage.settle()
+        for event in [.seal(SealOrder(instance: stage.id, retention: .seconds(5))), .suspend, InstanceEvent.resume] {
+            stage.post(event)
+            #expect(!stage.life.gate.isOpen)
+        }
+        stage.post(.unseal)
+        #expect(stage.life.gate.isOpen)
+    }
+}
