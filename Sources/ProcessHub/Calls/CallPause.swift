@@ -168,7 +168,7 @@ final class CallPause: Sendable {
     }
 }
 
-extension CallDriver {
+extension CallServer {
     /// Holds all new turns until ``serve()``.
     func pauseTurns() { pause.begin() }
 

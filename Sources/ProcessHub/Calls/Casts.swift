@@ -11,16 +11,20 @@ extension CallDriver {
     func cast(_ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, _ frame: CallFrame) async throws {
         if let instance = table.instance(id) {
             let deadline = frame.limit ?? Clock.elapsed().advanced(by: callDeadline)
-            if pause.isOn, let refusal = await heldBack(until: deadline) {
+            if server.pause.isOn, let refusal = await server.heldBack(until: deadline) {
                 throw HubError(refused: refusal, "\(id).\(method.name)", outcome: .notExecuted)
             }
-            if try admit(LocalCast(method, arguments, until: deadline), to: instance) { return }
+            if try server.admit(LocalCast(method, arguments, until: deadline), to: instance) { return }
         }
-        _ = try await callRemotely(id, method, try encode(arguments, for: id, method), frame, isCast: true)
+        _ = try await sender.callRemotely(
+            id, method, try sender.encode(arguments, for: id, method), frame, isCast: true)
     }
 
+}
+
+extension CallServer {
     /// - Returns: `false` if the instance has moved or stopped.
-    private func admit(_ cast: LocalCast, to instance: Instance) throws -> Bool {
+    fileprivate func admit(_ cast: LocalCast, to instance: Instance) throws -> Bool {
         guard instance.kind.kind == cast.method.kind else { throw wrongKind(instance, cast.method) }
         guard instance.isOwned else {
             throw HubError(refused: .partitioned, "\(instance.id).\(cast.method.name)", outcome: .notExecuted)
@@ -43,7 +47,7 @@ extension CallDriver {
             guard case .redirect(let route) = refusal else {
                 throw HubError(refused: refusal, "\(instance.id).\(cast.method.name)", outcome: .notExecuted)
             }
-            raise(instance.id, to: route)
+            sender.raise(instance.id, to: route)
             return false
         case .joined, .answer, .redirectHere: disarm(cast)  // Only wire requests get these.
         }
@@ -84,7 +88,7 @@ extension CallDriver {
         cast.handle.cancel()
     }
 
-    private func disarm(_ cast: LocalCast) {
+    func disarm(_ cast: LocalCast) {
         if let timer = cast.disarm() { deadlines.cancel(timer) }
     }
 }
@@ -105,10 +109,9 @@ struct StrayCast {
     }
 }
 
-extension CallDriver {
+extension CallSender {
     /// Forwards the casts of this node that were queued at an instance when it closed.
     func forward(_ casts: [LocalCast], after refusal: Refusal, at instance: Instance) {
-        for cast in casts { disarm(cast) }
         // The task ends after one pass. Encoding runs the user's code, which must not block the hub's driver.
         Task.detached {
             for cast in casts {

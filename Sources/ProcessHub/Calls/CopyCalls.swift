@@ -53,7 +53,7 @@ extension Instance {
 
 // MARK: - Synchronous replication
 
-extension CallDriver {
+extension CallServer {
     /// Makes a local call. For synchronous kinds, the reply waits until the copies have the new state.
     ///
     /// - Returns: `false` if the process has moved.
@@ -114,18 +114,20 @@ extension CallDriver {
         frame.copyTarget = nil
         if let node = target.node, node != name {
             let copy = ProcessID(hub: target.id.hub.copies(on: node), child: target.id.child)
-            return try await callRemotely(copy, method, try encode(arguments, for: copy, method), frame, to: node)
+            return try await sender.callRemotely(
+                copy, method, try sender.encode(arguments, for: copy, method), frame, to: node)
         }
         let copy = ProcessID(hub: target.id.hub.ofCopies, child: target.id.child)
         let isRead = kinds.plan(of: method.kind)?.replication?.reads.contains(method.name) ?? false
         if let instance = table.instance(target.id) ?? (isRead || target.node != nil ? table.instance(copy) : nil) {
-            guard instance.kind.kind == method.kind else { throw wrongKind(instance, method) }
+            guard instance.kind.kind == method.kind else { throw server.wrongKind(instance, method) }
             guard instance.admits(method.name) else { throw HubError(passive: target.id, method.name) }
             note(instance, in: target)
-            if try await callHere(instance, method, arguments, result, frame) { return nil }
+            if try await server.callHere(instance, method, arguments, result, frame) { return nil }
         }
         if target.node != nil { throw HubError(refused: .notHere, "\(target.id)", outcome: .notExecuted) }
-        return try await callRemotely(target.id, method, try encode(arguments, for: target.id, method), frame)
+        return try await sender.callRemotely(
+            target.id, method, try sender.encode(arguments, for: target.id, method), frame)
     }
 
     /// Records the version and age of the answering instance's state.

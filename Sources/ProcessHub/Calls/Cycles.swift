@@ -79,8 +79,8 @@ extension CallDriver {
         for waiter in failed.compactMap(instance.takeWaiter) {
             switch waiter {
             case .local(let continuation): continuation.resume(returning: .failed(error))
-            case .wire(let call): answer(call, .error(error))
-            case .cast(let cast): drop(cast)  // No turn waits for a cast.
+            case .wire(let call): server.answer(call, .error(error))
+            case .cast(let cast): server.drop(cast)  // No turn waits for a cast.
             }
         }
         return []

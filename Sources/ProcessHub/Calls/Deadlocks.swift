@@ -73,7 +73,7 @@ extension CallDriver {
     ) -> [TurnID] {
         switch instance.probe(turn, of: request, from: caller, stalling: stalled) {
         case .waits(let turns): return turns
-        case .started(let turn): run([turn], in: instance)
+        case .started(let turn): server.run([turn], in: instance)
         }
         return []
     }
@@ -96,7 +96,7 @@ extension CallDriver {
 
 // An ending instance takes no calls, and its successor starts only after it. A call that it waits for would wait in vain.
 
-extension CallDriver {
+extension CallSender {
     /// Whether the process's next instance cannot start before the calls of this chain have ended.
     func blocksSuccessor(of id: ProcessID, _ chain: [TurnID]) -> Bool {
         guard !chain.isEmpty, let home else { return false }

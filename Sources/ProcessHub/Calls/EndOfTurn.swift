@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-extension CallDriver {
+extension CallServer {
     /// What is left to the task whose turn has ended.
     struct AfterTurn {
         /// The instance lost its quorum while the turn ran.
@@ -89,7 +89,8 @@ extension CallDriver {
             default: refuse(waiter, refusal)
             }
         }
-        if !casts.isEmpty { forward(casts, after: refusal, at: instance) }
+        casts.forEach(disarm)
+        if !casts.isEmpty { sender.forward(casts, after: refusal, at: instance) }
     }
 
     /// Removes a call from a gate's queue, if it is still queued.

@@ -27,7 +27,7 @@ final class OutboundShares: Sendable {
     }
 }
 
-extension CallDriver {
+extension CallServer {
     /// Charges the arguments of an arriving call to its node and its process.
     ///
     /// - Returns: the error for its caller if there is no room.
@@ -48,6 +48,9 @@ extension CallDriver {
         waitingBytes.release(bytes)
     }
 
+}
+
+extension NodePart {
     func flooded(_ id: ProcessID, _ method: MethodPlan) -> HubError {
         HubError(
             .overloaded, "\(id).\(method.name): the process is flooded: its calls have used up its share of memory",

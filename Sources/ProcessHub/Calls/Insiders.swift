@@ -3,7 +3,7 @@
 internal import HubCore
 internal import Synchronization
 
-extension CallDriver {
+extension CallServer {
     /// The local processes that cannot end until the calling code returns. That code is their initializer, body or
     /// `terminate`, or one of their turns is waiting for it.
     func occupied(among children: [ChildID], of hub: HubID) -> [Instance] {

@@ -6,11 +6,9 @@ internal import Synchronization
 
 // Puts a hub's interceptors around calls. A node without any pays one load on each side.
 extension CallDriver {
-    var intercepts: Bool { hasInterceptors.load(ordering: .relaxed) }
-
     func makeEnvironment(_ dependencies: Dependencies, _ interceptors: [any CallInterceptor]) -> HubEnvironment {
         let all = (rig?.interceptors ?? []) + interceptors
-        if !all.isEmpty { hasInterceptors.store(true, ordering: .relaxed) }
+        if !all.isEmpty { server.hasInterceptors.store(true, ordering: .relaxed) }
         return HubEnvironment(dependencies: dependencies, interceptors: all)
     }
 
@@ -45,6 +43,9 @@ extension CallDriver {
         return bytes
     }
 
+}
+
+extension CallServer {
     // MARK: The process's side
 
     /// Runs the method of a local call.
@@ -146,5 +147,19 @@ extension CallFrame {
         guard frame.purpose !== purpose else { return try await body() }
         frame.purpose = purpose
         try await $current.withValue(frame, operation: body)
+    }
+}
+
+extension CallServer {
+    /// Counts a turn. Pass the result to `end(_:of:)`.
+    @inline(__always)
+    func beginTiming(_ instance: Instance) -> Observatory.Timing? {
+        let weight = instance.kind.meter.count()
+        return weight == 0 ? nil : observatory.begin(instance, weight: weight)
+    }
+
+    @inline(__always)
+    func end(_ timing: Observatory.Timing?, of instance: Instance) {
+        if let timing { observatory.end(timing, of: instance) }
     }
 }

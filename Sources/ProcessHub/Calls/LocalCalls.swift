@@ -39,10 +39,10 @@ extension CallDriver {
     func call(
         _ id: ProcessID, _ method: MethodPlan, _ passed: Arguments, _ result: ResultPlace, isIntercepted: Bool = false
     ) async throws -> [UInt8]? {
-        if intercepts, !isIntercepted { return try await callIntercepted(id, method, passed, result) }
+        if server.intercepts, !isIntercepted { return try await callIntercepted(id, method, passed, result) }
         let arguments = method.takesActors ? try passed.map { try References.replacingAny($0) } : passed
         let frame = CallFrame.current
-        if let purpose = frame.purpose, let bytes = try await call(id, method, arguments, for: purpose, frame) {
+        if let purpose = frame.purpose, let bytes = try await sender.call(id, method, arguments, for: purpose, frame) {
             return bytes
         }
         if let target = frame.castTarget, target.id == id {
@@ -53,19 +53,22 @@ extension CallDriver {
             return try await callCopy(target, method, arguments, result, frame)
         }
         if let instance = table.instance(id) {
-            guard instance.kind.kind == method.kind else { throw wrongKind(instance, method) }
+            guard instance.kind.kind == method.kind else { throw server.wrongKind(instance, method) }
             if !frame.boundsLocalTurns, instance.copies?.isSynchronous != true, !instance.mayInterrupt(method),
-                let scope = admit(frame, to: instance, method)
+                let scope = server.admit(frame, to: instance, method)
             {
-                try await run(LocalTurn(instance: instance, scope: scope), method, arguments, result)
+                try await server.run(LocalTurn(instance: instance, scope: scope), method, arguments, result)
                 if scope.id.givesWay { await Task.yield() }
                 return nil
             }
-            if try await callHere(instance, method, arguments, result, frame) { return nil }
+            if try await server.callHere(instance, method, arguments, result, frame) { return nil }
         }
-        return try await callRemotely(id, method, try encode(arguments, for: id, method), frame)
+        return try await sender.callRemotely(id, method, try sender.encode(arguments, for: id, method), frame)
     }
 
+}
+
+extension CallServer {
     /// Makes a local call that must wait for its turn, or needs a task that can be cancelled.
     ///
     /// - Returns: `false` if the process has moved.
@@ -121,7 +124,7 @@ extension CallDriver {
     }
 
     /// The fast path: starts an uncontended turn without the cost of an async function.
-    private func admit(_ frame: CallFrame, to instance: Instance, _ method: MethodPlan? = nil) -> TurnScope? {
+    fileprivate func admit(_ frame: CallFrame, to instance: Instance, _ method: MethodPlan? = nil) -> TurnScope? {
         let (outer, limit) = (frame.turn, frame.limit)
         if let limit, limit <= Clock.elapsed() { return nil }
         guard !pause.isOn, instance.isOwned, (outer?.depth ?? 0) < Limits.chainTurns else { return nil }
@@ -180,7 +183,7 @@ extension CallDriver {
         if case .overloaded = refusal { meters.count(.refusedCall) }
         switch refusal {
         case .redirect(let route):
-            raise(instance.id, to: route)
+            sender.raise(instance.id, to: route)
             return .elsewhere
         case .notHere:
             return .elsewhere
@@ -189,6 +192,9 @@ extension CallDriver {
         }
     }
 
+}
+
+extension NodePart {
     func chainTooLong(_ id: ProcessID) -> HubError {
         HubError(
             .tooLarge, "\(id): more than \(Limits.chainTurns) turns wait for each other", outcome: .notExecuted)
@@ -197,7 +203,7 @@ extension CallDriver {
 
 // MARK: - Waiting
 
-extension CallDriver {
+extension CallServer {
     private func wait(
         for turn: TurnID, _ chain: [TurnID], of instance: Instance, until deadline: Instant, at now: Instant
     ) async -> TurnAnswer {
@@ -219,7 +225,7 @@ extension CallDriver {
                     // A cancellation or timeout before the call was queued had nothing to withdraw.
                     if isCancellable, Task.isCancelled { withdraw(turn, of: instance, .cancelled) }
                     if Clock.elapsed() >= deadline { withdraw(turn, of: instance, .deadlinePassed) }
-                    if !chain.isEmpty { watchWaits(at: instance) }
+                    if !chain.isEmpty { home?.calls.watchWaits(at: instance) }
                 case .joined, .answer, .redirectHere:
                     continuation.resume(returning: .refused(.unknown))  // Only wire requests get these.
                 }

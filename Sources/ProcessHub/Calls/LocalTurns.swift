@@ -4,7 +4,7 @@ internal import HubCore
 
 // Runs admitted turns of local callers.
 
-extension CallDriver {
+extension CallServer {
     @inline(__always)
     func run(
         _ turn: LocalTurn, _ method: MethodPlan, _ arguments: Arguments, _ result: ResultPlace

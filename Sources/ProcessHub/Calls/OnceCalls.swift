@@ -6,10 +6,7 @@ internal import Synchronization
 
 // Calls that a process's record knows of: those with a key, sends, timers, and the first call of a subscription.
 
-extension CallDriver {
-    /// The time on the clock that processes read.
-    var wall: WallTime { rig?.hand.clock.now.since1970.wholeNanoseconds ?? Clock.wallNanoseconds() }
-
+extension CallServer {
     /// The record of an instance, which is made if it has none.
     ///
     /// - Parameter kind: `nil` for a type that this node does not know.
@@ -32,7 +29,7 @@ extension CallDriver {
 
 // MARK: - The caller's side
 
-extension CallDriver {
+extension CallSender {
     /// - Returns: the encoded result; `nil` if the purpose does not concern this call.
     func call(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, for purpose: CallPurpose, _ frame: CallFrame
@@ -118,7 +115,7 @@ extension CallDriver {
 
 // MARK: - The process's side
 
-extension CallDriver {
+extension CallServer {
     /// Runs a call inside its turn, unless the record has its answer.
     func result(of call: WireCall, _ once: Once) async throws -> Answer {
         let record = record(of: call.instance.info, call.instance.kind)

@@ -9,17 +9,8 @@ internal import Synchronization
 /// Handles connection events and incoming call frames.
 extension CallDriver {
     func linkUp(_ connection: PeerConnection) {
-        reports.withLock { $0 }?(.admitted)
-        let session = PeerSession(connection)
-        connection.attachment = session
-        logger.info("connected", metadata: ["peer": "\(connection.peer)"])
-        if connection.remote.isRelayed {
-            meters.transport("relayed")
-            logger.warning(
-                "a member cannot be reached directly: another relays the connection",
-                metadata: ["peer": "\(connection.peer)", "through": "\(connection.remote.address)"])
-        }
-        linked(connection.peer)
+        links.linkUp(connection)
+        sender.linked(connection.peer)
     }
 
     func received(
@@ -40,11 +31,11 @@ extension CallDriver {
         _ type: FrameType, _ stream: UInt64, _ payload: UnsafeRawBufferPointer, _ session: PeerSession
     ) throws(WireFault) {
         switch type {
-        case .call: try serve(stream: stream, payload: payload, wantsAnswer: true, of: session)
-        case .cast: try serve(stream: stream, payload: payload, wantsAnswer: false, of: session)
+        case .call: try server.serve(stream: stream, payload: payload, wantsAnswer: true, of: session)
+        case .cast: try server.serve(stream: stream, payload: payload, wantsAnswer: false, of: session)
         case .reply: try replied(stream, payload, session)
         case .error: try failed(stream, payload, session)
-        case .cancel: if let call = session.call(stream) { cancel(call) }
+        case .cancel: if let call = session.call(stream) { server.cancel(call) }
         case .waitProbe:
             var reader = ByteReader(payload)
             let probe = try WaitProbe(from: &reader)
@@ -59,7 +50,7 @@ extension CallDriver {
     ) throws(WireFault) {
         var reader = ByteReader(payload)
         let envelope = try ReplyEnvelope(from: &reader)
-        answered(stream, .result(Array(reader.rest())), envelope.epoch, from: session.connection)
+        sender.answered(stream, .result(Array(reader.rest())), envelope.epoch, from: session.connection)
     }
 
     private func failed(
@@ -68,33 +59,14 @@ extension CallDriver {
         var reader = ByteReader(payload)
         let envelope = try ErrorEnvelope(from: &reader)
         let answer = Answer.failure(envelope.failure, payload: Array(reader.rest()))
-        answered(stream, answer, envelope.epoch, from: session.connection)
+        sender.answered(stream, answer, envelope.epoch, from: session.connection)
     }
 
     func linkDown(_ connection: PeerConnection, _ reason: LinkLoss) {
         logger.info("disconnected", metadata: ["peer": "\(connection.peer)", "reason": "\(reason)"])
-        lost(connection)
-        if let session = connection.attachment as? PeerSession, pause.hasBegun { dropHeld(from: session) }
+        sender.lost(connection)
+        if let session = connection.attachment as? PeerSession, server.pause.hasBegun { server.dropHeld(from: session) }
         connection.attachment = nil  // The session holds the connection.
     }
 
-    func report(_ event: TransportEvent) {
-        meters.transport(event.word)
-        if event.isGood {
-            logger.info("\(event)")
-        } else if event.loss?.isAbsence == true {
-            // Lost members and unreachable seeds are already reported by other events.
-            logger.debug("\(event)")
-        } else if !wrongPorts.explain(event, to: logger), transportLog.admits(at: Clock.elapsed()) {
-            logger.warning("\(event)")
-        }
-        reports.withLock { $0 }?(.reported(event))
-    }
-}
-
-/// A connection event from the transport.
-enum TransportNews: Sendable {
-    /// A connection was established.
-    case admitted
-    case reported(TransportEvent)
 }

@@ -4,7 +4,7 @@ internal import HubCore
 internal import Synchronization
 
 /// Writes to the read table, which calls and lookups read.
-extension CallDriver {
+extension CallSender {
     /// Publishes rows from a hub's state machine.
     func publish(_ rows: [ReadRow], of hub: HubID) {
         for row in rows {
@@ -36,20 +36,20 @@ extension CallDriver {
 
 // MARK: - Instances of this node
 
-extension CallDriver {
+extension CallServer {
     /// Lets calls reach an instance.
     ///
     /// - Returns: the displaced instance: one with a lower epoch, or this one if a higher epoch is already open.
     func open(_ instance: Instance) -> Instance? {
         watch.begin()
         let displaced = table.open(instance, at: Route(node: name, epoch: instance.epoch))
-        if displaced !== instance, waiting.hasCallersOfProcesses { changed(instance.id) }
+        if displaced !== instance, sender.waiting.hasCallersOfProcesses { sender.changed(instance.id) }
         return displaced
     }
 
     /// Makes an instance unreachable.
     func close(_ instance: Instance, successor: Route?) {
         table.close(instance, successor: successor)
-        if waiting.hasCallersOfProcesses { changed(instance.id) }
+        if sender.waiting.hasCallersOfProcesses { sender.changed(instance.id) }
     }
 }

@@ -49,9 +49,9 @@ package final class TestRig: Sendable {
     }
 }
 
-extension CallDriver {
+extension NodePart {
     /// `nil` outside a test cluster.
-    var rig: TestRig? { rigSlot.load() }
+    var rig: TestRig? { context.rigSlot.load() }
 
     /// Whether a test has crashed the node, which must then do nothing that a killed program could not.
     var hasCrashed: Bool { rig?.hasCrashed.load(ordering: .relaxed) ?? false }

@@ -21,15 +21,18 @@ extension ProcessCode {
     }
 }
 
-extension CallDriver {
+extension NodePart {
     /// Records a wait of the current task. Pass the result to `waits.remove`.
     func note(_ wait: Waits.Wait, in scope: TurnScope) -> Waits.Ticket {
-        defer { watchTransition(scope.outermost) }
+        defer { if scope.outermost.transition != nil { home?.calls.watchTransition(scope.outermost) } }
         return waits.add(wait, in: scope)
     }
 
+}
+
+extension CallDriver {
     /// Sends probes for as long as a transition waits.
-    private func watchTransition(_ scope: TurnScope, after time: Duration = ProbeLimits.interval.lowerBound) {
+    fileprivate func watchTransition(_ scope: TurnScope, after time: Duration = ProbeLimits.interval.lowerBound) {
         guard let code = scope.transition, waits.watch(scope, for: .cycles) else { return }
         let action: @Sendable () -> Void = {
             self.waits.unwatch(scope, for: .cycles)
@@ -48,12 +51,12 @@ extension CallDriver {
     ///
     /// - Returns: the turns of this node that it waits for.
     func follow(unrouted call: RemoteCall, with probe: CycleProbe, as carrier: WaitProbe) -> [TurnID] {
-        if call.isEnded || call.id.hub.isOfCopies || failIfNobodyTakes(call) { return [] }
+        if call.isEnded || call.id.hub.isOfCopies || sender.failIfNobodyTakes(call) { return [] }
         guard let source = carrier.source, call.id == ProcessID(hub: source.hub, child: source.child) else {
             return follow(WaitProbe.Awaited([call.id.child], of: call.id.hub), with: probe, as: carrier)
         }
         let error = HubError(source.isStart ? .deadlock : .processStopped, closing: probe, at: call.id)
-        if fail(unrouted: call, with: error) { meters.count(.brokenCycle) }
+        if sender.fail(unrouted: call, with: error) { meters.count(.brokenCycle) }
         return []
     }
 

@@ -5,10 +5,10 @@ internal import HubTransport
 internal import Synchronization
 
 /// The questions of one sort that this node has put to members, and those that it is answering.
-final class Questions<Answer: Sendable>: Sendable {
+final class Questions<Reply: Sendable>: Sendable {
     private struct State {
         /// Bounded by the tasks that ask.
-        var open: [UInt64: (peer: NodeName, answer: Promise<Answer?>)] = [:]
+        var open: [UInt64: (peer: NodeName, answer: Promise<Reply?>)] = [:]
         var answering = 0
     }
 
@@ -20,12 +20,12 @@ final class Questions<Answer: Sendable>: Sendable {
     ///   - attempts: how often it is sent, each time after `time` without an answer.
     ///   - send: returns `false` if no answer can come.
     /// - Returns: `nil` if no answer came, or the task was cancelled.
-    func ask(_ peer: NodeName, within time: Duration, attempts: Int = 1, send: (UInt64) -> Bool) async -> Answer? {
+    func ask(_ peer: NodeName, within time: Duration, attempts: Int = 1, send: (UInt64) -> Bool) async -> Reply? {
         // Random, so that an answer to this node's earlier incarnation fits no question.
         let number = UInt64.random(in: 1 ... .max)
         defer { state.withLock { $0.open[number] = nil } }
         for _ in 0..<attempts where !Task.isCancelled {
-            let promise = Promise<Answer?>()
+            let promise = Promise<Reply?>()
             state.withLock { $0.open[number] = (peer, promise) }
             guard send(number) else { return nil }
             LoopTimer.after(time) { [weak promise] in promise?.fulfill(nil) }
@@ -39,7 +39,7 @@ final class Questions<Answer: Sendable>: Sendable {
         return nil
     }
 
-    func heard(_ answer: Answer, to number: UInt64, from peer: NodeName) {
+    func heard(_ answer: Reply, to number: UInt64, from peer: NodeName) {
         if let open = state.withLock({ $0.open[number] }), open.peer == peer { open.answer.fulfill(answer) }
     }
 

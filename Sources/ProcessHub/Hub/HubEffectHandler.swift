@@ -145,7 +145,7 @@ final class HubEffectHandler: Sendable {
     private func publish(_ rows: [ReadRow]) {
         let news = hooks.news(in: rows) { calls.table.listing(ProcessID(hub: hub, child: $0))?.hosts ?? [] }
         durability.willPublish(rows, isAwaited: state.hasOperations)
-        calls.publish(rows, of: hub)
+        calls.sender.publish(rows, of: hub)
         durability.published(rows)
         records.published(rows)
         hooks.tell(news)
@@ -203,7 +203,7 @@ extension HubEffectHandler {
             self.isInformed.store(isInformed, ordering: .relaxed)
             guard isInformed else { return }
             ready.open()
-            calls.informed(of: hub)
+            calls.sender.informed(of: hub)
             records.informed()
         case .quorumChanged(let hasQuorum, let members, let size):
             isPartitioned.store(!hasQuorum, ordering: .relaxed)

@@ -55,7 +55,7 @@ extension HubRuntime {
 
     private func endDeclaring(_ children: some Sequence<ChildID>) {
         for child in children where declaring.withLock({ $0.remove(child) != nil }) {
-            calls.changed(ProcessID(hub: id, child: child))
+            calls.sender.changed(ProcessID(hub: id, child: child))
         }
     }
 

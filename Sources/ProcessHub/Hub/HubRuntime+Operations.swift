@@ -182,7 +182,7 @@ extension HubRuntime {
 
     /// Avoids a deadlock when a process awaits its own stop: the process counts as stopped once the stop reaches it.
     private func letGo(_ children: [ChildID], before record: OperationRecord) {
-        for process in calls.occupied(among: children, of: id) {
+        for process in calls.server.occupied(among: children, of: id) {
             process.awaitsOwnStop { [weak record, child = process.id.child, count = children.count] in
                 record?.stopArrived(at: child, on: self.calls.name, of: count)
             }

@@ -71,7 +71,7 @@ extension HubRuntime {
         case .start(let number, let children, let options): wake(children, options, as: number)
         case .ended(let child, let fault):
             wakes.endSpan(of: child, fault)
-            calls.changed(ProcessID(hub: id, child: child))
+            calls.sender.changed(ProcessID(hub: id, child: child))
         }
     }
 

@@ -59,7 +59,7 @@ final class HubRuntime: NodeComponent {
     /// - Parameter clock: the clock of an earlier hub with this id on this node.
     init(
         _ id: HubID, _ configuration: HubConfiguration, kinds: Set<ProcessKind>, instances: Instances,
-        clock: StampClock? = nil, network: Node.Network = .sameRegion
+        clock: StampClock? = nil, distance: Double = 1
     ) {
         var logger = instances.logger
         logger[metadataKey: "hub"] = "\(id)"
@@ -69,7 +69,7 @@ final class HubRuntime: NodeComponent {
         settings.migration = configuration.migration
         settings.hasReplicas = !(configuration.redundancy is SingleInstance)
         settings.partition = configuration.partition
-        settings.distance = calls.rig?.distance ?? MembershipSettings.distance(roundTrip: network.roundTrip)
+        settings.distance = calls.rig?.distance ?? distance
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
         settings.registry.isRecorded = configuration.store != nil
@@ -220,7 +220,7 @@ extension HubRuntime {
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
         state.withLock { $0.view = own }
         handler.records.membersChanged()
-        if isLeaving { calls.informed(of: id) }
+        if isLeaving { calls.sender.informed(of: id) }
     }
 
     var clock: StampClock { driver.look { $0.clock } }
@@ -382,7 +382,7 @@ extension HubRuntime {
 
     private func moveOff(within time: Duration) async {
         state.withLock { $0.isLeaving = true }
-        calls.informed(of: id)
+        calls.sender.informed(of: id)
         driver.post(.drainAsked(deadline: time))
         guard hasBegun else { return }
         // Allow extra time to stop the children that remain at the deadline.

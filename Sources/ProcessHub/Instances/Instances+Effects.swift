@@ -21,13 +21,13 @@ extension Instances: InstanceHost {
             if isAwaited { instance.state.withLock { $0.errands.lastTurn = calls.mintTurn() } }
             list(instance, isOffDuty: true)
             if end.leavesState { instance.copies?.lostConflict() }
-            calls.close(instance, successor: end.successor)
+            calls.server.close(instance, successor: end.successor)
         case .leave(let remains): leave(remains, of: instance)
         case .forget:
             list(instance, isOffDuty: false)
             if instance.phase == .ended { instance.info.release(instance) }
-        case .runTurns(let turns): calls.run(turns, in: instance)
-        case .refuse(let turns, let refusal): calls.turnAway(turns, from: instance, with: refusal)
+        case .runTurns(let turns): calls.server.run(turns, in: instance)
+        case .refuse(let turns, let refusal): calls.server.turnAway(turns, from: instance, with: refusal)
         case .cancelTurns(let turns): turns.forEach(instance.cancel)
         case .startBody: startBody(of: instance)
         case .cancelBody: instance.state.withLock { $0.task }?.cancel()
@@ -37,7 +37,7 @@ extension Instances: InstanceHost {
         case .renewed(let epoch):
             instance.copies?.renewed(under: epoch)
             if !instance.isEnding {
-                calls.raise(instance.id, to: Route(node: calls.name, epoch: epoch), isComing: false)
+                calls.sender.raise(instance.id, to: Route(node: calls.name, epoch: epoch), isComing: false)
             }
         case .suspended: instance.copies?.suspended()
         case .altered: instance.copies?.altered()
@@ -67,7 +67,7 @@ extension Instances: InstanceHost {
     private func enter(_ instance: Instance, from start: StartingState?) {
         if let start { instance.info.update { $0.activation = start.activation } }
         if let gate = start?.state?.gate {
-            calls.memory.adopt(gate, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
+            calls.server.memory.adopt(gate, of: instance, at: Clock.elapsed(), sweeping: calls.deadlines)
         }
         if instance.role == .active { instance.info.record?.begin(instance, isFirst: true) }
         guard let child = instance.copies?.child else { return }
@@ -79,7 +79,7 @@ extension Instances: InstanceHost {
         instance.state.withLock { $0.isPublished = true }
         // Before any call, so that a reader who comes after the first finds the process's events.
         instance.info.record?.open(instance)
-        let displaced = calls.open(instance)
+        let displaced = calls.server.open(instance)
         if displaced !== instance { list(instance, isOffDuty: false) }
         displaced?.post(.replaced(.stopped))
     }

@@ -52,7 +52,7 @@ extension Instances {
             instance.post(.changed)
             replaceIfThawed(instance)
         }
-        calls.informed(of: hub)
+        calls.sender.informed(of: hub)
     }
 
     /// Lets the active instance try first. If its standbys started with it, one bug would end all their nodes at once.

@@ -29,7 +29,7 @@ extension Instances {
     func failTurns(of id: ProcessID, with error: HubError) {
         for instance in all where instance.id == id {
             for task in instance.turnTasks.values {
-                if let call = task as? WireCall { calls.answer(call, .error(error)) }
+                if let call = task as? WireCall { calls.server.answer(call, .error(error)) }
                 (task as? TurnHandle)?.caller?.fulfill(.failure(error))
             }
         }

@@ -140,7 +140,7 @@ extension Instances {
             }
         }
         instance.embody(process, info)
-        if plan.record.isJournaled || plan.record.events != nil { _ = calls.record(of: info, plan) }
+        if plan.record.isJournaled || plan.record.events != nil { _ = calls.server.record(of: info, plan) }
         if order.isHidden {
             if plan.record.isJournaled { await owner.records?.catchUp(instance) }
             return .made(nil)

@@ -114,5 +114,5 @@ final class FrameRouter: TransportReceiver {
         membership.post(.dialFailed(address, node: node, fault))
     }
 
-    func report(_ event: TransportEvent) { calls.report(event) }
+    func report(_ event: TransportEvent) { calls.links.report(event) }
 }

@@ -19,7 +19,7 @@ extension Node {
         var generator = SystemRandomNumberGenerator()
         let contest = NameReferee(NameContest(begun: Clock.elapsed(), using: &generator))
         let (name, calls, lifecycle, logger) = (name, calls, lifecycle, logger)
-        calls.onReport { news in
+        calls.links.onReport { news in
             guard case .reported(let event) = news else { return contest.admitted() }
             guard let meeting = NameContest.Meeting(event, own: calls.incarnation) else { return }
             guard contest.meets(meeting) else {

@@ -29,6 +29,8 @@ public final class Node: Service, Home {
     public let actorSystem: HubActorSystem
 
     let calls: CallDriver
+    let sampler = Sampler()
+    let inquiries = Inquiries()
     let instances: Instances
     let plan: TransportPlan
     let lifecycle: NodeLifecycle
@@ -84,13 +86,14 @@ public final class Node: Service, Home {
             identity: NodeIdentity(cluster: cluster, node: name, incarnation: incarnation), listen: listen,
             advertise: advertise, discovery: discovery, tls: tls)
         calls = CallDriver(
-            name: name, incarnation: incarnation, kinds: .ofProcesses, logger: logger,
-            callDeadline: callDeadline)
+            NodeContext(
+                name: name, incarnation: incarnation, kinds: .ofProcesses, logger: logger,
+                callDeadline: callDeadline))
         actorSystem = HubActorSystem(calls: calls)
-        calls.bind(actorSystem)
+        calls.context.bind(actorSystem)
         instances = Instances(calls: calls, actorSystem: actorSystem, logger: logger)
         lifecycle = NodeLifecycle(name: name)
-        calls.belong(to: self)
+        calls.context.belong(to: self)
     }
 
     deinit {

@@ -15,7 +15,7 @@ final class NodeDriver: Sendable {
 
     init(_ machine: NodeMachine, _ handler: NodeEffectHandler) {
         self.handler = handler
-        driver = Driver(machine, onTick: { handler.calls.pulse() }) { handler.perform($0) }
+        driver = Driver(machine, onTick: { handler.calls.server.pulse() }) { handler.perform($0) }
     }
 
     /// Starts the machine.
@@ -55,7 +55,7 @@ final class NodeDriver: Sendable {
     func end() {
         handler.isOver.store(true, ordering: .relaxed)
         driver.stop()
-        handler.calls.pause.rest()
+        handler.calls.server.pause.rest()
         handler.board.close()
     }
 }
@@ -137,7 +137,11 @@ final class NodeEffectHandler: Sendable {
     /// A node that does not know whether it is still a member serves nothing.
     private func heed(_ standing: Standing) {
         guard !isOver.load(ordering: .relaxed) else { return }
-        if standing == .unsure { calls.pauseTurns() } else if calls.pause.hasBegun { calls.serve() }
+        if standing == .unsure {
+            calls.server.pauseTurns()
+        } else if calls.server.pause.hasBegun {
+            calls.server.serve()
+        }
     }
 
     private func leave(to other: Incarnation?) {

@@ -55,7 +55,7 @@ extension Node {
             receiver: FrameRouter(
                 calls: calls, carrier: instances.carrier, membership: membership, components: components))
         let bound = try await switchboard.start()
-        calls.connect(switchboard)
+        calls.links.connect(switchboard)
         let status = try statusDirectory.map { directory throws(HubError) in
             try StatusBoard(directory, settings.identity, address: bound, logger: logger, meters: calls.meters)
         }

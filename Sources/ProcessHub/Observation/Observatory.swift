@@ -27,8 +27,6 @@ final class Observatory: Sendable {
     let name: NodeName
     let memory = Mutex(Memory())
     let loads = Mutex(LoadTable(at: Clock.elapsedNanoseconds()))
-    let sampler = Sampler()
-    let inquiries = Inquiries()
 
     init(of name: NodeName) { self.name = name }
 
@@ -37,29 +35,15 @@ final class Observatory: Sendable {
 
 // MARK: - Turns
 
-extension CallDriver {
-    /// Counts a turn. Pass the result to `end(_:of:)`.
-    @inline(__always)
-    func beginTiming(_ instance: Instance) -> Observatory.Timing? {
-        let weight = instance.kind.meter.count()
-        return weight == 0 ? nil : observatory.begin(instance, weight: weight)
-    }
-
-    @inline(__always)
-    func end(_ timing: Observatory.Timing?, of instance: Instance) {
-        if let timing { observatory.end(timing, of: instance) }
-    }
-}
-
 extension Observatory {
     @inline(never)
-    fileprivate func begin(_ instance: Instance, weight: Int) -> Timing {
+    func begin(_ instance: Instance, weight: Int) -> Timing {
         loads.withLock { $0.add(calls: weight, to: instance.id) }
         return Timing(began: Clock.elapsedNanoseconds(), weight: weight)
     }
 
     @inline(never)
-    fileprivate func end(_ timing: Timing, of instance: Instance) {
+    func end(_ timing: Timing, of instance: Instance) {
         let time = Clock.elapsedNanoseconds() &- timing.began
         instance.kind.meter.record(time, weight: timing.weight)
         loads.withLock { $0.add(nanoseconds: time &* Int64(timing.weight), to: instance.id) }

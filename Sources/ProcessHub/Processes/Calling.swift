@@ -45,7 +45,7 @@ extension HubProcess {
     public nonisolated func withLocal<T: Sendable>(
         _ body: @Sendable (isolated Self) async throws -> T
     ) async throws -> T? {
-        let calls = actorSystem.calls
+        let calls = actorSystem.calls.server
         var quick = try calls.enterAtOnce(id, as: Self.self)
         if quick == nil { quick = try await calls.enter(id, as: Self.self) }
         guard let turn = quick else { return nil }

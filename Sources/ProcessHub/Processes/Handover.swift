@@ -193,7 +193,7 @@ extension Handover {
         }
         guard handed.isRecord || !handed.initialTimers.isEmpty || info.record != nil else { return }
         let system = process.actorSystem
-        let record = system.calls.record(of: info, system.plan(of: Self.self))
+        let record = system.calls.server.record(of: info, system.plan(of: Self.self))
         record.adopt(handed, contents)
         let changeVersion = (Self.self as? any Journaled.Type)?.changeVersion ?? 0
         if contents.state.map({ $0.version != stateVersion }) == true

@@ -43,3 +43,17 @@ extension Kinds {
             on: process, target: RemoteCallTarget(target), invocationDecoder: &arguments, handler: handler)
     }
 }
+
+extension Dependencies {
+    /// - Throws: ``HubError`` that names the first kind that lacks a dependency, and all that it lacks.
+    func check(for kinds: [any HubProcess.Type]) throws(HubError) {
+        for kind in kinds {
+            let missing = kind.dependencies.filter { values[ObjectIdentifier($0)] == nil }
+            if missing.isEmpty { continue }
+            let names = missing.map { TypeText($0).description }.joined(separator: ", ")
+            throw HubError(
+                .invalidConfiguration, "\(kind.kind) needs dependencies that the hub lacks: \(names)",
+                outcome: .notExecuted)
+        }
+    }
+}

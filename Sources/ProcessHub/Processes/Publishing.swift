@@ -61,7 +61,7 @@ extension Publishing {
 
     private func logUnpublished(_ error: any Error) {
         let calls = actorSystem.calls
-        guard calls.overdueLog.admits(at: Clock.elapsed()) else { return }
+        guard calls.server.overdueLog.admits(at: Clock.elapsed()) else { return }
         calls.logger.error(
             "an event could not be published",
             metadata: ["process": "\(Escaped("\(id)"))", "why": "\(Escaped("\(error)"))"])

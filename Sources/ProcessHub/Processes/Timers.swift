@@ -97,7 +97,7 @@ extension HubProcess {
     }
 
     private nonisolated var ownRecord: ProcessRecord {
-        actorSystem.calls.record(of: id.info ?? InstanceInfo(), actorSystem.plan(of: Self.self))
+        actorSystem.calls.server.record(of: id.info ?? InstanceInfo(), actorSystem.plan(of: Self.self))
     }
 
     nonisolated func changeAgenda(_ body: (inout Agenda) throws(HubError) -> Void) throws(HubError) {

@@ -158,7 +158,7 @@ extension Records: RecordKeeper {
     }
 
     private func touch(_ instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
-        let isRun = await calls.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
+        let isRun = await calls.server.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
         record.change { $0.agenda.touched(isRun: isRun, at: Clock.elapsed()) }
     }
 
@@ -178,10 +178,12 @@ extension Records: RecordKeeper {
 
 extension Records {
     private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
-        let method = calls.method(timer.call.method, of: instance.kind.kind)
+        let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
         let holds = instance.kind.isConcurrent ? 1 : 0
         var failed: KeptTimer?
-        let isRun = await calls.runTurn(in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline) {
+        let isRun = await calls.server.runTurn(
+            in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline
+        ) {
             let began = wall
             let isDue = record.state.withLock { state in
                 state.holds += holds
@@ -208,7 +210,7 @@ extension Records {
             "\(timer.name)@\(timer.due)", in: instance.info, missedTicks: timer.missedTicks(at: wall))
         do {
             try await OnceCall.$current.withValue(call) {
-                try await calls.invoke(method, on: instance, bytes: timer.call.arguments)
+                try await calls.server.invoke(method, on: instance, bytes: timer.call.arguments)
             }
             return nil
         } catch is ResultFault {
@@ -234,13 +236,14 @@ extension Records {
 
 extension Records {
     private func deliver(_ send: KeptSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await calls.deliver(send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
+        let delivery = await calls.sender.deliver(
+            send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
         let wall = wall
         record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
     }
 
     private func tellToForget(_ send: EndedSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await calls.deliver(
+        let delivery = await calls.sender.deliver(
             KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
         let wall = wall
         record.change { $0.agenda.noteForgetSent(send, delivery, at: wall) }

@@ -10,7 +10,7 @@ extension Node {
     ///
     /// - Parameter allowsNamesakes: whether the node may know several types with the name of one kind.
     package func install(_ rig: TestRig, allowsNamesakes: Bool) {
-        _ = calls.rigSlot.storeIfNil(rig)
+        _ = calls.context.rigSlot.storeIfNil(rig)
         calls.kinds.allowsNamesakes.store(allowsNamesakes, ordering: .relaxed)
     }
 

@@ -107,3 +107,8 @@ final class InstanceInfo: Sendable {
         return true
     }
 }
+
+extension ProcessID {
+    /// The local instance's info. Set only in an instance's own id, never in a reference.
+    var info: InstanceInfo? { note as? InstanceInfo }
+}

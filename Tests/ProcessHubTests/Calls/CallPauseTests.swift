@@ -14,7 +14,7 @@ struct CallPauseTests {
     /// Holds a node's turns, and keeps its machine from saying otherwise.
     private func hold(_ node: Node) {
         node.membership.withLock { $0 }?.end()
-        node.calls.pauseTurns()
+        node.calls.server.pauseTurns()
     }
 
     @Test("remote calls are held in order and resume when the node serves again")
@@ -30,9 +30,9 @@ struct CallPauseTests {
                     return try await group.reduce(into: []) { $0.append($1) }.sorted()
                 }
             }
-            try await eventually { pair.far.node.calls.pause.heldCount == 10 }
-            #expect(pair.far.node.calls.pause.isOn)
-            pair.far.node.calls.serve()
+            try await eventually { pair.far.node.calls.server.pause.heldCount == 10 }
+            #expect(pair.far.node.calls.server.pause.isOn)
+            pair.far.node.calls.server.serve()
             #expect(try await calls.value == Array(2...11))
             #expect(try await bench.increment(by: 1) == 12)
         }
@@ -46,11 +46,11 @@ struct CallPauseTests {
             _ = try await bench.increment(by: 1)
             hold(pair.far.node)
             let call = Task { await failure { try await bench.increment(by: 1) } }
-            try await eventually { pair.far.node.calls.pause.heldCount == 1 }
+            try await eventually { pair.far.node.calls.server.pause.heldCount == 1 }
             pair.far.node.calls.switchboard?.connection(to: pair.near.node.name)?.close(.silent)
             #expect(await call.value?.outcome == .unknown)
-            try await eventually { pair.far.node.calls.pause.heldCount == 0 }
-            pair.far.node.calls.serve()
+            try await eventually { pair.far.node.calls.server.pause.heldCount == 0 }
+            pair.far.node.calls.server.serve()
             #expect(try await bench.value == 1)
         }
     }
@@ -80,9 +80,9 @@ struct CallPauseTests {
                 #expect(cancelled?.code == .cancelled)
                 doubtful += [late, cancelled].count { $0?.outcome == .unknown }
             }
-            try await eventually { pair.far.node.calls.pause.heldCount == 0 }
-            pair.far.node.calls.serve()
-            pair.near.node.calls.serve()
+            try await eventually { pair.far.node.calls.server.pause.heldCount == 0 }
+            pair.far.node.calls.server.serve()
+            pair.near.node.calls.server.serve()
             #expect(try await far.value <= doubtful)
             #expect(try await near.value == 0)
         }
@@ -101,8 +101,8 @@ struct CallPauseTests {
                 return try await bench.increment(by: 1)
             }
             let visit = Task { try await bench.withLocal { $0.local() } }
-            try await eventually { node.calls.pause.heldCount == 2 }
-            node.calls.serve()
+            try await eventually { node.calls.server.pause.heldCount == 2 }
+            node.calls.server.serve()
             #expect(try await task.value == 11)
             #expect(try await visit.value != nil)
         }
@@ -124,9 +124,9 @@ struct CallPauseTests {
             hold(pair.far.node)
             script.turn.open()
             #expect(try await first.value == 8)
-            try await eventually { pair.far.node.calls.pause.heldCount == 1 }
+            try await eventually { pair.far.node.calls.server.pause.heldCount == 1 }
             #expect(script.journal.entries.filter { $0 == "turn" }.count == 1)
-            pair.far.node.calls.serve()
+            pair.far.node.calls.server.serve()
             #expect(try await second.value == 8)
         }
     }
@@ -154,8 +154,8 @@ struct CallPauseTests {
             }
             // All are there before any goes on.
             try await eventually { errors.entries.count == 5 }
-            #expect(node.calls.pause.heldCount == Limits.heldCalls)
-            node.calls.serve()
+            #expect(node.calls.server.pause.heldCount == Limits.heldCalls)
+            node.calls.server.serve()
             await calls.value
             #expect(errors.entries == Array(repeating: "overloaded notExecuted", count: 5))
         }
@@ -186,7 +186,7 @@ struct CallPauseTests {
             try await pair.placeFar(Bench.self, id: "c", .init())
             let bench = try pair.near.process("c", as: Bench.self)
             #expect(try await bench.increment(by: 1) == 1)
-            let pause = pair.far.node.calls.pause
+            let pause = pair.far.node.calls.server.pause
             // As after a stop: what the node heard last is long ago, and its next look is still to come.
             pause.forgetPulse()
             #expect(pause.isOn)

@@ -24,7 +24,7 @@ struct HostilePeerTests {
         let plan = MethodPlan(kind: kind, name: method, identifier: "none", isIdempotent: false) { _, _, _, _ in }
         let id = ProcessID(hub: "h", child: child)
         return await failure {
-            try await pair.near.node.calls.callRemotely(id, plan, arguments, .current)
+            try await pair.near.node.calls.sender.callRemotely(id, plan, arguments, .current)
         }
     }
 

@@ -73,7 +73,7 @@ struct RemoteCallTests {
             let bench = try pair.near.process("c", as: Bench.self)
             await pair.far.remove("c")
             async let stopped = failure { try await bench.nothing() }
-            try await eventually { pair.near.node.calls.waiting.hasCallersOfProcesses }
+            try await eventually { pair.near.node.calls.sender.waiting.hasCallersOfProcesses }
             pair.near.forget("c")
             #expect(await stopped?.code == .unknownProcess)
             #expect(await stopped?.outcome == .notExecuted)

@@ -97,7 +97,7 @@ struct BusySavingTests {
             let queued = Task { try await clerk.work(until: "queued") }
             try await eventually { instance.readGate { $0.waitingCount } == 1 }
             let move = Task { try await hub.move("c", to: "a") }
-            try await eventually { hub.node.calls.waiting.processes.contains(id) }
+            try await eventually { hub.node.calls.sender.waiting.processes.contains(id) }
             Barrier.named("cold").open()
             #expect(try await [running.value, queued.value] == [1, 2])
             try await move.value

@@ -62,11 +62,11 @@ extension Hub {
     func learn(_ id: ChildID, kind: ProcessKind, at route: Route?) {
         if let route, !node.observe(route.epoch) { return }
         let content = ReadRow.Content.desired(kind, metadata: [:], tags: [], hosts: route.map { [$0] } ?? [])
-        node.calls.publish([ReadRow(child: id, content: content)], of: self.id)
+        node.calls.sender.publish([ReadRow(child: id, content: content)], of: self.id)
     }
 
     /// Forgets a child that is desired no longer: calls to it fail at once.
     func forget(_ id: ChildID) {
-        node.calls.publish([ReadRow(child: id, content: .gone)], of: self.id)
+        node.calls.sender.publish([ReadRow(child: id, content: .gone)], of: self.id)
     }
 }

@@ -31,7 +31,7 @@ struct TurnTrainTests {
         let call = WireCall(
             origin: .loopback, stream: 1, wantsAnswer: false, instance: instance,
             method: try #require(instance.kind.methods["nothing()"]), order: order, turn: node.calls.mintTurn())
-        node.calls.arrive(call, order.mode, at: Clock.elapsed())
+        node.calls.server.arrive(call, order.mode, at: Clock.elapsed())
         return Trace(call: call)
     }
 }

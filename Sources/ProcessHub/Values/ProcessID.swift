@@ -12,7 +12,7 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
 
     /// Node-local data that keeps a late `deinit` from being mistaken for the instance's successor. It is excluded from
     /// equality, hashing and coding.
-    private let note: (any AnyObject & Sendable)?
+    let note: (any AnyObject & Sendable)?
 
     package init(hub: HubID, child: ChildID) {
         self.hub = hub
@@ -20,7 +20,7 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
         note = nil
     }
 
-    init(_ id: ProcessID, info: InstanceInfo) {
+    init(_ id: ProcessID, info: any AnyObject & Sendable) {
         hub = id.hub
         child = id.child
         note = info
@@ -32,8 +32,6 @@ public struct ProcessID: Hashable, Codable, Sendable, CustomStringConvertible {
         note = origin
     }
 
-    /// The local instance's info. Set only in an instance's own id, never in a reference.
-    var info: InstanceInfo? { note as? InstanceInfo }
     /// Set in a reference that starts the process on demand.
     var origin: Child? { (note as? ChildOrigin)?.child }
 

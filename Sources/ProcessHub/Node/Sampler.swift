@@ -57,7 +57,6 @@ final class Sampler: Sendable {
 }
 
 extension Node {
-    private var sampler: Sampler { calls.observatory.sampler }
 
     /// Takes a sample at each multiple of the step on the wall clock, so that those of all nodes line up. The timer runs
     /// on an event loop, because a blocked pool is worth a graph.
@@ -95,7 +94,7 @@ extension Node {
         for keeper in others.prefix(ObservationLimits.sampleKeepers) {
             tell(.keep(sample, Sampler.Source(node: name, incarnation: calls.incarnation.rawValue)), to: keeper.name)
         }
-        for hub in hubs { probeStore(of: hub, at: now) }
+        for hub in hubs { probeStore(of: hub.runtime, at: now) }
     }
 
     /// The cores in use during the last step, or since the start before the first one.
@@ -114,8 +113,8 @@ extension Node {
         return (probes.map { $0.lag(at: Clock.elapsedNanoseconds()) }.max(), probes.compactMap(\.fault).first)
     }
 
-    private func probeStore(of hub: Hub, at now: Int64) {
-        guard let storage = hub.runtime.storage else { return }
+    private func probeStore(of hub: HubRuntime, at now: Int64) {
+        guard let storage = hub.storage else { return }
         let (id, sampler) = (hub.id, sampler)
         let isFree = sampler.state.withLock { state in
             var probe = state.probes[id] ?? Sampler.StoreProbe()

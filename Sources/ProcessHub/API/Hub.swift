@@ -41,7 +41,7 @@ public final class Hub: Sendable {
         resolver = Resolver(hub: id, actorSystem: node.actorSystem)
         runtime = HubRuntime(
             id, configuration, kinds: kinds, instances: node.instances, clock: node.components.clock(of: id),
-            network: node.network)
+            distance: MembershipSettings.distance(roundTrip: node.network.roundTrip))
         try runtime.hooks.add(
             configuration.distribution.hooks + configuration.migration.hooks + configuration.partition.hooks
                 + configuration.synchronization.hooks + configuration.redundancy.hooks + configuration.hooks)

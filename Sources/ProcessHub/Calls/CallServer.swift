@@ -7,7 +7,27 @@ internal import Instrumentation
 internal import Logging
 internal import Synchronization
 
-extension CallDriver {
+/// Admits calls to the instances of a node, runs their turns and answers them.
+@usableFromInline
+final class CallServer: NodePart, Sendable {
+    let context: NodeContext
+    /// Gets the answers of loopback calls, and the casts that must go on.
+    let sender: CallSender
+    let memory = ReplyMemory(limit: MemoryLimits(available: MachineMemory.available).replyBytes)
+    let pause = CallPause()
+    let watch: TurnWatch
+    /// Whether any hub of this node has had an interceptor.
+    let hasInterceptors = Atomic(false)
+    let overdueLog = LogRate()
+
+    init(_ context: NodeContext, _ sender: CallSender) {
+        (self.context, self.sender) = (context, sender)
+        watch = TurnWatch(context.table, callDeadline: context.callDeadline)
+        watch.onOverdue { place in self.overdue(place) }
+    }
+
+    var intercepts: Bool { hasInterceptors.load(ordering: .relaxed) }
+
     /// Handles an incoming call or cast. A peer can only invoke methods of registered kinds, on instances that this
     /// node started.
     ///
@@ -33,13 +53,13 @@ extension CallDriver {
                 order: order, turn: mintTurn())
             arrive(call, order.mode, at: now)
         case .failure(let missing) where wantsAnswer:
-            turnAway(id, order.chain, with: missing.answer) { session.send($0, epoch: .none, stream: stream) }
+            sender.turnAway(id, order.chain, with: missing.answer) { session.send($0, epoch: .none, stream: stream) }
         case .failure(let missing):
             guard case .failure(.refusal, _) = missing.answer,
                 let method = kinds.plan(of: named.kind)?.methods[named.name]
             else { return meters.count(.droppedCast) }
             let cast = StrayCast(method, arguments, order.trace, order.once, until: order.deadline)
-            forward(cast, to: id, from: order.mode.hint)
+            sender.forward(cast, to: id, from: order.mode.hint)
         }
     }
 
@@ -109,7 +129,7 @@ extension CallDriver {
             run(call)
         case .waiting, .joined:
             if !isTracked { track(call) }
-            if !call.chain.isEmpty { watchWaits(at: call.instance) }
+            if !call.chain.isEmpty { home?.calls.watchWaits(at: call.instance) }
         case .answer(let stored):
             reply(call, Answer(stored), epoch)
         case .redirectHere:
@@ -143,7 +163,7 @@ extension CallDriver {
 
 // MARK: - Turns from the wire
 
-extension CallDriver {
+extension CallServer {
     /// Starts a wire call's turn in a task that the instance owns until the turn ends.
     func run(_ call: WireCall) {
         let train = TurnTrain(call)
@@ -261,19 +281,19 @@ extension CallDriver {
         guard call.wantsAnswer else {
             guard case .failure(.refusal(let refusal), _) = answer else { return }
             let cast = StrayCast(call.method, call.arguments, call.trace, call.once, until: call.deadline)
-            return forward(cast, after: refusal, at: call.instance)
+            return sender.forward(cast, after: refusal, at: call.instance)
         }
         switch call.origin {
         case .session(let session):
             if !session.send(answer, epoch: epoch, stream: call.stream) { meters.count(.droppedAnswer) }
-        case .loopback: answered(call.stream, answer, epoch, from: nil)
+        case .loopback: sender.answered(call.stream, answer, epoch, from: nil)
         }
     }
 }
 
 // MARK: - Deadlines and cancellation
 
-extension CallDriver {
+extension CallServer {
     /// Handles a wire call's deadline. A queued call is withdrawn. A running call is cancelled, and its caller gets an
     /// error without waiting for the turn.
     func expire(_ call: WireCall) {

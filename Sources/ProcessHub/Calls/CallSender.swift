@@ -4,7 +4,17 @@ internal import HubCore
 internal import HubTransport
 internal import HubWire
 
-extension CallDriver {
+/// Routes, sends and repeats the encoded calls of a node.
+final class CallSender: NodePart, Sendable {
+    let context: NodeContext
+    let pending = Pending()
+    let waiting = WaitingCallers()
+    private let openCalls = OpenCalls()
+    private let outbound = OutboundShares()
+    private let underWay = Budget(limit: Limits.callsUnderWay)
+
+    init(_ context: NodeContext) { self.context = context }
+
     func encode(_ arguments: Arguments, for id: ProcessID, _ method: MethodPlan) throws -> [UInt8] {
         let bytes: [UInt8]
         do {
@@ -131,7 +141,7 @@ extension CallDriver {
 
 // MARK: - State machine actions
 
-extension CallDriver {
+extension CallSender {
     func perform(_ first: CallAction, for call: RemoteCall) {
         var action = first
         while true {
@@ -278,13 +288,13 @@ extension CallDriver {
             pending.insert(Pending.Sending(call: call, number: sending, carrier: nil), as: stream)
             call.arrives(as: arrival)
         }
-        arrive(arrival, mode, at: now)
+        home?.calls.server.arrive(arrival, mode, at: now)
         if call.isCast { concludeCast(call, mode, sending) }
         return .none
     }
 
     private func sendCancel(of call: RemoteCall, to node: NodeName) {
-        if node == name, let arrival = call.arrival { return cancel(arrival) }
+        if node == name, let arrival = call.arrival { return home?.calls.server.cancel(arrival) ?? () }
         guard let stream = call.stream, let connection = switchboard?.connection(to: node) else { return }
         sendCancel(of: call, stream, over: connection)
     }
@@ -342,7 +352,7 @@ extension CallDriver {
 
 // MARK: - State machine events
 
-extension CallDriver {
+extension CallSender {
     /// Handles the reply to an attempt.
     ///
     /// - Parameter connection: the reply's connection, or `nil` for loopback.

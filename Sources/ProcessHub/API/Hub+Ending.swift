@@ -31,6 +31,6 @@ extension Node {
         component.end()
         await component.ended()
         let left = calls.table.listings(of: component.id).map { ReadRow(child: $0.id, content: .gone) }
-        calls.publish(left, of: component.id)
+        calls.sender.publish(left, of: component.id)
     }
 }

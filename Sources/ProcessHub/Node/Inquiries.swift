@@ -42,7 +42,6 @@ final class Inquiries: Sendable {
 // MARK: - Asking
 
 extension Node {
-    private var inquiries: Inquiries { calls.observatory.inquiries }
 
     /// Asks all members at once, this node among them. Those that do not answer in time are left out.
     func gather<Answer: Decodable & Sendable>(_ inquiry: Inquiry) async -> [NodeName: Answer] {

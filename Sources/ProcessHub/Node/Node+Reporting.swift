@@ -13,7 +13,7 @@ extension Node {
         switch inquiry {
         case .report: return try encoded(report)
         case .samples(let time):
-            var samples = observatory.sampler.samples(after: time, besides: members)
+            var samples = sampler.samples(after: time, besides: members)
             // The oldest give way if the answer does not fit into a frame.
             while true {
                 let bytes = try encoded(samples)
@@ -38,7 +38,7 @@ extension Node {
         case .dismiss(let dead):
             return try encoded(observatory.memory.withLock { $0.dead.removeValue(forKey: dead) != nil })
         case .keep(let sample, let source):
-            observatory.sampler.keep(sample, of: source)
+            sampler.keep(sample, of: source)
             return []
         }
     }
@@ -112,7 +112,7 @@ extension Node {
     /// The processes that were called lately or were seen with a queue.
     private var loads: [ProcessLoad] {
         var (loads, start) = observatory.loads.withLock { ($0.loads, $0.start) }
-        for id in calls.watch.queued where loads[id] == nil { loads[id] = LoadTable.Load() }
+        for id in calls.server.watch.queued where loads[id] == nil { loads[id] = LoadTable.Load() }
         let seconds = max(1, Double(Clock.elapsedNanoseconds() - start) / 1e9)
         return loads.compactMap { id, load in
             guard let instance = calls.table.instance(id) else { return nil }

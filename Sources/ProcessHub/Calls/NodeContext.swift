@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import Logging
+internal import Synchronization
+
+/// What the parts of a node share: its identity, clocks, tables and log. They read it through ``NodePart``.
+final class NodeContext: Sendable {
+    let name: NodeName
+    let kinds: Kinds
+    let table = ReadTable()
+    let codec: Codec
+    let stateCodec: Codec
+    let deadlines = Deadlines()
+    let links: PeerLinks
+    let holds = HoldBoard()
+    let waits = Waits()
+    let waitingBytes: Budget
+    let logger: Logger
+    let meters = Meters()
+    let observatory: Observatory
+    /// The default call timeout.
+    let callDeadline: Duration
+    let rigSlot = AtomicLazyReference<TestRig>()
+    let isClosed = Atomic(false)
+    fileprivate let rawIncarnation: Atomic<UInt64>
+    fileprivate let renewedAt = Mutex<Instant?>(nil)
+    fileprivate let clock: Mutex<StampClock>
+    fileprivate let epochLog = LogRate()
+    fileprivate let home = Mutex(WeakHome())
+    fileprivate let lastTurn = Atomic<UInt64>(0)
+    fileprivate let lastRequest = Atomic<UInt64>(0)
+    private let system = SystemBox()
+
+    init(name: NodeName, incarnation: Incarnation, kinds: Kinds, logger: Logger, callDeadline: Duration) {
+        (self.name, self.kinds, self.logger, self.callDeadline) = (name, kinds, logger, callDeadline)
+        rawIncarnation = Atomic(incarnation.rawValue)
+        observatory = Observatory(of: name)
+        links = PeerLinks(logger, meters)
+        waitingBytes = Budget(limit: MemoryLimits(available: MachineMemory.available).waitingBytes)
+        codec = Codec { [system] in system.value }
+        stateCodec = .ofStates { [system] in system.value }
+        clock = Mutex(StampClock(incarnation: incarnation))
+    }
+
+    /// Sets the actor system used to decode references.
+    func bind(_ actorSystem: (any AnyObject & Sendable)?) { system.bind(actorSystem) }
+
+    func belong(to home: any Home) { self.home.withLock { $0.value = home } }
+}
+
+/// Never use it as an existential: calls depend on these being inlined.
+protocol NodePart: AnyObject {
+    var context: NodeContext { get }
+}
+
+extension NodePart {
+    var name: NodeName { context.name }
+    var kinds: Kinds { context.kinds }
+    var table: ReadTable { context.table }
+    var codec: Codec { context.codec }
+    var stateCodec: Codec { context.stateCodec }
+    var deadlines: Deadlines { context.deadlines }
+    var links: PeerLinks { context.links }
+    var holds: HoldBoard { context.holds }
+    var waits: Waits { context.waits }
+    var waitingBytes: Budget { context.waitingBytes }
+    var logger: Logger { context.logger }
+    var meters: Meters { context.meters }
+    var observatory: Observatory { context.observatory }
+    var callDeadline: Duration { context.callDeadline }
+    /// The connections to other nodes; `nil` unless the node is running.
+    var switchboard: Switchboard? { links.switchboard.withLock { $0 } }
+    /// The owning node; `nil` once it is deallocated.
+    var home: (any Home)? { context.home.withLock { $0.value } }
+    var clusterName: ClusterName { home?.clusterName ?? "" }
+    var isOver: Bool { context.isClosed.load(ordering: .relaxed) }
+    /// The time on the clock that processes read.
+    var wall: WallTime { rig?.hand.clock.now.since1970.wholeNanoseconds ?? Clock.wallNanoseconds() }
+
+    /// Whether the hub's initial sync is pending. A process missing from the table may then still be running.
+    func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }
+
+    /// Whether a partition bars this side of the cluster from running the hub's processes.
+    func isPartitioned(_ hub: HubID) -> Bool { home?.isPartitioned(hub) ?? false }
+
+    /// The node's current incarnation. Calls in flight keep their ids when it changes.
+    var incarnation: Incarnation { Incarnation(rawValue: context.rawIncarnation.load(ordering: .relaxed)) }
+
+    func become(_ incarnation: Incarnation) {
+        context.rawIncarnation.store(incarnation.rawValue, ordering: .relaxed)
+        context.clock.withLock { $0.become(incarnation) }
+        context.renewedAt.withLock { $0 = Clock.elapsed() }
+    }
+
+    /// Whether the node has just taken a new incarnation, as it does when a partition heals.
+    func isRejoining(at now: Instant) -> Bool {
+        context.renewedAt.withLock { $0.map { now < $0.advanced(by: Limits.rejoinTime) } ?? false }
+    }
+
+    func mintEpoch() -> Epoch {
+        Epoch(context.clock.withLock { $0.mint(at: Clock.now()) })
+    }
+
+    /// Observes another node's epoch, so that all later local epochs are higher.
+    ///
+    /// - Returns: `false` if the epoch is more than a year ahead. It is then counted and must be ignored.
+    func observe(_ epoch: Epoch) -> Bool {
+        let isPlausible = context.clock.withLock { $0.observe(epoch.stamp, at: Clock.now()) }
+        if !isPlausible {
+            meters.count(.refusedEpoch)
+            if context.epochLog.admits(at: Clock.elapsed()) {
+                logger.warning(
+                    "rejected an epoch too far in the future: check the clocks", metadata: ["epoch": "\(epoch)"])
+            }
+        }
+        return isPlausible
+    }
+
+    func mintTurn() -> TurnID {
+        TurnID(incarnation: incarnation, sequence: context.lastTurn.add(1, ordering: .relaxed).newValue)
+    }
+
+    func mintRequest() -> RequestID {
+        RequestID(caller: incarnation, sequence: context.lastRequest.add(1, ordering: .relaxed).newValue)
+    }
+
+}
+
+/// The interface that calls need from their node.
+protocol Home: AnyObject, Sendable {
+    var calls: CallDriver { get }
+    var clusterName: ClusterName { get }
+    /// `nil` if the node has no such hub.
+    func environment(of hub: HubID) -> HubEnvironment?
+    /// Whether the node has this hub and the hub's initial sync is pending.
+    func isLearning(_ hub: HubID) -> Bool
+    /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
+    func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
+    /// Whether a partition bars this side of the cluster from running the hub's processes.
+    func isPartitioned(_ hub: HubID) -> Bool
+    /// Whether the node or hub is shutting down, and no member takes the process.
+    func hasNoSuccessor(_ id: ProcessID) -> Bool
+    /// The turns and the `terminate` that must end on this node before the process gets its next instance.
+    func lastTurns(of id: ProcessID) -> [TurnID]
+}
+
+/// Weak because the node owns the call driver.
+private struct WeakHome {
+    weak var value: (any Home)?
+}
+
+/// Holds the actor system used to decode references. The system owns the driver, so this is a retain cycle until the
+/// node ends. A weak reference would make every retain of the system take the slow path.
+private final class SystemBox: Sendable {
+    private let system = Mutex<(any AnyObject & Sendable)?>(nil)
+
+    var value: (any Sendable)? { system.withLock { $0 } }
+
+    func bind(_ system: (any AnyObject & Sendable)?) {
+        self.system.withLock { $0 = system }
+    }
+}
+
+/// Where the on-demand start of a process stands.
+enum WakeProgress: Sendable {
+    case underWay
+    /// No member runs it, it is not asleep, and the caller did not say how to start it.
+    case unknown
+    case unsure(ViewDoubt)
+    case failed(HubError)
+}

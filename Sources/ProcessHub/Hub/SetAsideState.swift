@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+
+/// A state that lost a fork of its process's history, and that the kind did not merge.
+public struct SetAsideState: Hashable, Sendable {
+    /// Names the state on every member of the hub.
+    public let id: String
+    /// The process that it belongs to.
+    public let child: ChildID
+    /// The kind that wrote the state, and the only one that can read or restore it.
+    public let kind: ProcessKind
+    /// The epoch of the instance that had it.
+    public let epoch: Epoch
+    /// The number of finished calls in its history.
+    public let turns: Int
+
+    init(_ entry: AsideEntry) {
+        (id, child, kind, epoch, turns) = (entry.id, entry.child, entry.kind, entry.epoch, Int(clamping: entry.turns))
+    }
+}
+
+extension HookKey where Payload == SetAsideState {
+    /// This node found that the history of a process had forked, and set one of its states aside.
+    public static var stateSetAside: Self { Self("stateSetAside") }
+}
