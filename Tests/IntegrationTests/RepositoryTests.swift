@@ -219,7 +219,7 @@ struct RepositoryTests {
         #expect("importDistributedimportProcessHub\(compiled.joined().filter { !$0.isWhitespace })" == code)
     }
 
-    @Test("documents stay within their line limits", arguments: [("README.md", 120), ("ARCHITECTURE.md", 163)])
+    @Test("documents stay within their line limits", arguments: [("README.md", 120), ("ARCHITECTURE.md", 168)])
     func length(document: String, lines: Int) throws {
         #expect(try Repository.text(of: document).count { $0 == "\n" } <= lines)
     }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubWire
 
 // Runs each instance's `InstanceState`, and plays the code of its process.
 extension HostedHub {

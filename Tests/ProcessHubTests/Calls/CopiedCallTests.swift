@@ -67,7 +67,7 @@ struct CopiedCallTests {
         } body: { cluster in
             let steward = try await cluster.hubs[0].start(Steward.self, id: "s")
             let instance = try #require(cluster.nodes[0].calls.table.instance(steward.id))
-            try await eventually { (try? await steward.bodyCount()) == 1 && instance.unfinished.isEmpty }
+            try await eventually { (try? await steward.bodyCount()) == 1 && instance.read { !$0.isBodyRunning } }
             instance.pauseBody()
             #expect(!instance.resumeBody(), "one that has returned stays so")
             instance.pauseBody()
