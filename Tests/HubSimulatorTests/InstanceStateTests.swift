@@ -67,7 +67,7 @@ private struct Stage {
         var (stop, rival) = (StopOrder(instance: id, shutdown: .seconds(5), cause: .superseded(nil)), Self.state)
         (stop.savesState, stop.leavesState, rival.isRival) = (chance.below(2) == 0, chance.below(2) == 0, true)
         switch chance.below(16) {
-        case 0..<6 where !open.isEmpty: post(chance.pick(open.remove(at: chance.below(open.count))))
+        case 0..<6 where !open.isEmpty: post(chance.pick(open.remove(at: Int(chance.below(UInt64(open.count))))))
         case 6 where life.phase == .serving:
             let turn = TurnID(incarnation: Incarnation(rawValue: 1), sequence: number)
             _ = life.gate.arrive(
@@ -141,6 +141,21 @@ struct InstanceStateTests {
         #expect(stage.life.phase == .ended && stage.reports.isEmpty)
         stage.settle()
         #expect(stage.reports == [.ended(stage.id, .stopped)])
+    }
+
+    @Test("a body that is due while it is barred starts afterwards, and one that has returned stays so")
+    func lateBody() {
+        var stage = Stage()
+        stage.facts.isHeld = true
+        stage.settle()
+        #expect(stage.life.body == .due)
+        stage.facts.isHeld = false
+        stage.post(.changed)
+        #expect(stage.life.body == .runs)
+        stage.settle()
+        stage.post(.suspend)
+        stage.post(.resume)
+        #expect(stage.life.body == .over)
     }
 
     @Test("the end of one pause does not open a gate that another holds")

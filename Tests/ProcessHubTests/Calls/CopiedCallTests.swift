@@ -59,20 +59,4 @@ struct CopiedCallTests {
             }
         }
     }
-
-    @Test("a body that is due to start while its instance is paused starts on resume")
-    func lateBody() async throws {
-        try await Cluster.run(1) {
-            $0.processes = [Steward.self]
-        } body: { cluster in
-            let steward = try await cluster.hubs[0].start(Steward.self, id: "s")
-            let instance = try #require(cluster.nodes[0].calls.table.instance(steward.id))
-            try await eventually { (try? await steward.bodyCount()) == 1 && instance.read { !$0.isBodyRunning } }
-            instance.pauseBody()
-            #expect(!instance.resumeBody(), "one that has returned stays so")
-            instance.pauseBody()
-            #expect(!instance.beginBody(in: TurnHandle()))
-            #expect(instance.resumeBody())
-        }
-    }
 }
