@@ -86,15 +86,26 @@ extension CallServer {
         return true
     }
 
+    /// Waits until the copies have what a closure of `withLocal` has changed, unless it is part of an outer turn.
+    @usableFromInline
+    func untilHeld(_ turn: LocalTurn) async throws {
+        guard let copies = turn.instance.copies, !turn.instance.runs(anyOf: CallFrame.current.chain) else { return }
+        try await untilHeld(
+            turn.instance, copies, nil, by: turn.scope.limit ?? Clock.elapsed().advanced(by: callDeadline))
+    }
+
     private func untilHeld(
-        _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan, by limit: Instant
+        _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan?, by limit: Instant
     ) async throws {
         let promise = Promise<HubError?>()
         copies.afterHeld(by: limit) { loss in
-            promise.fulfill((loss ?? instance.lostLease).map { HubError(unheld: "\(instance.id).\(method.name)", $0) })
+            promise.fulfill(
+                (loss ?? instance.lostLease).map {
+                    HubError(unheld: "\(instance.id).\(TrapSite(turnOf: method).name)", $0)
+                })
         }
         let isLate: @Sendable () -> Void = {
-            let text = "\(instance.id).\(method.name): the state was not replicated in time"
+            let text = "\(instance.id).\(TrapSite(turnOf: method).name): the state was not replicated in time"
             promise.fulfill(HubError(.deadlineExceeded, text, outcome: .unknown))
         }
         let timer = deadlines.add(.action(isLate), at: limit)

@@ -12,6 +12,7 @@ struct LocalTurn: Sendable {
 
     var actor: any DistributedActor { instance.actor }
     @usableFromInline var process: AnyObject { instance.actor as AnyObject }
+    @usableFromInline var isSynchronous: Bool { instance.copies?.isSynchronous == true }
     /// The frame of the code that the turn runs.
     @usableFromInline var frame: CallFrame { CallFrame(in: scope) }
 }
@@ -241,7 +242,7 @@ extension CallServer {
     @usableFromInline
     func leave(_ turn: LocalTurn) throws {
         let (scope, instance) = (turn.scope, turn.instance)
-        guard endTurn(scope, of: instance, isAwaited: scope.method != nil).wasInterrupted || !instance.isOwned else {
+        guard endTurn(scope, of: instance, isAwaited: true).wasInterrupted || !instance.isOwned else {
             return
         }
         throw HubError(interrupted: "\(instance.id)" + (scope.method.map { ".\($0.name)" } ?? ""))

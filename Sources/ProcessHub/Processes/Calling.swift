@@ -34,12 +34,13 @@ extension HubProcess {
     // Specializing more than halves the cost, and inlining avoids an unnecessary executor hop.
     /// Runs a closure inside the process, as one turn, if it runs on this node.
     ///
-    /// Use this instead of the standard `whenLocal`, which always returns `nil` for a hub reference.
+    /// Use this instead of the standard `whenLocal`, which always returns `nil` for a hub reference. For a synchronous
+    /// kind it returns when the state is saved, like any call.
     ///
     /// - Returns: what the closure returned, or `nil` if the process does not run here; the closure was not called
     ///   then.
     /// - Throws: ``HubError`` if the process is here and the turn was not admitted (not executed) or the node lost its
-    ///   quorum or lease during it (unknown), and what the closure throws.
+    ///   quorum or lease during it, or could not save its state (unknown), and what the closure throws.
     @inlinable
     @inline(__always)
     public nonisolated func withLocal<T: Sendable>(
@@ -55,9 +56,11 @@ extension HubProcess {
             result = try await CallFrame.slot.withValue(turn.frame) { try await process.whenLocal(body) }
         } catch {
             try calls.leave(turn)
+            if turn.isSynchronous { try await calls.untilHeld(turn) }
             throw error
         }
         try calls.leave(turn)
+        if turn.isSynchronous { try await calls.untilHeld(turn) }
         return result
     }
 }

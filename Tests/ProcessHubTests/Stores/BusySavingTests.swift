@@ -104,6 +104,23 @@ struct BusySavingTests {
         }
     }
 
+    @Test("withLocal on a synchronous kind returns only when its state is saved")
+    func local() async throws {
+        let disk = Disk(isShared: true)
+        try await Cluster.run(1) {
+            ($0.processes, $0.store) = ([Lobby.self], disk)
+        } body: { cluster in
+            let lobby = try await cluster.hubs[0].start(Lobby.self, id: "l")
+            #expect(try await lobby.withLocal { $0.enter() } == 1)
+            disk.set(isAway: true)
+            defer { disk.set(isAway: false) }
+            let error = await failure {
+                try await withDeadline(.seconds(1)) { try await lobby.withLocal { $0.enter() } }
+            }
+            #expect(error?.outcome == .unknown)
+        }
+    }
+
     @Test("a concurrent kind is saved while one of its calls is suspended")
     func concurrent() async throws {
         let store = MemoryStore()

@@ -129,7 +129,8 @@ struct RecordEdgeTests {
                     try await cluster.hub.process("one", as: Purse.self).take(1)
                 }
             }
-            #expect(late?.outcome == .notExecuted)
+            // Its outcome is unknown if the deadline passes while a refusal is on its way.
+            #expect(late?.code == .deadlineExceeded)
             try await GuideCluster.until {
                 try await cluster.advance(by: .seconds(60))
                 return cluster.hub.lookup("one") == nil
