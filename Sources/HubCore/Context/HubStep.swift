@@ -45,7 +45,14 @@ struct HubStep: Sendable {
     mutating func seal(_ order: SealOrder) { openRest(); rest?.sealed.append(order) }
     mutating func unseal(_ instance: InstanceID?) { openRest(); if let instance { rest?.unsealed.append(instance) } }
     mutating func count(_ instance: InstanceID) { openRest(); rest?.counted.append(instance) }
-    mutating func renew(_ order: RenewOrder) { openRest(); rest?.renewals.append(order) }
+    mutating func renew(_ order: RenewOrder) {
+        openRest()
+        rest?.renewals.append(order)
+        // Renewals leave first, so a state that is to be merged must name the new epoch.
+        for index in rest?.handed.indices ?? 0..<0 where rest?.handed[index].instance == order.instance {
+            rest?.handed[index].instance.epoch = order.epoch
+        }
+    }
     mutating func suspend(_ instance: InstanceID) { openRest(); rest?.suspended.append(instance) }
     mutating func resume(_ instance: InstanceID) { openRest(); rest?.resumed.append(instance) }
     mutating func tell(_ note: HubNote) { openRest(); rest?.notes.append(note) }

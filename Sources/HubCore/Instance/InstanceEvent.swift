@@ -26,8 +26,8 @@ package indirect enum InstanceEvent: Sendable {
     case startReported
 
     // The process and its node.
-    /// `isPostponed`: its record keeps the request until its sends are delivered.
-    case stopAsked(isPostponed: Bool)
+    /// `isPostponed`: its record keeps the request until its sends are delivered; `nil` if it was not asked.
+    case stopAsked(isPostponed: Bool?)
     case bodyEnded(failure: String?)
     /// `reader` is `nil` if the state is for the copies.
     case snapshotAsked(reader: UInt64?)

@@ -68,6 +68,13 @@ package struct InstanceState: Sendable {
         var isSnapshot: Bool { if case .snapshot = purpose { true } else { false } }
         var isLingering: Bool { if case .lingering = purpose { true } else { false } }
 
+        var isTaking: Bool {
+            switch stage {
+            case .taking, .rival, .record: true
+            default: false
+            }
+        }
+
         var barsBody: Bool {
             switch (purpose, stage) {
             case (.snapshot, _), (.move, .turns), (.merge, .turns): false
@@ -149,7 +156,7 @@ package struct InstanceState: Sendable {
 
     package mutating func handle(_ event: InstanceEvent, _ facts: InstanceFacts, at now: Instant) -> [InstanceEffect] {
         var (step, timer) = (Step(facts: facts, now: now), nextTick)
-        if case .timePassed = event { timer = nil }
+        if case .timePassed = event { timer = Instant(nanoseconds: .min) }  // It is used up.
         apply(event, &step)
         while !pauses.isEmpty, proceed(&step) {}
         if pauses.isEmpty { pauses = [] }  // An idle instance keeps no storage.
@@ -331,7 +338,7 @@ extension InstanceState {
     /// Ends pauses before their work is done, and answers who waits for them. An unseal or an end answers a move.
     private mutating func lift(where isLifted: (Pause) -> Bool, _ step: inout Step) {
         while let index = pauses.firstIndex(where: isLifted) {
-            if case .taking = pauses[index].stage { step.add(.cancelTaking) }
+            if pauses[index].isTaking { step.add(.cancelTaking) }
             switch pauses[index].purpose {
             case .snapshot, .merge: abort(index, .busy, &step)
             default: remove(index)
@@ -468,6 +475,7 @@ extension InstanceState {
 
     private mutating func timePassed(_ callersWait: Duration, _ step: inout Step) {
         guard let index = pauses.firstIndex(where: { $0.due.map { $0 <= step.now } == true }) else { return }
+        if pauses[index].isTaking { step.add(.cancelTaking) }
         switch (pauses[index].purpose, pauses[index].stage) {
         case (.start, _): giveUp(.timedOut, &step)
         case (.opening, _): wait(for: .turns)
@@ -475,9 +483,7 @@ extension InstanceState {
         case (_, .copies(_, let limit)) where callersWait > .zero && step.now < limit:
             pauses[index].due = min(limit, step.after(callersWait))
         case (_, .copies): copied(false, callersWait, &step)
-        case (_, .taking), (_, .rival):
-            step.add(.cancelTaking)
-            abort(index, .noState("it did not return in time"), &step)
+        case (_, .taking), (_, .rival): abort(index, .noState("it did not return in time"), &step)
         case (.end, .turns): cancelTurns(within: min(shutdown(step), Limits.leaving) * Limits.lateShutdownShare, &step)
         case (.end, .cancelledTurns):
             let unfinished = (isBodyRunning ? ["run()"] : []) + gate.runningTurns.map { "turn \($0)" }
@@ -518,10 +524,11 @@ extension InstanceState {
         if isOwn { step.add(.releaseOwnStop) }
     }
 
-    private mutating func stopAsked(isPostponed: Bool, _ step: inout Step) {
+    private mutating func stopAsked(isPostponed: Bool?, _ step: inout Step) {
         guard phase != .ended else { return }
         isStopAsked = true
         guard phase == .serving else { return }
+        guard let isPostponed else { return step.effects += [.refuse(gate.retire(), .notHere), .postponeStop] }
         guard isPostponed else { return begin(.asked, &step) }
         if let move = pauses.first, move.isMove {
             // A state that was taken before lacks the request. If it has left, only an end can stop the child.

@@ -21,7 +21,8 @@ struct InstanceBook {
         case .seal: (openSeals, isSealed, isHandedOver) = (1, true, false)
         case .unseal: (openSeals, isSealed, isHandedOver) = (0, false, false)
         case .snapshotAsked: openSnapshots += 1
-        case .stopAsked(let isPostponed) where phase != .ended: isStopAsked = !isPostponed || life.phase != .serving
+        case .stopAsked(let isPostponed) where phase != .ended:
+            isStopAsked = isPostponed != true || life.phase != .serving
         case .bodyEnded: isBodyRunning = false
         case .timePassed: timer = nil
         default: break

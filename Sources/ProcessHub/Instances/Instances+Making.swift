@@ -94,7 +94,7 @@ extension Instances {
         let result = isHusk ? await makeHusk(instance, order) : await make(type, instance, order, from: child)
         var runsBody = false
         instance.post(result) { effect in
-            if case .reportStart = effect { return batch.add((order.instance, instance)) }
+            if case .reportStart = effect { return !order.isHidden && batch.add((order.instance, instance)) }
             guard case .startBody = effect, instance.state.withLock({ $0.task != nil }) else { return false }
             runsBody = true
             return true

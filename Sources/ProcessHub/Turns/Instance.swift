@@ -126,7 +126,9 @@ final class Instance: Sendable {
             next = state.withLock { state in
                 state.isPerforming = !state.box.isEmpty && !state.box[0].effects.isEmpty
                 if state.isPerforming { return exchange(&state.box[0].effects, with: []) }
-                if !state.box.isEmpty, state.life.phase == .ended { ended = state.box[0].ended.take() }
+                if !state.box.isEmpty, state.life.phase == .ended {
+                    (ended, state.box[0].taker) = (state.box[0].ended.take(), nil)
+                }
                 if !state.box.isEmpty, state.box[0].isEmpty { state.box = [] }
                 return nil
             }

@@ -101,9 +101,9 @@ final class InstanceInfo: Sendable {
     @discardableResult
     func requestStop(always: Bool) -> Bool {
         guard let instance, always || instance.read({ $0.heedsStopOfBody }) else { return false }
-        let isPostponed = instance.phase == .serving && record?.postponesStop(of: instance) == true
+        let isPostponed = instance.phase == .serving ? record?.postponesStop(of: instance) == true : nil
         instance.post(.stopAsked(isPostponed: isPostponed))
-        if isPostponed { record?.proceed() }
+        if isPostponed == true { record?.proceed() }
         return true
     }
 }
