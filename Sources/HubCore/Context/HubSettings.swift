@@ -25,6 +25,8 @@ package struct HubSettings: Sendable {
     package var handovers: Set<ProcessKind> = []
     /// Whether children may have instances on several nodes.
     package var hasReplicas = false
+    /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
+    package var sharesStore = false
     /// When and how children move.
     package var migration: any MigrationStrategy = HotSwap()
     /// Which side of a partition keeps running.
@@ -63,6 +65,7 @@ extension HubSettings: Hashable {
             && left.handovers == right.handovers && left.distance == right.distance && left.reunion == right.reunion
             && left.confirmation == right.confirmation && left.minimumMembers == right.minimumMembers
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
+            && left.sharesStore == right.sharesStore
     }
 
     package func hash(into hasher: inout Hasher) {

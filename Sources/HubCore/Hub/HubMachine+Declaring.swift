@@ -22,7 +22,9 @@ extension HubMachine {
                 let place = hosting.children.place(of: slot), hosting.phase(place) != .given
             else { continue }
             hub.step.tell(.undeclared(child))
-            if hub.settings.undeclared.stops { hub.stopDesiring(of: slot, because: .abandoned) }
+            if hub.settings.undeclared.stops, searches.mayAbandon(&hub) {
+                hub.stopDesiring(of: slot, because: .abandoned)
+            }
         }
         if declarations.isWaiting { hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time)) }
     }

@@ -35,6 +35,7 @@ extension HubMachine {
     /// Treats the current members as the whole cluster, at an operator's request.
     mutating func resetClusterSize() {
         guard let view = hub.view else { return }
+        if !searches.mayAbandon(&hub) { beginSweep() }
         searches.forgetSilent()
         hub.quorum.resetSize(under: hub.registry.mint(at: hub.now), in: view, hub.settings.partition, at: hub.now)
         tellQuorum()

@@ -59,7 +59,7 @@ extension HubMachine {
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
-        case .stopDesiring: hub.stopDesiring(of: slot, because: .abandoned)
+        case .stopDesiring: if searches.mayAbandon(&hub) { hub.stopDesiring(of: slot, because: .abandoned) }
         }
     }
 

@@ -147,5 +147,8 @@ struct Searches: Equatable, Sendable {
         }
     }
 
+    /// Whether the node may give a child up. If the silent members are no fewer, they may still be saving its state.
+    func mayAbandon(_ hub: inout HubContext) -> Bool { !hub.settings.sharesStore || silent.count <= hub.otherMembers }
+
     mutating func forgetSilent() { silent = [:] }
 }

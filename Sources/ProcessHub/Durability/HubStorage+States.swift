@@ -124,7 +124,8 @@ extension HubStorage {
         let page = try await reader.inTime { [self] in
             if last == nil {
                 let isWritten = Latch()
-                writer.afterWrites { _ in isWritten.open() }
+                // With a name that no process has, the failing record of one neither ends nor prolongs the wait.
+                writer.afterWrites(of: [""]) { _ in isWritten.open() }
                 _ = await isWritten.waitUnlessCancelled()
             }
             return try await store.states(of: hub, after: last, limit: Limits.storePage)

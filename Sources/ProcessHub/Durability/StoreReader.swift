@@ -74,7 +74,13 @@ final class StoreReader: Sendable {
     private func answer(_ questions: [Question]) async {
         let keys = Array(Set(questions.flatMap(\.keys)))
         do {
-            let (records, faults) = try await readInParts(keys)
+            let (records, faults) = try await readInParts(keys, splits: questions.count == 1)
+            if questions.count > 1, !faults.isEmpty {
+                // A question does not wait for the search in another half.
+                async let first: Void = answer(Array(questions[..<(questions.count / 2)]))
+                await answer(Array(questions[(questions.count / 2)...]))
+                return await first
+            }
             let found = Dictionary(records.map { ($0.key, $0) }) { first, _ in first }
             for question in questions {
                 let own = faults.filter { question.keys.contains($0.key) }
@@ -91,14 +97,14 @@ final class StoreReader: Sendable {
     }
 
     /// Halves a read that fails, as long as the store answers a probe.
-    private func readInParts(_ keys: [StoredRecord.Key]) async throws -> Found {
+    private func readInParts(_ keys: [StoredRecord.Key], splits: Bool = true) async throws -> Found {
         do {
             return (try await inTime { [store] in try await store.read(keys) }, [:])
         } catch {
             let probe = StoredRecord.Key(StoreWrite.probe.key, of: keys[0].hub)
             let answer = await deadlines.within(Limits.storeProbe) { [store] in try await store.read([probe]) }
             guard case .success? = answer else { throw error }
-            if keys.count == 1 { return ([], [keys[0]: "\(error)"]) }
+            if keys.count == 1 || !splits { return ([], [keys[0]: "\(error)"]) }
             let first = try await readInParts(Array(keys[..<(keys.count / 2)]))
             let second = try await readInParts(Array(keys[(keys.count / 2)...]))
             return (first.records + second.records, first.faults.merging(second.faults) { first, _ in first })

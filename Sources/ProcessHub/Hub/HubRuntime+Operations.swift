@@ -13,7 +13,8 @@ extension HubRuntime {
         _ children: [Child], _ options: StartOptions, onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil
     ) -> OperationRecord {
         let record = OperationRecord(children.map(\.id), onAnswer: onAnswer)
-        guard let storage, storage.hasSleepers || !handler.ready.isOpen else {
+        guard let storage, storage.hasSleepers || !handler.ready.isOpen || operationOrder.holdsBack(record.children)
+        else {
             return start(children, options, as: record)
         }
         return prepare(record, within: options.deadline) {
@@ -38,13 +39,17 @@ extension HubRuntime {
 
     /// Runs an operation's asynchronous first step once the hub is ready, then calls `next` with the remaining time.
     private func prepare<Value: Sendable>(
-        _ record: OperationRecord, within time: Duration, _ step: @escaping @Sendable () async throws -> Value,
+        _ record: OperationRecord, within time: Duration, leads: Bool = false,
+        _ step: @escaping @Sendable () async throws -> Value,
         then next: @escaping @Sendable (Value, Duration) -> Void
     ) -> OperationRecord {
         let end = Clock.elapsed().advanced(by: time)
+        let (earlier, leave) = operationOrder.enter(record.children, leads: leads)
         // The task ends by the deadline.
         Task.detached {
+            defer { leave() }
             let result = await self.calls.deadlines.within(time) {
+                for operation in earlier { await operation.wait() }
                 try await self.whenInformed()
                 return try await step()
             }
@@ -67,7 +72,7 @@ extension HubRuntime {
         _ record: OperationRecord, waking child: ChildID, _ time: Duration,
         _ event: @escaping @Sendable (OperationID, Duration) -> HubEvent
     ) -> OperationRecord {
-        if !mayBeUnlisted(child) { return ask(record, false, time, event) }
+        if !mayBeUnlisted(child), !operationOrder.holdsBack([child]) { return ask(record, false, time, event) }
         return prepare(record, within: time) {
             try await self.untilDeclared([child], atMost: time / 2)
             try await self.wake(child)
@@ -150,8 +155,9 @@ extension HubRuntime {
         var options = options
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
         let needsMajority = storage?.isShared == true && !accepted.isEmpty
-        if !needsMajority, !accepted.contains(where: mayBeUnlisted) { return stop(accepted, options, as: record) }
-        return prepare(record, within: options.deadline) { [accepted, options] in
+        let areListed = !accepted.contains(where: mayBeUnlisted)
+        if !needsMajority, areListed { return stop(accepted, options, as: record) }
+        return prepare(record, within: options.deadline, leads: areListed) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)

@@ -54,6 +54,8 @@ final class HubRuntime: NodeComponent {
     let inquiries = Questions<[UInt8]>()
     let wakes: Wakes
 
+    let operationOrder = OperationOrder()
+
     var calls: CallDriver { instances.calls }
 
     /// - Parameter clock: the clock of an earlier hub with this id on this node.
@@ -72,6 +74,7 @@ final class HubRuntime: NodeComponent {
         settings.distance = calls.rig?.distance ?? distance
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
+        settings.sharesStore = configuration.store?.isShared == true
         settings.registry.isRecorded = configuration.store != nil
         settings.registry.tombstoneLifetime = configuration.stopRetention
         settings.reunion = configuration.formerMembersTime

@@ -105,7 +105,7 @@ final class HubTraps: Sendable {
         storage.write(.hub(StoredForm.trapLedger), instances.calls.mintEpoch().bytes) {
             () throws(WireFault) in try StoredForm.bytes(of: traps)
         }
-        storage.afterWrites(of: []) { _ in isWritten.open() }
+        storage.afterWrites(of: [StoredForm.trapLedger]) { _ in isWritten.open() }
     }
 }
 

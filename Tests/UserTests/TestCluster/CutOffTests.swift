@@ -83,6 +83,36 @@ struct CutOffTests {
         }
     }
 
+    @Test("a start does not overtake a stop that was not awaited")
+    func order() async throws {
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [CutOffTill.self]
+        } body: { cluster in
+            try await cluster.hub.start(CutOffTill.self, id: "t").add(1)
+            let host = try cluster.hub(on: cluster.host(of: "t"))
+            let stop = host.stop(["t"])
+            let till = try await host.start(CutOffTill.self, id: "t")
+            _ = try await stop.result
+            #expect(try await till.total() == 0)
+        }
+    }
+
+    @Test("a node that is cut off does not give up a temporary process of the others")
+    func temporary() async throws {
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [CutOffTill.self]
+        } body: { cluster in
+            var child = Child(CutOffTill.self, id: "t")
+            child.restart = .temporary
+            _ = try await cluster.hub.start([child]).result
+            let till = try cluster.hub.process("t", as: CutOffTill.self)
+            try await cluster.partition([cluster.host(of: "t") == "a" ? "b" : "a"])
+            try await till.add(1)
+            try await cluster.heal()
+            #expect(try await till.total() == 1)
+        }
+    }
+
     @Test("a read fails while the store is away, and works afterwards")
     func outage() async throws {
         try await withTestCluster(nodes: 1, store: .shared) {
