@@ -87,7 +87,9 @@ extension Hub {
     public func move(
         _ id: ChildID, to node: NodeName, deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await runtime.move(id, to: node, deadline: deadline).outcome().check()
+        try await whileItSleeps(id, within: deadline) { time throws(HubError) in
+            try await runtime.move(id, to: node, deadline: time).outcome()
+        }
     }
 
     /// Restarts a child now and waits until it runs. A failed child skips its backoff; a running instance ends first.
@@ -103,7 +105,9 @@ extension Hub {
     /// and others.
     public func restart(_ id: ChildID, deadline: Duration = StartOptions.defaultDeadline) async throws(HubError) {
         do throws(HubError) {
-            try await outcome(of: runtime.restart(id, deadline: deadline)).check()
+            try await whileItSleeps(id, within: deadline) { time throws(HubError) in
+                try await outcome(of: runtime.restart(id, deadline: time))
+            }
         } catch {
             guard error.code == .deadlineExceeded, error.outcome == .unknown else { throw error }
             // A restart leaves no record, so this node cannot tell whether the owner has accepted it.
@@ -125,7 +129,25 @@ extension Hub {
         _ id: ChildID, metadata: [String: MetadataValue]? = nil, tags: Set<String>? = nil,
         deadline: Duration = StartOptions.defaultDeadline
     ) async throws(HubError) {
-        try await runtime.change(id, metadata: metadata, tags: tags, deadline: deadline).outcome().check()
+        try await whileItSleeps(id, within: deadline) { time throws(HubError) in
+            try await runtime.change(id, metadata: metadata, tags: tags, deadline: time).outcome()
+        }
+    }
+
+    /// Repeats an operation whose child fell asleep before the operation reached it.
+    private func whileItSleeps(
+        _ id: ChildID, within time: Duration, _ operation: (Duration) async throws(HubError) -> OperationOutcome
+    ) async throws(HubError) {
+        let end = Clock.elapsed().advanced(by: time)
+        while true {
+            do throws(HubError) {
+                return try await operation(Clock.elapsed().duration(to: end)).check()
+            } catch {
+                guard error.code == .unknownProcess, Clock.elapsed() < end, runtime.storage?.hasSleepers == true,
+                    try await runtime.sleeping(id) != nil
+                else { throw error }
+            }
+        }
     }
 
     func outcome(of record: OperationRecord) async throws(HubError) -> OperationOutcome {
