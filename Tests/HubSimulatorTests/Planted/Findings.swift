@@ -24,7 +24,7 @@ enum Findings {
     ]
 
     /// Those that are looked for each time; the other ones in a thorough run.
-    static let quick: [PlantedHubBug] = [.oneHolderIsEnough, .stopIsDoneAtOnce, .servesAfterSealing]
+    static let quick: [PlantedHubBug] = [.oneHolderIsEnough, .servesAfterSealing]
 
     static let stateSeeds: [PlantedStateBug: UInt64] = [
         .nothingIsRead: 22, .higherEpochWins: 35, .rosterIsForgotten: 60,
@@ -32,7 +32,6 @@ enum Findings {
 
     static let hubWorlds: [PlantedHubBug: SmallWorld] = [
         .oneHolderIsEnough: SmallWorld(seed: 4),
-        .stopIsDoneAtOnce: SmallWorld(profile: .partitions, seconds: 12, seed: 4),
         .hubTimersBeforeMessages: SmallWorld(profile: .pausing, seed: 5),
         .hubOrderOfADictionary: SmallWorld(seed: 3),
         .hashesMissCopies: SmallWorld(seed: 3),

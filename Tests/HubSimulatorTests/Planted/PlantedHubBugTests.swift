@@ -17,6 +17,12 @@ struct PlantedHubBugTests {
         #expect(await world.finds(hasHubs: true) { HubHunt.rule(of: bug, in: $0) })
     }
 
+    @Test("a stop that is acknowledged before its process has ended is found")
+    func earlyStop() throws {
+        let plan = try Scenario.plan(of: "nodes 3\nseconds 50\nat 4s: launch x*6 on a as lazy\nat 45s: end x*6 on a\n")
+        #expect(HubHunt.rule(of: .stopIsDoneAtOnce, in: plan) == "resurrection")
+    }
+
     @Test("how many seeds each planted bug of a hub takes", .enabled(if: PlantedHunt.isAsked))
     func table() async {
         for bug in PlantedHunt.asked(of: PlantedHubBug.allCases) {
