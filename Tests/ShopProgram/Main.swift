@@ -54,9 +54,7 @@ struct ShopProgram {
             $0.processes = [Customer.self, Shelf.self, Order.self]
             $0.stopRetention = .seconds(60)
             $0.store = store(at: address)
-            #if Postgres
-                if !address.hasPrefix("/") { $0.authority = .postgres(address) }
-            #endif
+            $0.partition = .majority(initialSize: 3)
         }
     }
 }
