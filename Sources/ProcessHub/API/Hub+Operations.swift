@@ -144,7 +144,7 @@ extension Hub {
                 return try await operation(Clock.elapsed().duration(to: end)).check()
             } catch {
                 guard error.code == .unknownProcess, Clock.elapsed() < end, runtime.storage?.hasSleepers == true,
-                    try await runtime.sleeping(id) != nil
+                    (try? await runtime.sleeping([id]))?.isEmpty == false
                 else { throw error }
             }
         }
