@@ -462,7 +462,7 @@ paths:
         Server-sent events. Each has an `id`, and its JSON value as data. Three have a name: `end` after the process was
         stopped; `error`, which also ends the stream, with the code `fellBehind`, `rewound` or `missingRight`; and `skipped`
         for an event that cannot be decoded or has no JSON form. The data of the last two is the `error` of a `Fault`.
-        If the stream just closes, go on at any node with the last id.
+        The stream begins with an `id` without data. If it just closes, go on at any node with the last id.
       parameters:
         - {name: after, in: query, description: "The id of the last event that you have, or `start`; without it, only new events", schema: {type: string}}
         - {name: Last-Event-ID, in: header, description: "Takes the place of `after`", schema: {type: string}}

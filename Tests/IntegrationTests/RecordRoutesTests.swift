@@ -117,7 +117,7 @@ struct RecordRoutesTests {
             async let first = exchange.perform(.init(method: .GET, path: "\(path)?after=start")) { all.add($0) }
             try await until("two events") { all.all("data").count == 2 }
             let resumed = AdminExchange.Request(
-                method: .GET, path: "\(path)?after=start", headers: ["Last-Event-ID": all.all("id")[0]])
+                method: .GET, path: "\(path)?after=start", headers: ["Last-Event-ID": all.all("id")[1]])
             async let second = exchange.perform(resumed) { rest.add($0) }
             try await until("the second event") { rest.all("data") == ["2"] }
             for (number, host) in [(3, "a"), (4, "b"), (5, "a")] as [(Int, NodeName)] {
@@ -143,6 +143,27 @@ struct RecordRoutesTests {
             _ = try await (first, second)
             #expect(all.all("data") == ["1", "2", "3", "4", "5", "{}"] && all.all("event") == ["end"])
             #expect(rest.all("id") == Array(all.all("id").dropFirst()))
+        }
+    }
+
+    @Test("a reader that reconnects before its first event misses none", arguments: [0, 2])
+    func earlyReconnect(earlier: Int) async throws {
+        try await AdminCluster.run(["a", "b"]) {
+            $0.processes.append(Planner.self)
+        } _: { cluster in
+            let (hub, path) = (cluster.hubs[0], "/v1/processes/p/events")
+            let planner = try await hub.start(Planner.self, id: "p")
+            try await hub.move("p", to: "b")
+            for _ in 0..<earlier { try await planner.say(0) }
+            let (lost, again, exchange) = (Lines(), Lines(), AdminExchange(cluster.client.target))
+            async let first = exchange.perform(.init(method: .GET, path: path)) { lost.add($0) }
+            try await until("an id without an event") { lost.all("id").count == 1 }
+            try await planner.say(7)
+            let resumed = AdminExchange.Request(method: .GET, path: path, headers: ["Last-Event-ID": lost.all("id")[0]])
+            async let second = exchange.perform(resumed) { again.add($0) }
+            try await until("the event in between") { again.all("data") == ["7"] }
+            try await hub.stop("p")
+            _ = try await (first, second)
         }
     }
 

@@ -31,8 +31,9 @@ final class SubscriptionRoutes: Sendable {
             throw AdminFault(
                 .serviceUnavailable, "overloaded", "too many subscriptions; the limit is \(AdminLimits.subscriptions)")
         }
+        let events = try await hub.events(of: id, after: cursor)
         let subscription = Subscription(
-            events: try await hub.events(of: id, after: cursor),
+            events: events, start: await events.beginning(within: AdminLimits.streamStart),
             check: { try Subscription.check(request, hub.lookup(id)?.kind ?? kind) })
         let body = request.request.body
         let answer = ResponseBody { writer in
@@ -60,6 +61,8 @@ final class SubscriptionRoutes: Sendable {
 /// One client's stream.
 private struct Subscription: Sendable {
     let events: EventStream<any Encodable & Sendable>
+    /// Sent first, for a client that reconnects before its first event; `nil` if it is not known yet.
+    let start: EventCursor?
     /// Throws once the client has lost its right.
     let check: @Sendable () throws -> Void
 
@@ -75,7 +78,7 @@ private struct Subscription: Sendable {
     }
 
     func serve(to write: (String) async throws -> Void) async throws {
-        try await write(": subscribed\n\n")
+        try await write((start.map { "id: \($0)\n" } ?? "") + ": subscribed\n\n")
         let (pieces, source) = AsyncStream.makeStream(of: Piece.self)
         let say: @Sendable (String) async -> Void = { text in
             let (done, written) = AsyncStream.makeStream(of: Void.self)
@@ -98,6 +101,7 @@ private struct Subscription: Sendable {
     }
 
     @Sendable private func relay(_ say: @Sendable (String) async -> Void) async throws {
+        if start == nil, let late = await events.beginning() { await say("id: \(late)\n\n") }
         var iterator = events.makeAsyncIterator()
         var checked = ContinuousClock.now
         while true {

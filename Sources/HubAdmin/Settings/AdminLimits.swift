@@ -23,6 +23,8 @@ package enum AdminLimits {
     /// The number of events buffered for a slow reader.
     static let unreadEvents = 1_024
     static let heartbeat: Duration = .seconds(10)
+    /// How long the response to a subscription waits for its first id.
+    static let streamStart: Duration = .seconds(2)
     /// The rate per second and the burst size for authenticated requests.
     static let requestRate = 500.0
     static let requestBurst = 1_000.0

@@ -110,6 +110,13 @@ extension Feed {
         }
     }
 
+    /// The cursor that a reader's next event follows; `nil` until the process or the store has said where the log ends.
+    package func cursor(of number: UInt64) -> EventCursor? { readers[number]?.cursor }
+
+    package func awaitsCursor(_ number: UInt64) -> Bool {
+        !hasEnded && readers[number].map { $0.cursor == nil } == true
+    }
+
     private static func order(_ request: UInt64) -> Instant { Instant(nanoseconds: Int64(clamping: request)) }
 
     package mutating func read(_ number: UInt64, at now: Instant) -> Read {

@@ -39,6 +39,27 @@ public struct EventStream<Value: Sendable>: AsyncSequence, Sendable {
         reader = runtime?.handler.records.addReader(of: id.child, after: cursor)
     }
 
+    /// Like ``start``, but waits until the place of a stream of new events is known. Call it before iterating.
+    ///
+    /// - Returns: `nil` if the stream ends or the task is cancelled first.
+    package func beginning() async -> EventCursor? {
+        if let start { return start }
+        return await reader?.place()
+    }
+
+    /// The same; also `nil` after `time`, as while the process has no host.
+    package func beginning(within time: Duration) async -> EventCursor? {
+        await withTaskGroup(of: EventCursor?.self) { group in
+            group.addTask { await beginning() }
+            group.addTask {
+                try? await Task.sleep(for: time)
+                return nil
+            }
+            defer { group.cancelAll() }
+            return await group.next().flatMap { $0 }
+        }
+    }
+
     /// Returns the stream's events one by one.
     public struct AsyncIterator: AsyncIteratorProtocol {
         fileprivate let stream: EventStream

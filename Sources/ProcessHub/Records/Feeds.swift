@@ -224,6 +224,21 @@ final class EventReader: Sendable {
         }
     }
 
+    /// Waits until the reader has its place. A cancellation ends only the wait.
+    func place() async -> EventCursor? {
+        while !Task.isCancelled {
+            let waiter = Promise<Void>()
+            let waits = feed.state.withLock { state in
+                guard !state.isAbandoned, state.feed.awaitsCursor(number) else { return false }
+                state.waiters[number, default: []].append(waiter)
+                return true
+            }
+            guard waits else { break }
+            await withTaskCancellationHandler(operation: waiter.value) { waiter.fulfill(()) }
+        }
+        return feed.state.withLock { $0.feed.cursor(of: number) }
+    }
+
     private func takeNext() -> (cursor: EventCursor, bytes: [UInt8])? {
         taken.withLock { taken in
             guard taken.count < taken.log.count else { return nil }
