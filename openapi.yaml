@@ -613,6 +613,7 @@ paths:
                 required: [hubs]
                 properties:
                   hubs: {type: array, items: {type: string}}
+                  restoring: {type: array, items: {type: string}, description: Those that a restore has closed}
         default: {$ref: "#/components/responses/Fault"}
   /v1/backup/page:
     parameters:
@@ -681,8 +682,9 @@ paths:
       tags: [state]
       summary: Takes one step of a restore for one batch of a backup; this body may have 96 MiB
       description: >-
-        Take each step for all batches before the next. `stop` is only for `overwrite`, and `start` is taken once, with
-        an empty batch.
+        Take each step for all batches before the next. `stop` is only for `overwrite`. Close the hub after `check`,
+        pass its `restore` to the later steps, and open it at the end. Only a hub that was not closed needs `start`,
+        once, with an empty batch.
       operationId: restore
       requestBody:
         required: true
@@ -695,6 +697,7 @@ paths:
                 step: {enum: [check, stop, save, record, start, release]}
                 batch: {type: string, contentEncoding: base64, pattern: '^([A-Za-z0-9+/]{4})*([A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$'}
                 existing: {enum: [refuse, keep, overwrite]}
+                restore: {anyOf: [{$ref: "#/components/schemas/Run"}, {type: "null"}]}
       responses:
         "200":
           description: It was done
@@ -706,6 +709,126 @@ paths:
                 properties:
                   outcome: {$ref: "#/components/schemas/Outcome"}
                   processes: {type: integer, description: How many were stopped or saved; 0 for the other steps}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/hold:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Holds back the hub's deliveries for a backup
+      description: The lease lasts 30 seconds. The pages agree on all sends if a `renew` after the last one succeeds.
+      operationId: holdDeliveries
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [step, backup]
+              additionalProperties: false
+              properties:
+                step: {enum: [begin, renew, end]}
+                backup: {$ref: "#/components/schemas/Run"}
+      responses:
+        "200":
+          description: It was done
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [earlier]
+                properties:
+                  earlier: {type: array, items: {type: string}, description: The members whose release cannot take part}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/close:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Keeps callers and senders out for a restore
+      description: It lasts until `open`, and takes over from an unfinished restore.
+      operationId: closeHub
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [restore]
+              additionalProperties: false
+              properties:
+                restore: {$ref: "#/components/schemas/Run"}
+                only: {anyOf: [{$ref: "#/components/schemas/ID"}, {type: "null"}]}
+                removesOthers: {type: [boolean, "null"], description: Fail if a member runs an earlier release}
+      responses:
+        "200":
+          description: It was done
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [wasClosed, earlier]
+                properties:
+                  wasClosed: {type: boolean, description: Whether a restore was unfinished}
+                  earlier: {type: array, items: {type: string}, description: The members whose release cannot take part}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/clear:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Stops a page of all processes of a closed hub
+      description: Their states and sends are discarded. Declared children stay.
+      operationId: clearHub
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [restore]
+              additionalProperties: false
+              properties:
+                restore: {$ref: "#/components/schemas/Run"}
+                after: {anyOf: [{$ref: "#/components/schemas/ID"}, {type: "null"}]}
+      responses:
+        "200":
+          description: It was done
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [next]
+                properties:
+                  next: {type: [string, "null"], description: "Goes into `after` for the next page; null on the last"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/backup/open:
+    parameters:
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Starts the restored processes and lets callers in
+      description: Without `restore`, it cancels any restore.
+      operationId: openHub
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                restore: {anyOf: [{$ref: "#/components/schemas/Run"}, {type: "null"}]}
+      responses:
+        "200":
+          description: It was done
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [wasClosed]
+                properties:
+                  wasClosed: {type: boolean, description: Whether a restore was unfinished}
         default: {$ref: "#/components/responses/Fault"}
 components:
   securitySchemes:
@@ -832,6 +955,7 @@ components:
         - {type: [string, number, boolean]}
         - {type: array, items: {$ref: "#/components/schemas/MetadataValue"}}
         - {type: object, additionalProperties: {$ref: "#/components/schemas/MetadataValue"}}
+    Run: {type: string, pattern: '^[0-9a-fA-F]{1,16}$', description: A random id that you choose for one backup or restore}
     ID:
       type: string
       examples: [visits]

@@ -41,7 +41,7 @@ printf '[checks.negative_data_rejection]\nexpected-statuses = ["4xx"]\n' > schem
 export SCHEMATHESIS_HOOKS=hooks PYTHONPATH=$work
 
 # The streams of events never end: the integration tests read them. The second node stays in service, because a start
-# waits for its deadline while no node takes processes.
+# waits for its deadline while no node takes processes. A hub that is closed would refuse all later calls.
 schemathesis run "$here/openapi.yaml" --url "$(sed -n 's/^admin: //p' a.out)" --checks all \
-    --exclude-path-regex '/events$|^/v1/nodes/.*/(drain|cordon)$' \
+    --exclude-path-regex '/events$|^/v1/nodes/.*/(drain|cordon)$|^/v1/backup/close$' \
     --exclude-checks positive_data_acceptance --header "Authorization: Bearer $(< token)" --rate-limit 200/s "${@:2}"

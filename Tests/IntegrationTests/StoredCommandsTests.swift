@@ -92,6 +92,26 @@ final class StoredCommandsTests: Sendable {
         }
     }
 
+    @Test("phub removes what a backup lacks, and cancels a restore that keeps callers out")
+    func closing() async throws {
+        let (store, file): (any HubStore, String) = (MemoryStore(), "\(folder)/backup")
+        try await AdminCluster.run {
+            $0.store = store
+        } _: { cluster in
+            let hub = cluster.hubs[0]
+            #expect(try await cluster.phub("backup", file, "--no-hold").status == 0)
+            try await hub.start(Counter.self, id: "c", .init())
+            #expect(try await cluster.phub("restore", file, "--overwrite", "--remove-others").status == 0)
+            #expect(hub.children().isEmpty)
+            #expect(try await cluster.send(.POST, "/v1/backup/close", #"{"restore": "x"}"#).status == 400)
+            #expect(try await cluster.send(.POST, "/v1/backup/close", #"{"restore": "1f"}"#).status == 200)
+            let call = try await cluster.send(.POST, "/v1/processes/c/call", #"{"method": "value"}"#)
+            #expect(call.status == 503 && call.text.contains("being restored"), "\(call)")
+            #expect(try await cluster.phub("restore", "--cancel").output.contains("is cancelled"))
+            try await hub.start(Counter.self, id: "c", .init())
+        }
+    }
+
     @Test("phub lists, shows, keeps and discards a state that was set aside")
     func setAside() async throws {
         let (a, b) = (try hub("a"), try hub("b", servesAdmin: false))

@@ -40,6 +40,26 @@ package struct AsidesAnswer: Codable, Sendable {
 package struct StoresAnswer: Codable, Sendable {
     /// The hubs that have a store.
     package var hubs: [String]
+    /// Those that a restore has closed; an earlier release does not say.
+    package var restoring: [String]?
+}
+
+package struct HoldAnswer: Codable, Sendable {
+    /// The members of an earlier release, which do not take part.
+    package var earlier: [String]
+}
+
+package struct CloseAnswer: Codable, Sendable {
+    package var wasClosed: Bool
+    package var earlier: [String]
+}
+
+package struct ClearAnswer: Codable, Sendable {
+    @Nullable package var next: String?
+}
+
+package struct OpenAnswer: Codable, Sendable {
+    package var wasClosed: Bool
 }
 
 package struct BackupPageAnswer: Codable, Sendable {

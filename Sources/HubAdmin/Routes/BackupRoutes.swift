@@ -29,12 +29,82 @@ struct BackupRoutes: Sendable {
         var step: String
         var batch: Data
         var existing: String
+        var restore: String?
     }
 
-    var all: [AdminRoute] {
+    private struct Hold: AdminBody {
+        var step: String
+        var backup: String
+        static let keys = ["step", "backup"]
+    }
+
+    private struct Close: AdminBody {
+        var restore: String
+        var only: String?
+        var removesOthers: Bool?
+        static let keys = ["restore", "only", "removesOthers"]
+    }
+
+    private struct Clear: AdminBody {
+        var restore: String
+        var after: String?
+        static let keys = ["restore", "after"]
+    }
+
+    private struct Open: AdminBody {
+        var restore: String?
+        static let keys = ["restore"]
+    }
+
+    var all: [AdminRoute] { copying + guarding }
+
+    private var guarding: [AdminRoute] {
+        [
+            .post("/v1/backup/hold", query: ["hub"]) { request in
+                let (hub, body) = (try hub(of: request), try await request.body(Hold.self))
+                guard let step = HoldStep(rawValue: body.step) else {
+                    throw AdminFault.bad("\"step\" must be one of begin, renew, end")
+                }
+                let earlier = try await hub.backupSite.holdDeliveries(step, of: hub.id, for: Self.run(body.backup))
+                return .json(HoldAnswer(earlier: earlier.map(\.rawValue)))
+            },
+            .post("/v1/backup/close", query: ["hub"]) { request in
+                let (hub, body) = (try hub(of: request), try await request.body(Close.self))
+                let only = body.only.map { ChildID($0) }
+                try only?.validate()
+                let options = RestoreOptions(only: only, removesOthers: body.removesOthers ?? false)
+                let closing = try await hub.backupSite.close(hub.id, for: Self.run(body.restore), options)
+                return .json(
+                    CloseAnswer(wasClosed: closing?.wasClosed ?? false, earlier: closing?.earlier.map(\.rawValue) ?? [])
+                )
+            },
+            .post("/v1/backup/clear", query: ["hub"]) { request in
+                let (hub, body) = (try hub(of: request), try await request.body(Clear.self))
+                let last = body.after.map { ChildID($0) }
+                try last?.validate()
+                let next = try await hub.backupSite.clear(hub.id, after: last, as: Self.run(body.restore))
+                return .json(ClearAnswer(next: next?.rawValue))
+            },
+            .post("/v1/backup/open", query: ["hub"]) { request in
+                let (hub, restore) = (try hub(of: request), try await request.body(Open.self).restore.map(Self.run))
+                return .json(OpenAnswer(wasClosed: try await hub.backupSite.open(hub.id, after: restore)))
+            },
+        ]
+    }
+
+    private static func run(_ text: String) throws -> UInt64 {
+        guard text.utf8.count <= 16, text.allSatisfy(\.isHexDigit), let number = UInt64(text, radix: 16) else {
+            throw AdminFault.bad("the id of a backup or a restore has 1 to 16 hexadecimal digits")
+        }
+        return number
+    }
+
+    private var copying: [AdminRoute] {
         [
             .get("/v1/backup") { _ in
-                .json(StoresAnswer(hubs: try hubs.named(nil).filter(\.hasStore).map(\.id.rawValue)))
+                let stored = try hubs.named(nil).filter(\.hasStore)
+                let restoring = stored.filter(\.isRestoring)
+                return .json(StoresAnswer(hubs: stored.map(\.id.rawValue), restoring: restoring.map(\.id.rawValue)))
             },
             .post("/v1/backup/page", query: ["hub"]) { request in
                 let (hub, last) = (try hub(of: request), try await request.body(Page.self).after.map { ChildID($0) })
@@ -71,7 +141,8 @@ struct BackupRoutes: Sendable {
                     let steps = RestoreStep.allCases.map(\.rawValue).joined(separator: ", ")
                     throw AdminFault.bad("\"step\" must be one of \(steps)")
                 }
-                let count = try await hub.backupSite.restore(step, Array(body.batch), into: hub.id, existing)
+                let count = try await hub.backupSite.restore(
+                    step, Array(body.batch), into: hub.id, existing, as: body.restore.map(Self.run))
                 return .json(RestoreAnswer(processes: count))
             },
         ]

@@ -27,6 +27,7 @@ struct KnownHubs: Sendable {
             throw AdminFault(.conflict, "severalHubs", "several hubs run \(id): set ?hub= to one of \(names)")
         }
         guard let first = found.first else {
+            if let hub = hubs.first(where: { $0.awaitsRestore(of: id) }) { throw HubError(restoring: hub.id) }
             throw HubError(.unknownProcess, "process \(id) not found", outcome: .notExecuted)
         }
         return first

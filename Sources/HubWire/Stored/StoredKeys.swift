@@ -10,6 +10,7 @@ extension StoredForm {
     /// Apart from the roster, which an earlier release would write back without them.
     package static let writeCounts = ChildID("\twrites")
     package static let trapLedger = ChildID("\ttraps")
+    package static let restoreMark = ChildID("\trestore")
 
     /// The hub id under which a shared store keeps the highest epoch of each child, in the part `hub`.
     package static func fences(of hub: HubID) -> HubID { HubID(rawValue: hub.rawValue + "\tfences") }

@@ -1,29 +1,34 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
+package import HubCore
 
 /// Backups. See <doc:BackingUp>.
 extension Hub {
     /// Writes every process to a file while the hub runs, with its specification and its last saved state.
     ///
-    /// It wakes no process. The file appears under its name, replacing an earlier one, only once it is complete.
+    /// It wakes no process. Calls go on, but by default sends wait until it ends. The file appears under its name,
+    /// replacing an earlier one, only once it is complete.
     ///
     /// - Parameters:
     ///   - path: the file, which only its owner can read.
+    ///   - options: whether to hold back deliveries.
     ///   - progress: called after each page.
     /// - Returns: the number of processes in the file.
     /// - Throws: ``IncompleteBackup`` if some states cannot be read, after it has written the others to another file.
-    ///   ``BackupError`` if the file cannot be written, and ``HubError`` as ``stored(kind:after:limit:)`` does or if
-    ///   the hub has no store.
+    ///   ``BackupError`` if the file cannot be written, and ``HubError`` as ``stored(kind:after:limit:)`` does, if
+    ///   the hub has no store, or if the hold on deliveries lapses, as when a member joins or leaves.
     @discardableResult
-    public func backup(to path: String, progress: (BackupProgress) -> Void = { _ in }) async throws -> Int {
-        try await Backup.write([id], to: path, from: OwnHub(hub: self), progress: progress)
+    public func backup(
+        to path: String, options: BackupOptions = BackupOptions(), progress: (BackupProgress) -> Void = { _ in }
+    ) async throws -> Int {
+        try await Backup.write([id], to: path, from: OwnHub(hub: self), options, progress: progress)
     }
 
     /// Adds this hub's processes from a backup to the running hub, under new epochs.
     ///
-    /// The whole file is checked before anything is written, and no restored process starts or fires a timer before all
-    /// states are saved. If the restore fails half way, repeat it: with ``RestoreOptions/Existing/keep``, or with
+    /// The whole file is checked before anything is written. From then on, calls and starts fail with
+    /// ``HubError/Code/notStored``, and sends and timers wait. If the restore fails half way or its task is cancelled,
+    /// that lasts until you call ``cancelRestore()`` or repeat it: with ``RestoreOptions/Existing/keep``, or with
     /// ``RestoreOptions/Existing/overwrite`` if you used that.
     ///
     /// - Returns: the number of processes that were restored.
@@ -36,6 +41,19 @@ extension Hub {
     ) async throws -> Int {
         try await Backup.restore(id, from: path, into: OwnHub(hub: self), options, progress: progress)
     }
+
+    /// Whether a restore keeps callers out, because it is under way or was interrupted.
+    public var isRestoring: Bool { runtime.hold.mark.phase != .open }
+
+    /// Gives up an unfinished restore and lets callers in. It undoes nothing, so processes may be missing.
+    ///
+    /// - Returns: whether there was one.
+    /// - Throws: ``HubError`` if a member or the store does not answer.
+    @discardableResult
+    public func cancelRestore() async throws -> Bool { try await runtime.open(after: nil) }
+
+    /// Whether the process may be missing only because a restore has yet to write it.
+    package func awaitsRestore(of child: ChildID) -> Bool { runtime.hold.mark.phase(of: child) != .open }
 
     /// The hub, as the HTTP API offers it to a backup elsewhere.
     package var backupSite: some BackupSite { OwnHub(hub: self) }
@@ -54,12 +72,26 @@ private struct OwnHub: BackupSite {
         try await hub.runtime.existing(among: ids)
     }
 
-    func restore(_ step: RestoreStep, _ batch: [UInt8], into _: HubID, _ existing: RestoreOptions.Existing) async throws
-        -> Int
-    {
+    func holdDeliveries(_ step: HoldStep, of _: HubID, for backup: UInt64) async throws -> [NodeName] {
+        try await hub.runtime.holdDeliveries(step, for: backup)
+    }
+
+    func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+        try await hub.runtime.close(for: restore, options)
+    }
+
+    func clear(_: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
+        try await hub.runtime.clear(after: last, as: restore)
+    }
+
+    func open(_: HubID, after restore: UInt64?) async throws -> Bool { try await hub.runtime.open(after: restore) }
+
+    func restore(
+        _ step: RestoreStep, _ batch: [UInt8], into _: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
+    ) async throws -> Int {
         guard let entries = step == .start ? [] : try? BackupEntry.entries(in: batch) else {
             throw HubError(.undecodableArguments, "these are no processes of a backup", outcome: .notExecuted)
         }
-        return try await hub.runtime.restore(step, entries, existing)
+        return try await hub.runtime.restore(step, entries, existing, as: restore)
     }
 }

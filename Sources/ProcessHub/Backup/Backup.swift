@@ -3,13 +3,44 @@
 package import HubCore
 internal import HubWire
 
+package typealias HoldStep = DeliveryLeases.Step
+
 /// The hubs that a backup is taken from or restored into: one of this node, or those behind an HTTP API.
 package protocol BackupSite: Sendable {
     func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID]
+    /// - Returns: the members of an earlier release, which go on delivering.
+    @discardableResult
+    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName]
+    /// Keeps callers and senders out.
+    ///
+    /// - Returns: `nil` if the node runs an earlier release, which has neither this nor `clear` and `open`.
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing?
+    /// Stops a page of all processes, and returns the id to continue after.
+    func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID?
+    /// - Parameter restore: the one that has closed the hub; `nil` if it is open.
     /// - Returns: how many processes were stopped or saved; 0 for the other steps.
-    func restore(_ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing)
-        async throws -> Int
+    func restore(
+        _ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
+    ) async throws -> Int
+    /// Starts the restored processes and lets callers in.
+    ///
+    /// - Parameter restore: `nil` to cancel any.
+    /// - Returns: whether the hub was closed.
+    @discardableResult
+    func open(_ hub: HubID, after restore: UInt64?) async throws -> Bool
+}
+
+package struct Closing: Sendable {
+    /// Whether the restore has taken over from an unfinished one.
+    package let wasClosed: Bool
+    /// The members of an earlier release, which stay open.
+    package let earlier: [NodeName]
+
+    package init(wasClosed: Bool, earlier: [NodeName]) {
+        self.wasClosed = wasClosed
+        self.earlier = earlier
+    }
 }
 
 package struct BackupPage: Sendable {
@@ -30,15 +61,60 @@ package struct BackupPage: Sendable {
 /// Moves processes between a file and hubs, with one page in memory at a time.
 package enum Backup {
     package static func write(
-        _ hubs: [HubID], to path: String, from site: some BackupSite, progress: (BackupProgress) -> Void
+        _ hubs: [HubID], to path: String, from site: some BackupSite, _ options: BackupOptions,
+        progress: (BackupProgress) -> Void
     ) async throws -> Int {
         let file = try await BackupFile.create(path)
-        var (count, unreadable) = (0, [ProcessID]())
+        let lease = Lease(site: site, hubs: options.holdsDeliveries ? hubs : [])
+        let count: Int
+        let unreadable: [ProcessID]
+        do {
+            try await lease.take(.begin)
+            (count, unreadable) = try await copy(hubs, to: file, from: site, under: lease, progress)
+            // Proves that no member has delivered since the beginning.
+            try await lease.take(.renew)
+        } catch {
+            await lease.end()
+            throw error
+        }
+        await lease.end()
+        let name = unreadable.isEmpty ? path : "\(path).incomplete"
+        try await file.finish(as: name)
+        guard unreadable.isEmpty else { throw IncompleteBackup(path: name, processes: count, unreadable: unreadable) }
+        return count
+    }
+
+    /// One for all hubs of a file, because their processes may send to each other.
+    private struct Lease: Sendable {
+        let site: any BackupSite
+        let hubs: [HubID]
+        let id = UInt64.random(in: 1 ... .max)
+
+        func take(_ step: HoldStep) async throws {
+            for hub in hubs { try await site.holdDeliveries(step, of: hub, for: id) }
+        }
+
+        /// In a task of its own, so that a cancelled backup lets go at once too.
+        func end() async {
+            await Task { for hub in hubs { _ = try? await site.holdDeliveries(.end, of: hub, for: id) } }.value
+        }
+    }
+
+    private static func copy(
+        _ hubs: [HubID], to file: BackupFile, from site: some BackupSite, under lease: Lease,
+        _ progress: (BackupProgress) -> Void
+    ) async throws -> (count: Int, unreadable: [ProcessID]) {
+        var (count, unreadable, renewed) = (0, [ProcessID](), ContinuousClock.now)
         for hub in hubs {
             try await file.append(.hub, Array(hub.rawValue.utf8))
             var last: ChildID?
             repeat {
                 try Task.checkCancellation()
+                // Only progress renews it, so a backup that hangs holds nothing up for long.
+                if renewed.duration(to: .now) >= Limits.deliveryLeaseRenewal {
+                    try await lease.take(.renew)
+                    renewed = .now
+                }
                 let page = try await site.page(of: hub, after: last)
                 for batch in page.batches {
                     count += try StoredForm.states(in: batch).count
@@ -49,10 +125,7 @@ package enum Backup {
                 progress(BackupProgress(processes: count, fraction: nil))
             } while last != nil
         }
-        let name = unreadable.isEmpty ? path : "\(path).incomplete"
-        try await file.finish(as: name)
-        guard unreadable.isEmpty else { throw IncompleteBackup(path: name, processes: count, unreadable: unreadable) }
-        return count
+        return (count, unreadable)
     }
 
     /// - Parameter hub: `nil` for all hubs in the file.

@@ -2,6 +2,15 @@
 
 public import HubCore
 
+/// How to take a backup.
+public struct BackupOptions: Hashable, Sendable {
+    /// Whether sends stay in their outboxes until the backup ends, so that a restore neither loses nor repeats one.
+    public var holdsDeliveries: Bool
+
+    /// Creates options; by default, deliveries are held back.
+    public init(holdsDeliveries: Bool = true) { self.holdsDeliveries = holdsDeliveries }
+}
+
 /// How to restore a backup.
 public struct RestoreOptions: Hashable, Sendable {
     /// What to do about processes of the backup that exist in the hub, awake or asleep.
@@ -18,11 +27,15 @@ public struct RestoreOptions: Hashable, Sendable {
     public var existing: Existing
     /// The only process to restore; `nil` for all.
     public var only: ChildID?
+    /// Whether to stop the processes that the backup lacks too, which discards their states and sends. Declared children
+    /// stay. It needs ``Existing/overwrite``, and cannot be combined with ``only``.
+    public var removesOthers: Bool
 
     /// Creates options; by default, all processes are restored, and none of them may exist.
-    public init(existing: Existing = .refuse, only: ChildID? = nil) {
+    public init(existing: Existing = .refuse, only: ChildID? = nil, removesOthers: Bool = false) {
         self.existing = existing
         self.only = only
+        self.removesOthers = removesOthers
     }
 }
 
@@ -61,6 +74,12 @@ public struct IncompleteBackup: Error, Hashable, Sendable, CustomStringConvertib
 }
 
 extension HubError {
+    init(cannotRemoveWith node: String) {
+        self.init(
+            .invalidConfiguration, "a restore cannot remove other processes while \(node) runs an earlier release",
+            outcome: .notExecuted)
+    }
+
     init(existing child: ChildID, in hub: HubID) {
         self.init(
             .alreadyStarted, "\(child) exists in hub \(hub), and the restore may not overwrite it",

@@ -13,7 +13,7 @@ package enum RestoreStep: String, CaseIterable, Sendable {
     case save
     /// Record those that do not sleep as desired, in the stores only.
     case record
-    /// Start all that are recorded.
+    /// Start all that are recorded. Opening a closed hub does that too.
     case start
     /// Give the held states their due times.
     case release
@@ -36,6 +36,8 @@ final class Restore {
     /// The hubs with processes that start.
     private var starting: Set<HubID> = []
     private var hasHeld = false
+    private let id = UInt64.random(in: 1 ... .max)
+    private var closed: [HubID: Closing] = [:]
 
     init(
         _ file: BackupFile, _ hub: HubID?, _ site: any BackupSite, _ options: RestoreOptions,
@@ -50,9 +52,11 @@ final class Restore {
 
     /// - Returns: how many processes were restored.
     func run() async throws -> Int {
-        try await check()
+        let hubs = try await check()
+        try await close(hubs)
         do {
-            try await write()
+            try await write(hubs)
+            try await open(hubs)
         } catch var error as HubError {
             if count > 0 || options.existing == .overwrite { error.outcome = .unknown }
             throw error
@@ -61,7 +65,12 @@ final class Restore {
         return count
     }
 
-    private func check() async throws {
+    /// - Returns: the hubs that the restore changes.
+    private func check() async throws -> [HubID] {
+        if options.removesOthers, options.existing != .overwrite || options.only != nil {
+            let why = "a restore can remove other processes only if it overwrites all of its own"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         var kinds: [HubID: [ProcessKind: BackupEntry]] = [:]
         let hubs = try await pass(0...0.1) { name, entries in
             for entry in entries {
@@ -79,14 +88,43 @@ final class Restore {
         for (name, examples) in kinds.sorted(by: { $0.key < $1.key }) {
             try await take(.check, examples.values.sorted { $0.child.id < $1.child.id }, in: name)
         }
+        try await checkVacant(0.1...0.2)
+        return options.removesOthers ? hubs.filter { hub == nil || $0 == hub } : kinds.keys.sorted()
+    }
+
+    private func checkVacant(_ share: ClosedRange<Double>) async throws {
         guard options.existing == .refuse else { return }
-        try await pass(0.1...0.3) { name, entries in
+        try await pass(share) { name, entries in
             let taken = try await site.existing(among: entries.map(\.child.id), in: name)
             if let first = taken.first { throw HubError(existing: first, in: name) }
         }
     }
 
-    private func write() async throws {
+    /// If it fails, nothing is written yet, and the hubs are left as they were found.
+    private func close(_ hubs: [HubID]) async throws {
+        do {
+            for name in hubs {
+                closed[name] = try await site.close(name, for: id, options)
+                if options.removesOthers, closed[name] == nil { throw HubError(cannotRemoveWith: "the node") }
+            }
+            // A caller may have started one since the first look.
+            try await checkVacant(0.2...0.3)
+        } catch {
+            let (site, id, own) = (site, id, closed.filter { !$0.value.wasClosed }.map(\.key))
+            // A task of its own, because this one may be cancelled.
+            await Task { for name in own { _ = try? await site.open(name, after: id) } }.value
+            throw error
+        }
+    }
+
+    private func write(_ hubs: [HubID]) async throws {
+        for name in hubs where options.removesOthers {
+            var last: ChildID?
+            repeat {
+                try Task.checkCancellation()
+                last = try await site.clear(name, after: last, as: id)
+            } while last != nil
+        }
         for _ in 0..<Self.stopRounds where options.existing == .overwrite {
             var stopped = 0
             try await pass(0.1...0.3) { stopped += try await take(.stop, $1, in: $0) }
@@ -96,7 +134,25 @@ final class Restore {
         if !starting.isEmpty {
             try await pass(0.8...0.9) { try await take(.record, $1.filter { $0.child.idle == nil }, in: $0) }
         }
-        for name in starting.sorted() { _ = try await site.restore(.start, [], into: name, options.existing) }
+    }
+
+    private func open(_ hubs: [HubID]) async throws {
+        // A member that is not closed wakes a sleeper as soon as that has its due time.
+        let isTight = hubs.allSatisfy { closed[$0]?.earlier.isEmpty == true }
+        if isTight { try await release() }
+        for name in hubs {
+            if closed.removeValue(forKey: name) != nil {
+                try await site.open(name, after: id)
+            } else if starting.contains(name) {
+                _ = try await site.restore(.start, [], into: name, options.existing, as: nil)
+            }
+        }
+        if !isTight { try await release() }
+    }
+
+    private func claim(on hub: HubID) -> UInt64? { closed[hub] == nil ? nil : id }
+
+    private func release() async throws {
         if hasHeld { try await pass(0.9...1) { try await take(.release, $1.filter(\.isHeld), in: $0) } }
     }
 
@@ -116,7 +172,10 @@ final class Restore {
     private func save(_ batches: [(hub: HubID, bytes: [UInt8])]) async throws {
         let (site, existing) = (site, options.existing)
         let results = await withThrowingTaskGroup(of: Int.self) { group in
-            for (hub, bytes) in batches { group.addTask { try await site.restore(.save, bytes, into: hub, existing) } }
+            for (hub, bytes) in batches {
+                let claim = claim(on: hub)
+                group.addTask { try await site.restore(.save, bytes, into: hub, existing, as: claim) }
+            }
             var results: [Result<Int, any Error>] = []
             while let result = await group.nextResult() { results.append(result) }
             return results
@@ -129,7 +188,7 @@ final class Restore {
     private func take(_ step: RestoreStep, _ entries: [BackupEntry], in hub: HubID) async throws -> Int {
         var count = 0
         for batch in try BackupEntry.batches(of: entries.map(\.head)) {
-            count += try await site.restore(step, batch, into: hub, options.existing)
+            count += try await site.restore(step, batch, into: hub, options.existing, as: claim(on: hub))
         }
         return count
     }

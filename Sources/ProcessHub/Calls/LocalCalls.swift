@@ -129,7 +129,7 @@ extension CallServer {
         let (outer, limit) = (frame.turn, frame.limit)
         if let limit, limit <= Clock.elapsed() { return nil }
         guard !pause.isOn, instance.isOwned, (outer?.depth ?? 0) < Limits.chainTurns else { return nil }
-        guard instance.husk == nil, holds.hold(on: .serving, of: instance) == nil else { return nil }
+        guard instance.husk == nil, !holds.bars(instance) else { return nil }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
         guard case .run = instance.admit(scope.id) else { return nil }
         return scope

@@ -102,7 +102,9 @@ extension HubStorage {
     }
 
     /// Loads all desired children, and the members that this node last knew.
-    func recall() async throws -> (records: DesiredRecords, members: [NodeName]) {
+    ///
+    /// - Parameter adopt: gets the mark of the last restore, if there was one.
+    func recall(adopt: (RestoreMark) -> Void) async throws -> (records: DesiredRecords, members: [NodeName]) {
         defer { logProblems() }
         var records = DesiredRecords()
         var last: ChildID?
@@ -116,8 +118,13 @@ extension HubStorage {
                 }
             }
         }
-        if try await !reader.read([self.key(.hub(StoredForm.sleepersMark))]).isEmpty {
-            sleepers.store(true, ordering: .relaxed)
+        let marks = [StoredForm.sleepersMark, StoredForm.restoreMark].map { self.key(.hub($0)) }
+        for record in try await reader.read(marks) {
+            if record.key.child == StoredForm.sleepersMark {
+                sleepers.store(true, ordering: .relaxed)
+            } else if let mark = RestoreMark(version: record.version, value: record.value) {
+                adopt(mark)
+            }
         }
         let key = key(.hub(ChildID(node.rawValue)))
         guard let own = try await reader.read([key]).first, !own.value.isEmpty else {

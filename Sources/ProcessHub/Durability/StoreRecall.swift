@@ -14,6 +14,7 @@ final class StoreRecall: Sendable {
         /// The result, if it arrived before the hub started.
         var early: HubEvent?
         var post: (@Sendable (HubEvent) -> Void)?
+        var adopt: @Sendable (RestoreMark) -> Void = { _ in }
         var isOver = false
     }
 
@@ -33,6 +34,9 @@ final class StoreRecall: Sendable {
         self.deadlines = deadlines
         self.logger = logger
     }
+
+    /// Sets who gets the stored mark of a restore, before the hub starts anything.
+    func bind(_ adopt: @escaping @Sendable (RestoreMark) -> Void) { state.withLock { $0.adopt = adopt } }
 
     /// Starts loading. Idempotent.
     func start() {
@@ -78,7 +82,8 @@ final class StoreRecall: Sendable {
         var wait = Limits.storeRetry
         while !Task.isCancelled {
             do {
-                let (records, members) = try await storage.recall()
+                let adopt = state.withLock { $0.adopt }
+                let (records, members) = try await storage.recall(adopt: adopt)
                 durability.post(.recalled(try await storage.recallDurability()))
                 return deliver(.recalled(records, members: members))
             } catch {

@@ -79,7 +79,7 @@ extension HubRuntime {
 
     /// Transient errors, which are retried.
     private static let passing: Set<HubError.Code> = [
-        .deadlineExceeded, .noOwner, .partitioned, .overloaded, .nodeStopped,
+        .deadlineExceeded, .noOwner, .partitioned, .overloaded, .nodeStopped, .notStored,
     ]
 
     /// The child was stopped explicitly, or an older member without declarations reports it as running.

@@ -23,7 +23,30 @@ extension HubRuntime {
         }
     }
 
+    /// Asks all members what those of an earlier release do not know. It waits for every one, even if another fails.
+    @discardableResult
+    func askMembers(_ question: StoreInquiry) async throws(HubError) -> (answers: [StoredState], earlier: [NodeName]) {
+        typealias MemberStates = (node: NodeName, states: [StoredState]?)
+        let results = await withThrowingTaskGroup(of: MemberStates.self) { group in
+            for node in members.map(\.name) { group.addTask { (node, try await self.askIfKnown(node, question)) } }
+            var results: [Result<MemberStates, any Error>] = []
+            while let result = await group.nextResult() { results.append(result) }
+            return results
+        }
+        do {
+            let replies = try results.map { try $0.get() }
+            return (replies.flatMap { $0.states ?? [] }, replies.filter { $0.states == nil }.map(\.node).sorted())
+        } catch {
+            throw error as? HubError ?? HubError(.notStored, "\(error)", outcome: .unknown)
+        }
+    }
+
     private func ask(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState] {
+        if let states = try await askIfKnown(node, question) { return states }
+        throw HubError(.notStored, "node \(node): \(StoreInquiry.unknownTopic)", outcome: .unknown)
+    }
+
+    private func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
         if node == calls.name { return try await answer(question) }
         let bytes = try question.bytes()
         // A member that is asked too much at once drops the question.
@@ -36,14 +59,16 @@ extension HubRuntime {
         }
         if answer.topic == .answer { return answer.states }
         let why = String(decoding: answer.states.first?.value ?? [], as: UTF8.self)
+        if why == StoreInquiry.unknownTopic { return nil }
         throw HubError(.notStored, "node \(node): \(why)", outcome: .unknown)
     }
 
     func heard(inquiry bytes: [UInt8], _ number: UInt64, from peer: NodeName) {
         if StoreInquiry.isAnswer(bytes) { return inquiries.heard(bytes, to: number, from: peer) }
+        if number == 0 { return heard(mark: bytes) }
         // Decoding states is too much work for an event loop.
         inquiries.answer(atMost: Limits.storeInquiries) { [self] in
-            var reply = StoreInquiry(failure: "its release does not know the request")
+            var reply = StoreInquiry(failure: StoreInquiry.unknownTopic)
             do {
                 if let inquiry = StoreInquiry(bytes) { reply = StoreInquiry(.answer, try await answer(inquiry)) }
             } catch {
@@ -94,6 +119,9 @@ extension HubRuntime {
             }
         case .recall: try await startRestored()
         case .release: try await releaseHeld(question.states)
+        case .lease: return try question.states.prefix(1).map(answer(lease:))
+        case .mark: return [try await answer(mark: question.states.first)]
+        case .discard: try await handler.records.discardSends { [ids = Set(ids)] in ids.isEmpty || ids.contains($0) }
         case .answer, .failure: break
         }
         return []

@@ -13,7 +13,9 @@ extension HubRuntime {
         _ children: [Child], _ options: StartOptions, onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil
     ) -> OperationRecord {
         let record = OperationRecord(children.map(\.id), onAnswer: onAnswer)
-        guard let storage, storage.hasSleepers || !handler.ready.isOpen || operationOrder.holdsBack(record.children)
+        guard let storage,
+            storage.hasSleepers || !handler.ready.isOpen || operationOrder.holdsBack(record.children)
+                || hold.mark.phase != .open
         else {
             return start(children, options, as: record)
         }
@@ -51,6 +53,7 @@ extension HubRuntime {
             let result = await self.calls.deadlines.within(time) {
                 for operation in earlier { await operation.wait() }
                 try await self.whenInformed()
+                await self.hold.whileOpening()
                 return try await step()
             }
             switch result {
@@ -109,10 +112,12 @@ extension HubRuntime {
         // Without a rollback, the machine rejects duplicate ids.
         let isUnique = options.onFailure == .rollBack && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
+        let mark = hold.mark
         // Use indices: copying a child retains each of its fields.
         for place in children.indices {
             do throws(HubError) {
                 try ChildRules.check(children[place])
+                if mark.phase != .open, mark.phase(of: children[place].id) != .open { throw HubError(restoring: id) }
                 if isHashed, !children[place].nodes.isEmpty || !(options.nodes[children[place].id] ?? []).isEmpty,
                     options.sleepers[children[place].id] == nil
                 {

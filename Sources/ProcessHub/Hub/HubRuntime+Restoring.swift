@@ -36,10 +36,11 @@ extension HubRuntime {
 
     /// - Returns: how many processes were stopped or saved; 0 for the other steps.
     func restore(
-        _ step: RestoreStep, _ entries: [BackupEntry], _ policy: RestoreOptions.Existing
+        _ step: RestoreStep, _ entries: [BackupEntry], _ policy: RestoreOptions.Existing, as restore: UInt64?
     ) async throws(HubError) -> Int {
         for entry in entries { try ChildRules.check(entry.child) }
         try await checkWritable()
+        if step != .check { try checkClosed(for: restore) }
         switch step {
         case .check: try await checkKinds(of: entries.map(\.child))
         case .stop: return try await stopExisting(among: entries.map(\.child.id))
@@ -53,7 +54,21 @@ extension HubRuntime {
         return 0
     }
 
-    private func checkWritable() async throws(HubError) {
+    /// Stops a page of all processes, except the declared ones.
+    ///
+    /// - Returns: the id to continue after; `nil` at the end.
+    func clear(after last: ChildID?, as restore: UInt64) async throws(HubError) -> ChildID? {
+        try await checkWritable()
+        try checkClosed(for: restore)
+        // An interrupted restore of another file may have recorded processes that no list has yet.
+        if last == nil { try await tellMembers(StoreInquiry(.recall)) }
+        let (page, declared) = (try await listing(after: last, withStates: false), Set(declared.map(\.id)))
+        _ = try await stopExisting(among: page.all.map(\.child.id).filter { !declared.contains($0) })
+        if page.next == nil { try await askMembers(StoreInquiry(.discard)) }
+        return page.next
+    }
+
+    func checkWritable() async throws(HubError) {
         _ = try ownStorage
         try await whenInformed()
         if isPartitioned { throw HubError(.partitioned, "hub \(id) has no quorum here", outcome: .notExecuted) }
@@ -101,6 +116,7 @@ extension HubRuntime {
             if policy == .refuse, let first = taken.min() { throw HubError(existing: first, in: id) }
             entries.removeAll { taken.contains($0.child.id) }
         }
+        if !entries.isEmpty { try await askMembers(StoreInquiry(.discard, about: entries.map(\.child.id))) }
         if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
         try await saveStates(of: entries.filter(\.copy.hasState), over: earlier)
         return entries.count

@@ -43,6 +43,11 @@ extension HubRuntime {
 
     func wakeIfPossible(_ process: ProcessID, calledAt: Instant) -> WakeProgress {
         let (child, origin) = (process.child, process.origin)
+        switch hold.mark.phase(of: child) {
+        case .closed: return .failed(HubError(restoring: id))
+        case .opening: return .underWay
+        case .open: break
+        }
         if isDeclaring(child) { return .underWay }
         guard !isOver else { return .unknown }
         switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil, calledAt: calledAt) }) {

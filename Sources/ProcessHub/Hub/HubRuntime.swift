@@ -125,6 +125,7 @@ final class HubRuntime: NodeComponent {
     private func bindParts() {
         let handler = handler
         wakes.start(for: self)
+        recall?.bind { [weak self] in self?.adopt($0) }
         handler.bind { [driver] event in
             switch event {
             // Many processes wake and sleep at once, and each reports that from a task of its own.
@@ -216,6 +217,7 @@ extension HubRuntime {
             // The first view can make the hub ready, and a ready hub has members.
             state.withLock { $0.view = own }
         }
+        membersWillChange(to: own.members)
         handler.see(own)
         durability.post(.viewChanged(own))  // Before the view can start any instance.
         if own[calls.name]?.service == .inService { storage?.remember(members: own.members.map(\.name)) }
@@ -300,6 +302,7 @@ extension HubRuntime {
     }
 
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
+        showMark(to: [peer])
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
         handler.records.linked(peer)
@@ -414,6 +417,7 @@ extension HubRuntime {
     private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
+        hold.dropLeases()
         await handler.records.untilSent(by: end)
         await handler.traps.untilWritten()
         // The members that took the children have their states and will write them.
@@ -452,6 +456,7 @@ extension HubRuntime {
         }
         for task in state.withLock({ $0.timerTasks }) { task.cancel() }
         handler.records.end()
+        calls.holds.replace(with: RestoreMark(), of: id)
         recall?.end()
         setup.end()
         handler.traps.end()

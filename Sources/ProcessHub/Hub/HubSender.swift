@@ -64,6 +64,11 @@ final class HubSender: Sendable {
         for letter in letters { write(letter) }
     }
 
+    /// Sends a small message from any thread, ahead of all that the machine sends from now on.
+    func send(ahead message: HubMessage, to peer: NodeName) {
+        if let bytes = Self.bytes(of: message) { write(Letter(peer: peer, messages: [bytes])) }
+    }
+
     private func write(_ letter: Letter) {
         var written = 0
         let result = calls.switchboard?.connection(to: letter.peer)?.send(.control) { writer, _ in

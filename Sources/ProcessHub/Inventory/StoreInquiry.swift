@@ -26,10 +26,20 @@ struct StoreInquiry: Sendable {
         case recall
         /// Give the held states of these sleepers the due times of these heads.
         case release
+        /// Take a step of a backup's lease: the id names the step, and the value the backup. The answer to `begin` is
+        /// a digest of the members.
+        case lease
+        /// Adopt and store this ``RestoreMark``, if there is one. The answer is the member's mark.
+        case mark
+        /// Drop the sends of these stopped processes; without ids, of all.
+        case discard
         case answer = 128
         /// The value of the only state is the reason.
         case failure
     }
+
+    /// The reason that every release gives for a topic that it lacks.
+    static let unknownTopic = "its release does not know the request"
 
     let topic: Topic
     var states: [StoredState] = []

@@ -36,6 +36,7 @@ final class Records: Sendable {
     let hub: HubID
     let instances: Instances
     let alarms: Alarms
+    let hold = DeliveryHold()
     let state = Mutex(State())
     let questions = Questions<RecordMessage>()
     private let hooks: HookDispatcher
@@ -81,6 +82,7 @@ final class Records: Sendable {
 
     /// Whether a timer, a send or a commit is under way that began less than `time` ago.
     func isWorking(atMost time: Duration) -> Bool {
+        if hold.isOn { return false }
         let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
         return (running + state.withLock { $0.orphans.values }).contains { $0.isWorking(atMost: time) }
     }
@@ -88,6 +90,7 @@ final class Records: Sendable {
     /// The hub ends on this node.
     func end() {
         alarms.end()
+        hold.end()
         let last = state.withLock { state in
             defer { state = State(isOver: true) }
             return state
@@ -158,6 +161,7 @@ extension Records: RecordKeeper {
     }
 
     private func touch(_ instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
+        await hold.untilOpen(instance.child)
         let isRun = await calls.server.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
         record.change { $0.agenda.touched(isRun: isRun, at: Clock.elapsed()) }
     }
@@ -178,6 +182,7 @@ extension Records: RecordKeeper {
 
 extension Records {
     private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
+        await hold.untilOpen(instance.child)
         let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
         let holds = instance.kind.isConcurrent ? 1 : 0
         var failed: KeptTimer?
@@ -236,15 +241,18 @@ extension Records {
 
 extension Records {
     private func deliver(_ send: KeptSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await calls.sender.deliver(
-            send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
+        let delivery = await hold.attempt(from: record.child) {
+            await calls.sender.deliver(send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
+        }
         let wall = wall
         record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
     }
 
     private func tellToForget(_ send: EndedSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await calls.sender.deliver(
-            KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
+        let delivery = await hold.attempt(from: record.child) {
+            await calls.sender.deliver(
+                KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
+        }
         let wall = wall
         record.change { $0.agenda.noteForgetSent(send, delivery, at: wall) }
     }

@@ -150,7 +150,7 @@ final class Instance: Sendable {
         facts.hasBody = hasCode && !kind.hasNoBody
         facts.terminates = hasCode && !kind.hasNoEnd && holds.hold(on: .ending, of: self) == nil
         facts.hearsRole = hasCode && owner.signal.tells(.active)
-        facts.isHeld = holds.hold(on: .serving, of: self) != nil
+        facts.isHeld = holds.bars(self)
         facts.awaitsOwnStop = awaitsOwnStop
         return facts
     }

@@ -90,6 +90,8 @@ final class ProcessRecord: Sendable {
         return try state.withLock { state throws(Failure) in try body(&state) }
     }
 
+    var child: ChildID? { state.withLock { $0.home?.id.child } }
+
     /// Whether something is under way that began less than `time` ago.
     func isWorking(atMost time: Duration) -> Bool {
         state.withLock { $0.agenda.isWorking && $0.lastWork.duration(to: Clock.elapsed()) < time }

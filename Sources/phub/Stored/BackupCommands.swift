@@ -13,22 +13,23 @@ struct BackupCommand: AsyncParsableCommand {
         commandName: "backup", abstract: "Writes every process of a running cluster, with its state, to a file.",
         discussion: """
             An existing file is replaced once the new one is complete. If some states cannot be read, the command \
-            writes the others to <file>.incomplete and fails.
+            writes the others to <file>.incomplete and fails. Calls go on during a backup, but sends wait for its end.
             """)
 
     @Argument(help: "The file, on this machine.") var file: String
     @Option(help: "Only this hub. Default: all that have a store.") var hub: String?
+    @Flag(help: "Lets sends go on. A restore may then lose or repeat those that were under way.") var noHold = false
     @OptionGroup var admin: AdminOptions
 
     func run() async throws {
         let client = try admin.client()
         try await Interrupts.ending {
-            let hubs =
-                if let hub { [hub] } else { try await client.ask(StoresAnswer.self, .GET, ["v1", "backup"]).hubs }
+            let hubs = try await client.storedHubs(only: hub)
             guard !hubs.isEmpty else { throw AdminTarget.Fault(description: "no hub of this node has a store") }
             let count = try await ProgressBar.showing("backing up") { progress in
                 try await Backup.write(
-                    hubs.map { HubID($0) }, to: file, from: RemoteHubs(client: client), progress: progress)
+                    hubs, to: file, from: RemoteHubs(client: client), BackupOptions(holdsDeliveries: !noHold),
+                    progress: progress)
             }
             admin.tell(count, "written to \(file)")
             return true
@@ -40,24 +41,49 @@ struct BackupCommand: AsyncParsableCommand {
 struct RestoreCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "restore", abstract: "Adds the processes of a backup to a running cluster.",
-        discussion: "Nothing is written if the file is damaged, or if one of its processes exists.")
+        discussion: """
+            Nothing is written if the file is damaged, or if one of its processes exists. Calls fail and sends wait \
+            until the restore is done. After an interruption, that lasts until you repeat or cancel it.
+            """)
 
-    @Argument(help: "The file, on this machine.") var file: String
+    @Argument(help: "The file, on this machine.") var file: String?
     @Option(help: "Only this process.") var id: String?
     @Option(help: "Only this hub. Default: all in the file.") var hub: String?
     @Flag(help: "Stops processes that exist, which discards their state, and restores them.") var overwrite = false
     @Flag(help: "Leaves processes that exist as they are. Use it to go on after an interruption.") var keepExisting =
         false
+    @Flag(help: "With --overwrite: also stops the processes that the backup lacks.") var removeOthers = false
+    @Flag(help: "Gives up an unfinished restore and lets callers in. Nothing is undone.") var cancel = false
     @OptionGroup var admin: AdminOptions
 
     func validate() throws {
         if overwrite, keepExisting { throw ValidationError("--overwrite cannot be combined with --keep-existing") }
+        if removeOthers, !overwrite || id != nil {
+            throw ValidationError("--remove-others needs --overwrite, and cannot be combined with --id")
+        }
+        if cancel, file != nil || id != nil || overwrite || keepExisting {
+            throw ValidationError("--cancel takes no file, and no option of a restore but --hub")
+        }
+        if !cancel, file == nil { throw ValidationError("Missing expected argument '<file>'") }
+    }
+
+    private func cancelAll() async throws {
+        let client = try admin.client()
+        var count = 0
+        for name in try await client.storedHubs(only: hub) {
+            count += try await RemoteHubs(client: client).open(name, after: nil) ? 1 : 0
+        }
+        let text = count > 0 ? "the restore is cancelled; processes may be missing" : "no restore is unfinished"
+        print(admin.json ? #"{"cancelled":\#(count > 0)}"# : text)
     }
 
     func run() async throws {
+        guard let file else { return try await cancelAll() }
         let site = RemoteHubs(client: try admin.client())
         let options = RestoreOptions(
-            existing: overwrite ? .overwrite : keepExisting ? .keep : .refuse, only: id.map { ChildID($0) })
+            existing: overwrite ? .overwrite : keepExisting ? .keep : .refuse, only: id.map { ChildID($0) },
+            removesOthers: removeOthers)
+        defer { site.warnIfClosed() }
         try await Interrupts.ending {
             do {
                 let count = try await ProgressBar.showing("restoring") { progress in
@@ -73,45 +99,15 @@ struct RestoreCommand: AsyncParsableCommand {
     }
 }
 
-extension AdminOptions {
-    fileprivate func tell(_ count: Int, _ done: String) {
-        print(json ? #"{"processes":\#(count)}"# : "\(count) \(count == 1 ? "process" : "processes") \(done)".escaped)
+extension AdminClient {
+    fileprivate func storedHubs(only hub: String?) async throws -> [HubID] {
+        if let hub { return [HubID(hub)] }
+        return try await ask(StoresAnswer.self, .GET, ["v1", "backup"]).hubs.map { HubID($0) }
     }
 }
 
-/// The hubs of a node, through its HTTP API.
-private struct RemoteHubs: BackupSite {
-    let client: AdminClient
-
-    private func ask<Answer: Decodable>(_ step: String, of hub: HubID, _ body: [String: JSONValue]) async throws
-        -> Answer
-    {
-        try await client.ask(
-            Answer.self, .POST, ["v1", "backup", step], query: ["hub": hub.rawValue], body: .object(body),
-            within: .seconds(180))
-    }
-
-    func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage {
-        let answer: BackupPageAnswer = try await ask(
-            "page", of: hub, ["after": last.map { .string($0.rawValue) } ?? .null])
-        return BackupPage(
-            batches: answer.batches.map { Array($0) }, unreadable: answer.unreadable.map { ChildID($0) },
-            next: answer.next.map { ChildID($0) })
-    }
-
-    func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
-        let answer: ExistingAnswer = try await ask(
-            "existing", of: hub, ["ids": .array(ids.map { .string($0.rawValue) })])
-        return answer.ids.map { ChildID($0) }
-    }
-
-    func restore(_ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing)
-        async throws -> Int
-    {
-        let body: [String: JSONValue] = [
-            "step": .string(step.rawValue), "batch": .string(Data(batch).base64EncodedString()),
-            "existing": .string(existing.rawValue),
-        ]
-        return (try await ask("restore", of: hub, body) as RestoreAnswer).processes
+extension AdminOptions {
+    fileprivate func tell(_ count: Int, _ done: String) {
+        print(json ? #"{"processes":\#(count)}"# : "\(count) \(count == 1 ? "process" : "processes") \(done)".escaped)
     }
 }

@@ -61,38 +61,18 @@ final class RestoreTests: Sendable {
 // MARK: - The order of a restore
 
 extension RestoreTests {
-    /// Lets all that is due run after each request, and fails the first request of a step, or the second.
-    private final class Interrupted: BackupSite {
-        struct Killed: Error {}
-
-        let cluster: TestCluster
-        private let end: (step: RestoreStep, after: Int)?
-        private let taken = Mutex<[RestoreStep: Int]>([:])
-
-        init(_ cluster: TestCluster, at end: (step: RestoreStep, after: Int)? = nil) {
-            self.cluster = cluster
-            self.end = end
-        }
-
-        func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage { throw Killed() }
-
-        func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
-            try await cluster.hub.backupSite.existing(among: ids, in: hub)
-        }
-
-        func restore(_ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing)
-            async throws -> Int
-        {
+    /// Lets all that is due run before each request, and fails the first request of a step, or the second.
+    private func restore(
+        _ cluster: TestCluster, _ existing: RestoreOptions.Existing, isEarlier: Bool = false,
+        until end: (step: String, after: Int)? = nil
+    ) async throws {
+        let taken = Mutex<[String: Int]>([:])
+        let site = WatchedSite(cluster.hub, isEarlier: isEarlier) { step in
             let earlier = taken.withLock { $0.updateValue($0[step, default: 0] + 1, forKey: step) ?? 0 }
-            if let end, end == (step, earlier) { throw Killed() }
-            let count = try await cluster.hub.backupSite.restore(step, batch, into: hub, existing)
+            if let end, end == (step, earlier) { throw WatchedSite.Killed() }
             try await cluster.advance(by: .seconds(1))
-            return count
         }
-    }
-
-    private func restore(_ site: Interrupted, _ existing: RestoreOptions.Existing) async throws {
-        _ = try await Backup.restore(nil, from: file, into: site, .init(existing: existing)) { _ in }
+        try await site.restore(from: file, .init(existing: existing))
     }
 
     /// The senders `a` and `b` come a frame before the receivers `y` and `z`, and their timers are overdue.
@@ -119,8 +99,10 @@ extension RestoreTests {
     func overdue(store: TestStore) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: Self.kinds) { cluster in
             try await backUpSenders(of: cluster)
-            try await restore(Interrupted(cluster), .overwrite)
-            try await expectDelivered(in: cluster)
+            for isEarlier in [false, true] {
+                try await restore(cluster, .overwrite, isEarlier: isEarlier)
+                try await expectDelivered(in: cluster)
+            }
             #expect(cluster.hub.statesSetAside().isEmpty)
         }
     }
@@ -131,14 +113,14 @@ extension RestoreTests {
     func killed(store: TestStore, existing: RestoreOptions.Existing) async throws {
         try await withTestCluster(nodes: 2, store: store, configure: Self.kinds) { cluster in
             try await backUpSenders(of: cluster)
-            let ends: [(RestoreStep, Int)] = [(.stop, 1), (.save, 1), (.record, 1), (.start, 0), (.release, 0)]
+            let ends = [("stop", 1), ("save", 1), ("record", 1), ("release", 0), ("open", 0)]
             for end in ends.dropFirst(existing == .keep ? 1 : 0) {
                 if existing == .keep { _ = try await cluster.hub.stop(["a", "b", "m", "y", "z"]).result.get() }
-                await #expect(throws: Interrupted.Killed.self) {
-                    try await self.restore(Interrupted(cluster, at: end), existing == .keep ? .refuse : .overwrite)
+                await #expect(throws: WatchedSite.Killed.self) {
+                    try await self.restore(cluster, existing == .keep ? .refuse : .overwrite, until: end)
                 }
                 try await cluster.advance(by: .seconds(5))
-                try await restore(Interrupted(cluster), existing)
+                try await restore(cluster, existing)
                 try await expectDelivered(in: cluster, "\(end)")
             }
         }

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Whether a hub's latest restore keeps callers and senders out. Members store it and pass it on; the later mark wins.
+package struct RestoreMark: Equatable, Sendable {
+    package enum Phase: UInt8, Sendable {
+        /// Calls and starts fail. Deliveries, timers and `run()` wait. → opening
+        case closed
+        /// All states are saved. Every member takes calls before any starts a process, whose initializer may make some.
+        /// Wakes, starts and deliveries wait until the restored processes are listed. → open
+        case opening
+        case open
+    }
+
+    private var number: UInt64 = 0
+    /// Chosen by whoever runs the restore.
+    package private(set) var restore: UInt64 = 0
+    package private(set) var phase = Phase.open
+    /// The only process that it concerns; `nil` for all.
+    package private(set) var only: ChildID?
+
+    /// The mark of a hub that was never restored.
+    package init() {}
+
+    package func phase(of child: ChildID) -> Phase { only == nil || only == child ? phase : .open }
+
+    package func isLater(than other: RestoreMark) -> Bool { other.version.lexicographicallyPrecedes(version) }
+
+    /// The mark of a new restore, which takes over from an unfinished one.
+    ///
+    /// - Parameter time: on the wall clock, to outrank the marks of nodes that are away.
+    /// - Returns: `nil` if its end would let callers reach what the unfinished one has left half done.
+    package func closed(by restore: UInt64, only: ChildID?, at time: UInt64) -> RestoreMark? {
+        guard phase == .open || only == nil || only == self.only else { return nil }
+        var next = self
+        (next.number, next.restore, next.phase, next.only) = (max(number &+ 1, time), restore, .closed, only)
+        return next
+    }
+
+    package func advanced(to phase: Phase) -> RestoreMark {
+        var next = self
+        next.phase = phase
+        return next
+    }
+}
+
+// MARK: - In stores and between members
+
+extension RestoreMark {
+    private static let format: UInt8 = 1
+
+    package var version: [UInt8] {
+        [number, restore].flatMap { word in withUnsafeBytes(of: word.bigEndian) { Array($0) } } + [phase.rawValue]
+    }
+
+    package var value: [UInt8] { [Self.format] + Array((only?.rawValue ?? "").utf8) }
+
+    package init?(version: [UInt8], value: [UInt8]) {
+        guard version.count == 17, let phase = Phase(rawValue: version[16]), value.first == Self.format,
+            value.count <= Limits.nameBytes + 1
+        else { return nil }
+        func word(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
+        self.init()
+        (number, restore, self.phase) = (word(version[..<8]), word(version[8..<16]), phase)
+        only = value.count > 1 ? ChildID(String(decoding: value.dropFirst(), as: UTF8.self)) : nil
+    }
+}

@@ -1,0 +1,11 @@
+// SPDX-License-Identifier: Apache-2.0
+
+extension Agenda {
+    /// A restore replaces the ended process. Its sends never happened, and its receivers must keep their receipts,
+    /// because the restored outbox may repeat what they have.
+    package mutating func discardSends() {
+        for send in state.allSends { apply(.sendRemoved(send.receiver)) }
+        for key in state.endedSends.keys.sorted() { apply(.receiverForgot(key)) }
+        courier = Courier(after: courier)
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import Synchronization
+
+/// Holds back a hub's deliveries on this node, as its ``DeliveryLeases`` and its ``RestoreMark`` say.
+final class DeliveryHold: Sendable {
+    private struct State {
+        var leases = DeliveryLeases()
+        var mark = RestoreMark()
+        /// The attempts under way, by their senders.
+        var attempts: [ChildID: Int] = [:]
+        /// Opens when those who wait should look again.
+        var changed = Latch()
+        var isOver = false
+
+        func holds(_ sender: ChildID) -> Bool {
+            mark.phase(of: sender) != .open || leases.end(after: Clock.elapsed()) != nil
+        }
+    }
+
+    private let state = Mutex(State())
+
+    var mark: RestoreMark { state.withLock { $0.mark } }
+    var isOn: Bool { state.withLock { $0.mark.phase != .open || $0.leases.end(after: Clock.elapsed()) != nil } }
+    var senders: [ChildID] { state.withLock { Array($0.attempts.keys) } }
+
+    /// Makes an attempt of a send, or of the notice to forget one. Every such call must go through here.
+    ///
+    /// An attempt that was held back is reported as missed, because the commit that allowed it may be too old by then.
+    func attempt(from sender: ChildID?, _ deliver: () async -> Delivery) async -> Delivery {
+        let (sender, why) = (sender ?? "", "a backup or a restore held it back")
+        var delivery: Delivery?
+        let isFree = state.withLock { state in
+            if state.holds(sender) { return false }
+            state.attempts[sender, default: 0] += 1
+            return true
+        }
+        if isFree {
+            delivery = await deliver()
+            state.withLock { state in
+                let left = state.attempts[sender, default: 1] - 1
+                state.attempts[sender] = left > 0 ? left : nil
+            }
+        }
+        await wait { $0.holds(sender) }
+        return delivery ?? (state.withLock { $0.isOver } ? .impossible(why, .notExecuted) : .missed(why, .notExecuted))
+    }
+
+    func untilOpen(_ child: ChildID) async { await wait { $0.mark.phase(of: child) != .open } }
+    func whileOpening() async { await wait { $0.mark.phase == .opening } }
+
+    private func wait(while isHeld: (State) -> Bool) async {
+        while let changed = state.withLock({ !$0.isOver && isHeld($0) ? $0.changed : nil }) { await changed.wait() }
+    }
+
+    private func change(_ body: (inout State) -> Void) {
+        state.withLock { state in
+            body(&state)
+            return exchange(&state.changed, with: Latch())
+        }.open()
+    }
+
+    /// See ``DeliveryLeases/take(_:of:at:)``.
+    func take(_ step: DeliveryLeases.Step, of backup: UInt64, at now: Instant = Clock.elapsed()) -> Bool {
+        guard state.withLock({ $0.leases.take(step, of: backup, at: now) }) else { return false }
+        if step != .renew { watchLeases() }
+        return true
+    }
+
+    private func watchLeases() {
+        let now = Clock.elapsed()
+        guard let end = state.withLock({ $0.leases.end(after: now) }) else { return change { _ in } }
+        LoopTimer.after(now.duration(to: end)) { [weak self] in self?.watchLeases() }
+    }
+
+    /// Lets deliveries go on, which fails the backups that are under way.
+    func dropLeases() { change { $0.leases = DeliveryLeases() } }
+
+    /// - Parameter publish: called under the lock, so that marks take effect in their order.
+    /// - Returns: the mark that it replaces; `nil` if that is not earlier.
+    func adopt(_ mark: RestoreMark, publish: () -> Void) -> RestoreMark? {
+        var old: RestoreMark?
+        change { state in
+            guard !state.isOver, mark.isLater(than: state.mark) else { return }
+            (old, state.mark, state.leases) = (state.mark, mark, DeliveryLeases())
+            publish()
+        }
+        return old
+    }
+
+    func end() { change { ($0.isOver, $0.leases) = (true, DeliveryLeases()) } }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HubAdmin
+internal import NIOHTTP1
+internal import ProcessHub
+internal import Synchronization
+
+/// The hubs of a node, through its HTTP API.
+final class RemoteHubs: BackupSite {
+    private let client: AdminClient
+    /// The hubs that this program has closed, and not opened again.
+    private let closed = Mutex<Set<HubID>>([])
+
+    init(client: AdminClient) { self.client = client }
+
+    func warnIfClosed() {
+        for hub in closed.withLock({ $0.sorted() }) {
+            warn("hub \(hub) keeps callers out until a restore completes, or you run `phub restore --cancel`")
+        }
+    }
+
+    private func warn(_ text: String) {
+        try? FileHandle.standardError.write(contentsOf: Data("warning: \(text.escaped)\n".utf8))
+    }
+
+    /// - Parameter nodes: `nil` for the node that is asked.
+    private func warn(ofEarlier nodes: [String]?, _ effect: String) {
+        let names = nodes?.joined(separator: ", ") ?? "\(client.target.name)"
+        if !names.isEmpty { warn("an earlier release runs on \(names), so \(effect)") }
+    }
+
+    private func json(_ run: UInt64?) -> JSONValue { run.map { .string(String($0, radix: 16)) } ?? .null }
+    private func json(_ id: ChildID?) -> JSONValue { id.map { .string($0.rawValue) } ?? .null }
+
+    /// - Returns: `nil` if the node's release lacks the step.
+    private func askIfKnown<Answer: Decodable>(_ step: String, of hub: HubID, _ body: [String: JSONValue]) async throws
+        -> Answer?
+    {
+        do {
+            return try await ask(step, of: hub, body) as Answer
+        } catch let fault as AdminTarget.Fault where fault.code == "notFound" {
+            return nil
+        }
+    }
+
+    private func ask<Answer: Decodable>(_ step: String, of hub: HubID, _ body: [String: JSONValue]) async throws
+        -> Answer
+    {
+        try await client.ask(
+            Answer.self, .POST, ["v1", "backup", step], query: ["hub": hub.rawValue], body: .object(body),
+            within: .seconds(180))
+    }
+
+    func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage {
+        let answer: BackupPageAnswer = try await ask("page", of: hub, ["after": json(last)])
+        return BackupPage(
+            batches: answer.batches.map { Array($0) }, unreadable: answer.unreadable.map { ChildID($0) },
+            next: answer.next.map { ChildID($0) })
+    }
+
+    func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
+        let answer: ExistingAnswer = try await ask(
+            "existing", of: hub, ["ids": .array(ids.map { .string($0.rawValue) })])
+        return answer.ids.map { ChildID($0) }
+    }
+
+    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+        let answer: HoldAnswer? = try await askIfKnown(
+            "hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
+        if step == .begin {
+            warn(ofEarlier: answer?.earlier, "this backup may lose or repeat sends that are under way")
+        }
+        return answer?.earlier.map { NodeName($0) } ?? []
+    }
+
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+        let answer: CloseAnswer? = try await askIfKnown(
+            "close", of: hub,
+            ["restore": json(restore), "only": json(options.only), "removesOthers": .bool(options.removesOthers)])
+        warn(ofEarlier: answer?.earlier, "the restore cannot keep all callers out")
+        guard let answer else { return nil }
+        _ = closed.withLock { $0.insert(hub) }
+        return Closing(wasClosed: answer.wasClosed, earlier: answer.earlier.map { NodeName($0) })
+    }
+
+    func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
+        let answer: ClearAnswer = try await ask("clear", of: hub, ["restore": json(restore), "after": json(last)])
+        return answer.next.map { ChildID($0) }
+    }
+
+    func open(_ hub: HubID, after restore: UInt64?) async throws -> Bool {
+        guard let answer: OpenAnswer = try await askIfKnown("open", of: hub, ["restore": json(restore)]) else {
+            throw AdminTarget.Fault(description: "this node runs an earlier release; choose another with --via")
+        }
+        _ = closed.withLock { $0.remove(hub) }
+        return answer.wasClosed
+    }
+
+    func restore(
+        _ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
+    ) async throws -> Int {
+        let body: [String: JSONValue] = [
+            "step": .string(step.rawValue), "batch": .string(Data(batch).base64EncodedString()),
+            "existing": .string(existing.rawValue), "restore": json(restore),
+        ]
+        return (try await ask("restore", of: hub, body) as RestoreAnswer).processes
+    }
+}

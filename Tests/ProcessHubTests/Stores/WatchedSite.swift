@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+
+@testable import ProcessHub
+
+/// Lets a test act before the requests of a backup or a restore. Its pages have one process each.
+struct WatchedSite: BackupSite {
+    struct Killed: Error {}
+
+    private let site: any BackupSite
+    /// Whether it answers like a node whose release cannot close a hub.
+    private let isEarlier: Bool
+    private let before: @Sendable (_ step: String) async throws -> Void
+
+    init(_ hub: Hub, isEarlier: Bool = false, before: @escaping @Sendable (_ step: String) async throws -> Void) {
+        site = hub.backupSite
+        self.isEarlier = isEarlier
+        self.before = before
+    }
+
+    func backUp(_ hub: HubID, to file: String, _ options: BackupOptions = BackupOptions()) async throws {
+        _ = try await Backup.write([hub], to: file, from: self, options) { _ in }
+    }
+
+    func restore(from file: String, _ options: RestoreOptions) async throws {
+        _ = try await Backup.restore(nil, from: file, into: self, options) { _ in }
+    }
+
+    func page(of hub: HubID, after last: ChildID?) async throws -> BackupPage {
+        try await before("after \(last?.rawValue ?? "")")
+        let page = try await site.page(of: hub, after: last)
+        guard let batch = page.batches.first, let entry = try BackupEntry.entries(in: batch).first else { return page }
+        return BackupPage(batches: try BackupEntry.batches(of: [entry]), unreadable: [], next: entry.child.id)
+    }
+
+    func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID] {
+        try await site.existing(among: ids, in: hub)
+    }
+
+    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+        try await site.holdDeliveries(step, of: hub, for: backup)
+    }
+
+    func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {
+        try await before("close")
+        return isEarlier ? nil : try await site.close(hub, for: restore, options)
+    }
+
+    func clear(_ hub: HubID, after last: ChildID?, as restore: UInt64) async throws -> ChildID? {
+        try await site.clear(hub, after: last, as: restore)
+    }
+
+    func restore(
+        _ step: RestoreStep, _ batch: [UInt8], into hub: HubID, _ existing: RestoreOptions.Existing, as restore: UInt64?
+    ) async throws -> Int {
+        try await before(step.rawValue)
+        return try await site.restore(step, batch, into: hub, existing, as: restore)
+    }
+
+    func open(_ hub: HubID, after restore: UInt64?) async throws -> Bool {
+        try await before("open")
+        return try await site.open(hub, after: restore)
+    }
+}
