@@ -213,7 +213,9 @@ let package = Package(
             ],
             swiftSettings: settings),
         .plugin(name: "GenerateDocumentation", capability: .command(intent: .documentationGeneration())),
-        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestDirectories", path: "Tests/TestDirectories"),
+        .target(
+            name: "TestSupport", dependencies: ["TestDirectories"], path: "Tests/TestSupport", swiftSettings: settings),
         .executableTarget(
             name: "body-program",
             dependencies: ["ProcessHub", .product(name: "Logging", package: "swift-log")], path: "Tests/BodyProgram",
