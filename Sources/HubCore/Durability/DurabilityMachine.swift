@@ -290,6 +290,12 @@ extension DurabilityMachine {
         flows[id].flatMap { $0.policy.isSynchronous ? $0.acknowledged : nil }
     }
 
+    /// Whether an earlier process of the instance's id may have been stopped; `nil` until its first fence is decided.
+    package func followsStop(_ id: FlowID) -> Bool? {
+        guard let earlier = flows[id]?.line?.earlier else { return flows[id]?.standing == .outdated ? true : nil }
+        return earlier.count >= Limits.earlierLines || earlier.contains { $0.line == .stop }
+    }
+
     /// Whether the instance may sleep, because its copies have every change.
     package func isSaved(_ id: FlowID, changed: UInt64) -> Bool {
         guard let flow = flows[id], flow.policy.hasState else { return true }

@@ -62,6 +62,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination. A release without
     /// relays refuses that as a wrong destination.
     package static let asksForRelay = Features(rawValue: 1 << 62)
+    /// The node runs clerks, and hands over the debts of processes that are stopped.
+    package static let clerks = Features(rawValue: 1 << 4)
 }
 
 /// What a connection is for.

@@ -14,6 +14,7 @@ package struct InstanceEnd: Sendable {
         package let releasesReplies: Bool
         /// `nil` if its record never acted. Sends go on from here unless a successor is sure to have them.
         package let record: (isStopped: Bool, sendsGoOn: Bool)?
+        package var sleeps = false
     }
 
     package var reason: Reason
@@ -47,7 +48,8 @@ package struct InstanceEnd: Sendable {
         let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
         return Remains(
             state: isDiscarded ? .stopped : .other, releasesReplies: isDiscarded || isLastStateHeld,
-            record: isHidden || facts.isPassive ? nil : (isStopped, isStopped || (hasStarted && !isKept)))
+            record: isHidden || facts.isPassive ? nil : (isStopped, isStopped || (hasStarted && !isKept)),
+            sleeps: reason == .idle && isKept)
     }
 }
 

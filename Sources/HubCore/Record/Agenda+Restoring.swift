@@ -6,6 +6,6 @@ extension Agenda {
     package mutating func discardSends() {
         for send in state.allSends { apply(.sendRemoved(send.receiver)) }
         for key in state.endedSends.keys.sorted() { apply(.receiverForgot(key)) }
-        courier = Courier(after: courier)
+        (courier, ending.heir) = (Courier(after: courier), nil)
     }
 }

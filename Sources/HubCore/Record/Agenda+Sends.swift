@@ -6,6 +6,10 @@ internal import DequeModule
 package enum Delivery: Equatable, Sendable {
     /// The receiver has committed it.
     case committed
+    /// The same, with the encoded result for a call-back; empty if the receiver could not keep it.
+    case answered([UInt8])
+    /// The receiver has committed a registered error, which is encoded for a call-back.
+    case refused([UInt8], String)
     /// The receiver's method threw.
     case threw(String)
     /// No such process exists.
@@ -23,8 +27,12 @@ struct Courier: Sendable {
         var misses = 0
         var missingSince: Instant?
         var strangers = 0
+        /// How many sends it had when the receiver was first found not to exist.
+        var doomed = 0
         var mayHaveRun = false
-        /// The first commit that has the news that its first send is given up.
+        /// An operator has given up its first send.
+        var isDropped = false
+        /// The first commit that has the news that its first send is given up, or the answer to the one before.
         var serial: UInt64 = 0
     }
 
@@ -37,6 +45,13 @@ struct Courier: Sendable {
     var failed = DueQueue<Receiver>()
     var lanes: [Receiver: Lane] = [:]
     var underWay = 0
+    /// The attempts that follow a miss. They get half of the places, because each may last its whole deadline.
+    var retries: Set<SendID> = []
+    var attempts: Set<SendID> = []
+    /// The inherited sends that no other instance has run.
+    var untried: Set<SendID> = []
+    /// The first commit that has all inherited sends.
+    var inheritedSerial: UInt64 = 0
 
     var ended = DueQueue<EndedSend.Key>()
     /// Those that are in `ended`, or in `forgettable` with the commit that they wait for, or are being told.
@@ -67,14 +82,45 @@ struct Courier: Sendable {
 // last number of each origin, and is told to forget it once no instance can repeat the send. For that, an attempt
 // begins only within `Limits.sendConfirmation` of a commit, which an instance that was replaced cannot get.
 extension Agenda {
-    package mutating func send(_ call: KeptCall, to receiver: Receiver, start: Child?) throws(HubError) {
-        let send = KeptSend(SendID(origin, courier.lastNumber + 1), to: receiver, call, start: start)
-        guard state.sendCount < Limits.outboxSends, state.sendBytes + send.byteCount <= Limits.outboxBytes else {
+    /// - Parameter sender: the process that a clerk makes it for.
+    package mutating func send(
+        _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, for sender: ChildID? = nil
+    ) throws(HubError) {
+        var send = KeptSend(SendID(origin, courier.lastNumber + 1), to: receiver, call, start: start)
+        (send.then, send.sender) = (then, sender)
+        guard call.arguments.count + (start?.arguments.count ?? 0) <= Limits.argumentBytes else {
+            let why = "the arguments of a send and of its receiver's start exceed \(Limits.argumentBytes) bytes"
+            throw HubError(.tooLarge, why, outcome: .notExecuted)
+        }
+        guard hasRoom(for: send) else {
             let size = "\(state.sendCount) sends with \(state.sendBytes) bytes"
-            throw HubError(.overloaded, "the process's outbox is full: \(size)", outcome: .notExecuted)
+            let why = "the process's outbox is full for \(receiver.child): \(size)"
+            throw HubError(.overloaded, why, outcome: .notExecuted)
         }
         courier.lastNumber += 1
-        if state.sends[receiver] == nil { courier.ready.append(receiver) }
+        enqueue(send)
+    }
+
+    /// A full outbox has as much room again for short lanes that do not fail.
+    private func hasRoom(for send: KeptSend) -> Bool {
+        let bytes = state.sendBytes + send.byteCount
+        if state.sendCount < Limits.outboxSends, bytes <= Limits.outboxBytes { return true }
+        let lane = state.sends[send.receiver] ?? []
+        return state.sendCount < 2 * Limits.outboxSends && bytes <= 2 * Limits.outboxBytes
+            && lane.first?.failures.last.isEmpty != false && lane.count < Limits.outboxSends / 4
+            && lane.reduce(0) { $0 + $1.byteCount } < Limits.outboxBytes / 4
+    }
+
+    /// It needs no room, because it replaces what it carries.
+    package mutating func send(_ calls: [KeptCall], to clerk: Clerk) {
+        for call in calls {
+            courier.lastNumber += 1
+            enqueue(KeptSend(SendID(origin, courier.lastNumber), to: clerk.receiver, call, start: clerk.start))
+        }
+    }
+
+    mutating func enqueue(_ send: KeptSend) {
+        if state.sends[send.receiver] == nil { courier.ready.append(send.receiver) }
         record(.send(send))
         wantsCommit = true
     }
@@ -86,8 +132,7 @@ extension Agenda {
     }
 
     var dueOfSends: WallTime? {
-        var due =
-            state.endedSends.isEmpty ? nil : courier.forgettable.isEmpty ? courier.ended.next?.nanoseconds ?? 0 : 0
+        var due: WallTime?
         for lane in state.sends.values {
             guard let first = lane.first, first.abandoned == nil, first.failures.retryAt > 0 else { return 0 }
             due = min(due ?? .max, first.failures.retryAt)
@@ -103,7 +148,12 @@ extension Agenda {
         while courier.underWay < Limits.sendsUnderWay, let receiver = courier.ready.popFirst() {
             if let send = state.sends[receiver]?.first { attempt(send, &step, at: now, wall: wall) }
         }
-        if courier.tellsToForget { nextEnded(&step, at: wall) }
+        // A stop does not wait for attempts that hang.
+        if let heir = ending.heir?.receiver, let place = courier.ready.firstIndex(of: heir) {
+            courier.ready.remove(at: place)
+            if let send = state.sends[heir]?.first { attempt(send, &step, at: now, wall: wall) }
+        }
+        if tellsToForget { nextEnded(&step, at: wall) }
         if commitsUnderWay == 0, !courier.parked.isEmpty { wantsCommit = true }
         Instant.lower(&step.wake, to: courier.paused.next)
         step.ring(at: courier.failed.next?.nanoseconds)
@@ -118,25 +168,83 @@ extension Agenda {
             return courier.failed.add(send.receiver, at: Instant(nanoseconds: send.failures.retryAt))
         }
         let isCommitted = committed.map { commit in
-            (send.id.origin != origin || send.id.number <= commit.sends)
+            (send.id.origin == origin ? send.id.number <= commit.sends : commit.serial >= courier.inheritedSerial)
                 && commit.serial >= courier.lanes[send.receiver]?.serial ?? 0
                 && commit.since.duration(to: now) < Limits.sendConfirmation
         }
-        guard isOrphan || isCommitted == true else { return courier.parked.append(send.receiver) }
+        let isUrgent = ending.skipsCommit && send.receiver.kind.isClerk
+        guard isOrphan || isUrgent || isCommitted == true else { return courier.parked.append(send.receiver) }
+        if send.abandoned == nil, courier.lanes[send.receiver]?.missingSince != nil {
+            guard courier.retries.count < Limits.sendsUnderWay / 2 else {
+                return courier.paused.add(send.receiver, at: now.advanced(by: Limits.sendPause.upperBound / 4))
+            }
+            courier.retries.insert(send.id)
+        }
         courier.underWay += 1
-        if send.abandoned == nil { step.sends.append(send) } else { step.abandoned.append(send) }
+        guard send.abandoned != nil else {
+            courier.attempts.insert(send.id)
+            return step.sends.append(send)
+        }
+        var all = [send] + (state.sends[send.receiver] ?? []).dropFirst().prefix { $0.abandoned != nil }
+        if !callsBack { for index in all.indices { all[index].then = nil } }
+        step.abandoned.append(all)
+    }
+
+    package var tellsToForget: Bool { courier.tellsToForget && !settings.isHeir }
+
+    /// Whether another instance may have delivered it.
+    private func mayHaveRun(_ send: KeptSend) -> Bool { send.id.origin != origin && !courier.untried.contains(send.id) }
+
+    private var callsBack: Bool { !isOrphan && !state.isStopAsked }
+
+    /// The answer becomes a timer that is due, in the snapshot that lacks the send.
+    private mutating func callBack(_ send: KeptSend, with answer: CallBack.Answer, at wall: WallTime) -> Bool {
+        guard callsBack, let call = send.then?.call(with: answer) else { return false }
+        // Timers of one time fire in the order of their names.
+        let order = String(send.id.number | 1 << 60, radix: 16)
+        record(.timer(KeptTimer("then \(order) \(send.id.text)", call, at: wall)))
+        return true
+    }
+
+    /// The first sends of the lanes whose receivers have not answered for a while, and for how long.
+    package func stuckSends(at now: Instant) -> [(send: KeptSend, time: Duration)] {
+        courier.lanes.sorted { $0.key < $1.key }.compactMap { receiver, lane in
+            guard let send = state.sends[receiver]?.first, send.abandoned == nil else { return nil }
+            return lane.missingSince.map { (send, $0.duration(to: now)) }
+        }
+    }
+
+    /// Gives up the first send of a lane if its next attempt fails too.
+    ///
+    /// - Returns: whether the outbox still has it at the head of a lane.
+    package mutating func giveUp(send id: String) -> Bool {
+        guard let send = state.sends.values.lazy.compactMap(\.first).first(where: { $0.id.text == id }),
+            !send.receiver.kind.isClerk
+        else { return false }
+        let fresh = Courier.Lane(mayHaveRun: mayHaveRun(send))
+        courier.lanes[send.receiver, default: fresh].isDropped = true
+        return true
     }
 
     package mutating func delivered(_ send: KeptSend, _ delivery: Delivery, at now: Instant, wall: WallTime) {
         courier.underWay -= 1
+        courier.retries.remove(send.id)
+        courier.attempts.remove(send.id)
         let receiver = send.receiver
         guard var failures = state.sends[receiver]?.first.flatMap({ $0.id == send.id ? $0.failures : nil }) else {
             return
         }
-        var lane = courier.lanes[receiver] ?? Courier.Lane(mayHaveRun: send.id.origin != origin)
-        var isGivenUp = false
+        var lane = courier.lanes[receiver] ?? Courier.Lane(mayHaveRun: mayHaveRun(send))
+        var (isGivenUp, count, isDropped) = (false, 1, lane.isDropped)
         switch delivery {
         case .committed: return remove(send, at: wall)
+        case .answered(let bytes):
+            let fits = (1...Limits.keptReplyBytes).contains(bytes.count)
+            _ = callBack(send, with: fits ? .value(bytes) : .givenUp(.executed), at: wall)
+            return remove(send, at: wall)
+        case .refused(let bytes, let error):
+            if callBack(send, with: .thrown(bytes), at: wall) { return remove(send, at: wall) }
+            (failures.last, lane, isGivenUp) = (error, Courier.Lane(), true)
         case .threw(let error):
             failures.add(error, backOff: Limits.sendBackOff, at: wall)
             // The receiver would not have run it if an earlier attempt had succeeded.
@@ -144,21 +252,36 @@ extension Agenda {
         case .unknown(let why):
             (failures.last, failures.retryAt) = (why, 0)
             (lane.misses, lane.strangers) = (lane.strangers + 1, lane.strangers + 1)
+            if lane.strangers == 1 { lane.doomed = state.sends[receiver]?.count ?? 1 }
             isGivenUp = lane.strangers >= Limits.sendsToStranger
+            if isGivenUp { count = doomed(with: send, in: lane) }
         case .missed(let why, let outcome), .impossible(let why, let outcome):
             (failures.last, failures.retryAt) = (why, 0)
             (lane.misses, lane.strangers, lane.missingSince) = (lane.misses + 1, 0, lane.missingSince ?? now)
             if outcome != .notExecuted { lane.mayHaveRun = true }
-            if case .impossible = delivery, isOrphan { isGivenUp = true }
+            if case .impossible = delivery, isOrphan { isDropped = true }
             if let since = lane.missingSince, since.duration(to: now) >= Limits.sendPatience { isGivenUp = true }
         }
-        apply(.sendFailed(receiver, failures, abandoned: isGivenUp ? (lane.mayHaveRun ? .unknown : .notExecuted) : nil))
+        // What is on its way to a clerk has no other place to go.
+        isGivenUp = isDropped || (isGivenUp && !receiver.kind.isClerk)
+        let outcome: Outcome? = isGivenUp ? (lane.mayHaveRun ? .unknown : .notExecuted) : nil
+        apply(.sendFailed(receiver, failures, abandoned: outcome, count: isGivenUp ? count : 1))
         // A successor must not make a send that was reported as given up.
         if isGivenUp { (lane.serial, lane.strangers) = (lastSerial + 1, 0) }
         courier.lanes[receiver] = lane
         guard !isGivenUp, lane.misses > 0 else { return courier.ready.append(receiver) }
         let pause = Limits.sendPause.lowerBound * (1 << min(lane.misses - 1, 20))
         courier.paused.add(receiver, at: now.advanced(by: min(pause, Limits.sendPause.upperBound)))
+    }
+
+    /// How many sends end with the first, because they have waited as long for the receiver to exist. They share its outcome.
+    private func doomed(with first: KeptSend, in lane: Courier.Lane) -> Int {
+        let last = isOrphan ? UInt64.max : committed?.sends ?? 0
+        let alike = state.sends[first.receiver]?.prefix(lane.doomed).prefix { send in
+            send.start == first.start && send.id.origin == first.id.origin
+                && (send.id.origin != origin || send.id.number <= last) && mayHaveRun(send) == lane.mayHaveRun
+        }
+        return max(1, alike?.count ?? 1)
     }
 
     /// The node leaves, and no other has the sends of this orphan. Those that are not under way are given up.
@@ -169,22 +292,36 @@ extension Agenda {
         }
     }
 
-    package mutating func reported(_ send: KeptSend, at wall: WallTime) {
+    /// - Returns: the dead letters among them, which the caller must pass to ``send(_:to:)`` before anything else.
+    @discardableResult
+    package mutating func reported(_ sends: [KeptSend], at wall: WallTime) -> [KeptSend] {
         courier.underWay -= 1
-        guard state.sends[send.receiver]?.first?.id == send.id else { return }
-        remove(send, at: wall)
-        isChanged = true
+        var (letters, lane) = ([KeptSend](), Receiver?.none)
+        for send in sends where state.sends[send.receiver]?.first?.id == send.id {
+            let isTold = callBack(send, with: .givenUp(send.abandoned ?? .unknown), at: wall)
+            if !isTold, !send.receiver.kind.isClerk, !courier.isLeaving { letters.append(send) }
+            remove(send, at: wall, goesOn: false)
+            (isChanged, lane) = (true, send.receiver)
+        }
+        if let lane, state.sends[lane] != nil { courier.ready.append(lane) }
+        return letters
     }
 
     /// The next snapshot saves this. If none does, the successor repeats the send, and the receiver ignores it.
-    private mutating func remove(_ send: KeptSend, at wall: WallTime) {
+    private mutating func remove(_ send: KeptSend, at wall: WallTime, goesOn: Bool = true) {
         apply(.sendRemoved(send.receiver))
+        courier.untried.remove(send.id)
         let quiet = wall.later(by: Limits.sendConfirmation + settings.callDeadline + Limits.sendMargin)
         let ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: quiet)
         apply(.sendEnded(ended))
         courier.watch(ended)
         courier.lanes[send.receiver] = nil
-        if state.sends[send.receiver] != nil { courier.ready.append(send.receiver) }
+        guard goesOn, let next = state.sends[send.receiver]?.first else { return }
+        // The receiver keeps only its last answer.
+        if send.then != nil {
+            courier.lanes[send.receiver] = Courier.Lane(mayHaveRun: mayHaveRun(next), serial: lastSerial + 1)
+        }
+        courier.ready.append(send.receiver)
     }
 }
 
@@ -228,5 +365,27 @@ extension Agenda {
             apply(.sendEnded(known))
         }
         courier.watch(known)
+    }
+}
+
+/// Sends that their receivers may forget, and were not told because they slept. Nobody is woken for that.
+package struct UntoldReceivers: Sendable {
+    private var sends: [Receiver: [EndedSend]] = [:]
+    private var count = 0
+
+    package init() {}
+
+    /// When it is full it begins anew, and those receivers sweep the receipts after ``Limits/receiptTime``.
+    package mutating func add(_ send: EndedSend) {
+        if count >= Limits.untoldSends { self = UntoldReceivers() }
+        sends[send.receiver, default: []].append(send)
+        count += 1
+    }
+
+    /// The receiver is awake.
+    package mutating func take(for receiver: Receiver) -> [EndedSend] {
+        guard count > 0, let taken = sends.removeValue(forKey: receiver) else { return [] }
+        count -= taken.count
+        return taken
     }
 }

@@ -2,38 +2,6 @@
 
 internal import DequeModule
 
-/// What makes a call more than an ordinary one. The process's record decides whether it runs.
-package enum Once: Hashable, Sendable {
-    case key(String, fingerprint: UInt64)
-    case send(SendID)
-    /// Runs nothing: the receiver may forget this send and the earlier ones of its origin.
-    case forget(SendID)
-    /// The result is preceded by the cursor of the events that it includes.
-    case cursor
-
-    /// Whether the reply waits for a commit even if the kind is copied at intervals.
-    package var awaitsCommit: Bool {
-        switch self {
-        case .send, .forget: true
-        case .key, .cursor: false
-        }
-    }
-}
-
-/// How long a process remembers the answers to idempotency keys. Whichever limit is reached first applies.
-public struct KeyRetention: Hashable, Sendable {
-    /// A day by default.
-    public var time: Duration
-    /// The most keys of one process; 1,000 by default, and from 1 to 100,000.
-    public var count: Int
-
-    /// Creates a retention.
-    public init(time: Duration = .seconds(86_400), count: Int = 1_000) {
-        self.time = time
-        self.count = count
-    }
-}
-
 /// What a kind and its node say about a process's record.
 package struct AgendaSettings: Equatable, Sendable {
     package var keys = KeyRetention()
@@ -43,6 +11,8 @@ package struct AgendaSettings: Equatable, Sendable {
     package var isSynchronous = false
     /// Whether replicas or a store get its states.
     package var hasCopies = true
+    /// An heir lets no receiver forget. If the stop was lost, the process itself may repeat the same sends.
+    package var isHeir = false
     /// How long one attempt of a send may take.
     package var callDeadline = Limits.callDeadline
 
@@ -71,19 +41,27 @@ package struct Agenda: Sendable {
         package var timers: [KeptTimer] = []
         /// Call each receiver, and report with ``Agenda/delivered(_:_:at:wall:)``.
         package var sends: [KeptSend] = []
-        /// Tell the hooks, and then call ``Agenda/reported(_:at:)``.
-        package var abandoned: [KeptSend] = []
+        /// For each receiver. Tell the hooks of those without a call-back, and then call ``Agenda/reported(_:at:)``.
+        package var abandoned: [[KeptSend]] = []
         /// Call each receiver with ``Once/forget(_:)``, and report with ``Agenda/noteForgetSent(_:_:at:)``.
         package var ended: [EndedSend] = []
         /// Run an empty turn, so that a snapshot follows, and report with ``Agenda/touched(isRun:at:)``.
         package var touches = false
-        /// The stop that ``Agenda/postponesStop()`` has put off is due.
+        /// The stop that ``Agenda/postponesStop(heir:at:)`` has put off is due.
         package var stops = false
         /// When to ask again, on the continuous clock and on the process's.
         package var wake: Instant?
         package var alarm: WallTime?
+        package var warnings = Warnings()
 
         package init() {}
+    }
+
+    package struct Warnings: Hashable, Sendable {
+        /// Keys that were forgotten before their time.
+        package var forgottenKeys = 0
+        /// The initializer gave these timers another period, and their record does not say who set the old one.
+        package var unchangedTimers: [String] = []
     }
 
     package enum Verdict: Equatable, Sendable {
@@ -94,6 +72,10 @@ package struct Agenda: Sendable {
         case mismatch
         /// It is running in another turn.
         case busy
+        /// The key is not known, and is older than one that was forgotten.
+        case expired
+        /// The process is about to be stopped.
+        case stopping
     }
 
     package var settings: AgendaSettings
@@ -117,11 +99,15 @@ package struct Agenda: Sendable {
     /// The process's state has ended, so there is nothing to commit. Only its sends go on.
     private(set) var isOrphan = false
 
-    private var running: Set<Once> = []
+    var ending = RecordEnding()
+    var hasInherited = false
+    var warnings = Warnings()
+
+    var running: Set<Once> = []
     /// The timers that have a turn, and whether each is still the one that the turn is for.
     var firing: [String: Bool] = [:]
     var courier = Courier()
-    private var receiptsToSweep = Limits.sweptReceipts
+    var receiptsToSweep = 0
 
     /// - Parameter origin: unique to this instance.
     package init(origin: Stamp, _ settings: AgendaSettings) {
@@ -162,25 +148,38 @@ extension Agenda {
     ///
     /// - Parameter since: a time before its first snapshot; `nil` if that may have been taken.
     /// - Returns: the commit of that snapshot, if anything waits for it.
-    package mutating func begin(since: Instant?) -> Commit? {
-        for timer in initial.take() ?? [] where !initialTimers.contains(timer.name) {
+    package mutating func begin(since: Instant?, at wall: WallTime = 0) -> Commit? {
+        for timer in initial.take() ?? [] {
+            guard !initialTimers.contains(timer.name) else {
+                revise(timer, at: wall)
+                continue
+            }
             initialTimers = (initialTimers + [timer.name]).suffix(Limits.initialTimers)
             if state.timers[timer.name] == nil { record(.timer(timer)) }
         }
+        // The heir may have earlier sends of the same lanes.
+        if state.isStopAsked { ending.hasLeftSends = true }
         resumeSends()
         guard let since else { return nil }
         isChanged = false
         return settings.isSynchronous || !state.sends.isEmpty ? beginCommit(since: since) : nil
     }
 
-    /// The process asks for its stop, which would erase the saved sends with its state. If it has any, the request is
-    /// saved with them, and this instance or a successor stops after the last.
-    package mutating func postponesStop() -> Bool {
-        guard settings.hasCopies, !isOrphan, !state.sends.isEmpty else { return false }
-        if state.isStopAsked { return true }
-        for name in state.timerOrder { cancel(timer: name) }
-        record(.stopAsked)
-        return true
+    /// Gives a timer that an earlier initializer has set the period that this one asks for.
+    private mutating func revise(_ new: KeptTimer, at wall: WallTime) {
+        guard var kept = state.timers[new.name], kept.setter != .method else { return }
+        guard kept.period != new.period else {
+            guard kept.setter == .unknown, kept.call == new.call else { return }
+            kept.setter = .initializer
+            return record(.timer(kept))
+        }
+        guard kept.setter == .initializer else { return warnings.unchangedTimers.append(new.name) }
+        var timer = new
+        // Counted from the last tick, so that a period which differs at every start cannot put it off for ever.
+        if let old = kept.period, let period = new.period, !new.isAligned {
+            timer.due = kept.due <= wall ? kept.due : min(new.due, kept.due.later(by: max(.zero, period - old)))
+        }
+        record(.timer(timer))
     }
 
     /// The process's state is gone.
@@ -189,12 +188,16 @@ extension Agenda {
     package mutating func orphan(isAlone: Bool) {
         (isOrphan, changes, courier.tellsToForget) = (true, nil, isAlone)
         for name in state.timerOrder { apply(.timerRemoved(name)) }
-        apply(.keysForgotten(state.keys.count))
+        if !isAlone { ending.heir = nil }
+        if ending.heir == nil || ending.hasLeftMemory {
+            apply(.keysForgotten(state.keys.count))
+            apply(.digests([], dropped: state.digests.count, horizon: 0))
+        }
         courier.unpark()
     }
 
     /// Whether an orphan has nothing left to do.
-    package var isDone: Bool { state.sends.isEmpty && (state.endedSends.isEmpty || !courier.tellsToForget) }
+    package var isDone: Bool { state.sends.isEmpty && (state.endedSends.isEmpty || !tellsToForget) }
 
     /// Whether something is under way that ends by itself.
     package var isWorking: Bool {
@@ -204,8 +207,7 @@ extension Agenda {
     /// When the process must be awake again; 0 for at once.
     package var due: WallTime? {
         if state.isStopAsked { return 0 }
-        let keys = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
-        return [nextTimer, dueOfSends, keys].compactMap(\.self).min()
+        return [nextTimer, dueOfSends].compactMap(\.self).min()
     }
 
     /// - Parameter isStored: whether a store would wake it.
@@ -249,11 +251,14 @@ extension Agenda {
     /// - Parameter isInTurn: a turn runs that no other can run beside, so its end comes before any snapshot.
     package mutating func next(at now: Instant, wall: WallTime, isInTurn: Bool) -> Step {
         var step = Step()
-        forgetKeys(at: wall, onlyAll: true)
-        step.alarm = state.keyOrder.last.flatMap { state.keys[$0]?.expires }
-        if pausedUntil <= now, !state.isStopAsked { nextTimers(&step, at: wall) }
+        // A few expired keys are no reason for a snapshot.
+        if let last = state.keyOrder.last.flatMap({ state.keys[$0]?.expires }) {
+            if last <= wall { forgetKeys(at: wall) } else { step.alarm = last }
+        }
+        swap(&step.warnings, &warnings)
+        nextOfStop(&step, at: now, isInTurn: isInTurn)
+        if pausedUntil <= now, !state.isStopAsked, !ending.isStopComing { nextTimers(&step, at: wall) }
         nextSends(&step, at: now, wall: wall)
-        step.stops = state.isStopAsked && state.sends.isEmpty && !isOrphan
         if pausedUntil > now {
             Instant.lower(&step.wake, to: pausedUntil)
         } else if isChanged || wantsCommit, !isTouching, !isOrphan, !isInTurn, !step.stops {
@@ -284,6 +289,8 @@ extension Agenda {
             let why = "an initializer may set \(Limits.initialTimers) timers"
             throw HubError(.overloaded, why, outcome: .notExecuted)
         }
+        var timer = timer
+        timer.setter = initial == nil ? .method : .initializer
         initial?.append(timer)
         if firing[timer.name] != nil { firing[timer.name] = false }
         record(.timer(timer))
@@ -341,70 +348,6 @@ extension Agenda {
     package mutating func notFired(_ name: String, at now: Instant) {
         firing[name] = nil
         pausedUntil = now.advanced(by: Limits.copyRetry)
-    }
-}
-
-// MARK: - Calls that run once
-
-extension Agenda {
-    /// Call this as the turn begins, and ``finish(_:keeping:at:)`` before it ends if the verdict is `run`.
-    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
-        let done = Verdict.answer(.whole(StoredReply(bytes: [], isFailure: false)))
-        if once.awaitsCommit { wantsCommit = true }
-        switch once {
-        case .cursor: return .run
-        case .key(let key, let fingerprint):
-            if let kept = state.keys[key], kept.expires > wall {
-                return kept.fingerprint == fingerprint ? .answer(kept.reply) : .mismatch
-            }
-            return running.insert(.key(key, fingerprint: 0)).inserted ? .run : .busy
-        case .send(let id):
-            if state.received[id.origin]?.number ?? 0 >= id.number { return done }
-            return running.insert(once).inserted ? .run : .busy
-        case .forget(let id):
-            if state.received[id.origin]?.number ?? .max <= id.number { record(.senderForgotten(id.origin)) }
-            return done
-        }
-    }
-
-    /// - Parameter reply: `nil` if the call has failed in a way that lets it run again.
-    package mutating func finish(_ once: Once, keeping reply: StoredReply?, at wall: WallTime) {
-        switch once {
-        case .cursor, .forget: break
-        case .key(let key, let fingerprint):
-            running.remove(.key(key, fingerprint: 0))
-            guard let reply else { return }
-            let kept = reply.bytes.count <= Limits.keptReplyBytes ? KeptReply.whole(reply) : .gone
-            record(.key(key, KeptAnswer(kept, to: fingerprint, expires: wall.later(by: settings.keys.time))))
-            forgetKeys(at: wall, onlyAll: false)
-        case .send(let id):
-            running.remove(once)
-            guard reply?.isFailure == false else { return }
-            if state.received[id.origin]?.number ?? 0 < id.number { record(.received(id, at: wall)) }
-            wantsCommit = true
-            sweepReceipts(at: wall)
-        }
-    }
-
-    /// - Parameter onlyAll: a few expired keys are no reason for a snapshot.
-    private mutating func forgetKeys(at wall: WallTime, onlyAll: Bool) {
-        guard let last = state.keyOrder.last, !onlyAll || state.keys[last]?.expires ?? 0 <= wall else { return }
-        var (count, bytes) = (0, state.keyBytes)
-        while count < state.keyOrder.count, let kept = state.keys[state.keyOrder[count]],
-            onlyAll || kept.expires <= wall || state.keys.count - count > settings.keys.count || bytes > Limits.keyBytes
-        {
-            (count, bytes) = (count + 1, bytes - kept.byteCount)
-        }
-        if count > 0 { record(.keysForgotten(count)) }
-    }
-
-    /// A sender that has lost its state never says that its sends may be forgotten.
-    private mutating func sweepReceipts(at wall: WallTime) {
-        guard state.received.count >= receiptsToSweep else { return }
-        for origin in state.received.filter({ $0.value.at.later(by: Limits.receiptTime) < wall }).keys.sorted() {
-            record(.senderForgotten(origin))
-        }
-        receiptsToSweep = max(Limits.sweptReceipts, state.received.count * 2)
     }
 }
 

@@ -43,6 +43,11 @@ package struct KeptTimer: Hashable, Sendable {
     /// How long the method may run; `nil` for the node's call deadline.
     package var deadline: Duration?
     package var failures = Failures()
+    package var setter = Setter.unknown
+    /// The time of its first tick was given. This is not saved.
+    package var isAligned = false
+
+    package enum Setter: UInt8, Sendable { case unknown, initializer, method }
 
     package init(_ name: String, _ call: KeptCall, at due: WallTime, every period: Duration? = nil) {
         self.name = name
@@ -65,6 +70,7 @@ package struct KeptAnswer: Equatable, Sendable {
     package var fingerprint: UInt64
     package var expires: WallTime
     package var reply: KeptReply
+    package var terms = KeyTerms()
 
     package init(_ reply: KeptReply, to fingerprint: UInt64, expires: WallTime) {
         self.reply = reply
@@ -110,6 +116,36 @@ package struct Receiver: Hashable, Comparable, Sendable {
     }
 }
 
+/// The call that tells a sender how a send has ended. Its arguments lack the answer.
+package struct CallBack: Hashable, Sendable {
+    /// It is encoded as a CBOR array of the case's number and its content.
+    enum Answer {
+        case value([UInt8])
+        case thrown([UInt8])
+        case givenUp(Outcome)
+    }
+
+    package let call: KeptCall
+    /// Where the answer belongs.
+    package let offset: Int
+
+    package init(_ call: KeptCall, answerAt offset: Int) {
+        (self.call, self.offset) = (call, min(offset, call.arguments.count))
+    }
+
+    func call(with answer: Answer) -> KeptCall {
+        let bytes: [UInt8] =
+            switch answer {
+            case .value(let bytes): [0x82, 0] + bytes
+            case .thrown(let bytes): [0x82, 1] + bytes
+            case .givenUp(let outcome): [0x82, 2, outcome.rawValue]
+            }
+        var whole = call
+        whole.arguments.insert(contentsOf: bytes, at: offset)
+        return whole
+    }
+}
+
 package struct KeptSend: Hashable, Sendable {
     package var id: SendID
     package var receiver: Receiver
@@ -119,6 +155,11 @@ package struct KeptSend: Hashable, Sendable {
     package var failures = Failures()
     /// Set once it is given up, with what is known of its effect. It stays until that has been reported.
     package var abandoned: Outcome?
+    package var then: CallBack?
+    /// The process that made it, if a clerk has it.
+    package var sender: ChildID?
+    /// Only on the way to an heir: no attempt can have run.
+    package var isUntried = false
 
     package init(_ id: SendID, to receiver: Receiver, _ call: KeptCall, start: Child?) {
         self.id = id
@@ -127,7 +168,16 @@ package struct KeptSend: Hashable, Sendable {
         self.start = start
     }
 
-    var byteCount: Int { call.arguments.count + (start?.arguments.count ?? 0) }
+    var byteCount: Int { call.arguments.count + (start?.arguments.count ?? 0) + (then?.call.arguments.count ?? 0) }
+
+    package var once: Once { .send(id, wantsAnswer: then != nil) }
+
+    /// As a clerk gets it.
+    package func passedOn(by child: ChildID) -> KeptSend {
+        var send = self
+        (send.then, send.sender) = (nil, sender ?? child)
+        return send
+    }
 }
 
 /// The last send of one origin that has ended. Once no copy of it can be under way, the receiver is told to forget it.
@@ -173,13 +223,15 @@ package enum RecordChange: Equatable, Sendable {
     case key(String, KeptAnswer)
     /// The oldest keys are gone.
     case keysForgotten(Int)
+    /// The oldest digests are gone, and these are new.
+    case digests([KeyDigest], dropped: Int, horizon: WallTime)
     case send(KeptSend)
-    /// These two concern the first send to the receiver.
-    case sendFailed(Receiver, Failures, abandoned: Outcome?)
+    /// These two concern the first sends to the receiver.
+    case sendFailed(Receiver, Failures, abandoned: Outcome?, count: Int = 1)
     case sendRemoved(Receiver)
     case sendEnded(EndedSend)
     case receiverForgot(EndedSend.Key)
-    case received(SendID, at: WallTime)
+    case received(SendID, at: WallTime, answer: StoredReply? = nil)
     case senderForgotten(Stamp)
     /// The log is empty, and its next event follows this cursor.
     case eventsBegin(EventCursor)
@@ -200,6 +252,7 @@ package struct LibraryState: Equatable, Sendable {
     /// Oldest first.
     private(set) var keyOrder: Deque<String> = []
     private(set) var keyBytes = 0
+    package private(set) var digests = KeyDigests()
 
     /// For each receiver, in the order in which they were made.
     private(set) var sends: [Receiver: Deque<KeptSend>] = [:]
@@ -215,6 +268,7 @@ package struct LibraryState: Equatable, Sendable {
     package struct Receipt: Equatable, Sendable {
         package var number: UInt64
         var at: WallTime
+        var answer: StoredReply?
     }
 
     package init() {}
@@ -222,7 +276,7 @@ package struct LibraryState: Equatable, Sendable {
     /// Whether a release without records loses nothing by dropping it.
     package var isEmpty: Bool {
         timers.isEmpty && keys.isEmpty && sends.isEmpty && endedSends.isEmpty && received.isEmpty
-            && events.end == .start && !isStopAsked
+            && events.end == .start && !isStopAsked && digests.isEmpty
     }
 
     package mutating func apply(_ change: RecordChange) {
@@ -246,16 +300,20 @@ package struct LibraryState: Equatable, Sendable {
         case .send(let send):
             sends[send.receiver, default: []].append(send)
             (sendCount, sendBytes) = (sendCount + 1, sendBytes + send.byteCount)
-        case .sendFailed(let receiver, let failures, let abandoned):
-            sends[receiver]?[0].failures = failures
-            sends[receiver]?[0].abandoned = abandoned
+        case .digests(let added, let dropped, let horizon): digests.apply(added, dropped: dropped, horizon: horizon)
+        case .sendFailed(let receiver, let failures, let abandoned, let count):
+            for index in 0..<min(count, sends[receiver]?.count ?? 0) {
+                sends[receiver]?[index].failures = failures
+                sends[receiver]?[index].abandoned = abandoned
+            }
         case .sendRemoved(let receiver):
             guard let send = sends[receiver]?.popFirst() else { return }
             if sends[receiver]?.isEmpty == true { sends[receiver] = nil }
             (sendCount, sendBytes) = (sendCount - 1, sendBytes - send.byteCount)
         case .sendEnded(let ended): endedSends[ended.key] = ended
         case .receiverForgot(let key): endedSends[key] = nil
-        case .received(let id, let time): received[id.origin] = Receipt(number: id.number, at: time)
+        case .received(let id, let time, let answer):
+            received[id.origin] = Receipt(number: id.number, at: time, answer: answer)
         case .senderForgotten(let origin): received[origin] = nil
         case .eventsBegin(let cursor): events = EventLog(after: cursor)
         case .event(let event): events.append(event)
@@ -286,13 +344,28 @@ package struct LibraryState: Equatable, Sendable {
 
     package var allSends: [KeptSend] { sends.keys.sorted().flatMap { sends[$0] ?? [] } }
 
+    var keyChanges: [RecordChange] {
+        let all = digests.all
+        let parts = stride(from: 0, to: digests.isEmpty ? 0 : max(1, all.count), by: Limits.digestsPerChange).map {
+            RecordChange.digests(
+                Array(all[$0...].prefix(Limits.digestsPerChange)), dropped: 0, horizon: digests.horizon)
+        }
+        return parts + keyOrder.compactMap { key in keys[key].map { .key(key, $0) } }
+    }
+
+    func receiptChanges(where isKept: (Receipt) -> Bool) -> [RecordChange] {
+        received.sorted { $0.key < $1.key }.compactMap { origin, receipt in
+            isKept(receipt) ? .received(SendID(origin, receipt.number), at: receipt.at, answer: receipt.answer) : nil
+        }
+    }
+
     /// The changes that make this state from an empty one.
     package var asChanges: [RecordChange] {
         var all = timerOrder.compactMap { timers[$0].map(RecordChange.timer) }
-        all += keyOrder.compactMap { key in keys[key].map { .key(key, $0) } }
+        all += keyChanges
         all += allSends.map(RecordChange.send)
         all += endedSends.sorted { $0.key < $1.key }.map { .sendEnded($0.value) }
-        all += received.sorted { $0.key < $1.key }.map { .received(SendID($0.key, $0.value.number), at: $0.value.at) }
+        all += receiptChanges { _ in true }
         if isStopAsked { all.append(.stopAsked) }
         if events.start != .start { all.append(.eventsBegin(events.start)) }
         return all + events.events.map(RecordChange.event)
@@ -303,6 +376,7 @@ package struct LibraryState: Equatable, Sendable {
     package mutating func merge(_ other: LibraryState) {
         for timer in other.allTimers where timers[timer.name] == nil { apply(.timer(timer)) }
         for key in other.keyOrder where keys[key] == nil { other.keys[key].map { apply(.key(key, $0)) } }
+        digests.apply(other.digests.all, dropped: 0, horizon: other.digests.horizon)
         let known = Set(allSends.map(\.id))
         for send in other.allSends where !known.contains(send.id) {
             let key = EndedSend.Key(send.receiver, send.id.origin)

@@ -13,6 +13,16 @@ package enum RecordMessage: Equatable, Sendable {
     case pendingAsked(ChildID, request: UInt64)
     /// The timers and sends of the process, without their arguments; `nil` if it does not run on the sender.
     case pending(request: UInt64, PendingWork?)
+    /// The sender is about to stop these children. Answered by `owing`.
+    case stopComing([ChildID], request: UInt64)
+    /// Asks for a send to be given up. Answered by `owing`.
+    case giveUp(ChildID, send: String, request: UInt64)
+    /// The children that are not done with it yet, and those that do not run on the sender.
+    case owing(request: UInt64, [ChildID], absent: [ChildID])
+    /// Asks for the sends whose receivers have not answered for this long.
+    case stuckAsked(request: UInt64, Duration)
+    /// They name their senders, and lack their arguments.
+    case stuck(request: UInt64, [KeptSend], times: [Duration])
 }
 
 /// Asks a host for a process's events, now and from now on.
@@ -79,14 +89,14 @@ package struct PendingWork: Equatable, Sendable {
     package init() {}
 
     package init(_ state: LibraryState) {
-        (timers, sends, keys) = (state.timers.count, state.sendCount, state.keys.count)
+        (timers, sends, keys) = (state.timers.count, state.sendCount, state.keys.count + state.digests.count)
         receipts = state.endedSends.count + state.received.count
         for var timer in state.allTimers.prefix(Limits.shownWork) {
             timer.call.arguments = []
             changes.append(.timer(timer))
         }
         for var send in state.allSends.prefix(Limits.shownWork) {
-            (send.call.arguments, send.start) = ([], nil)
+            (send.call.arguments, send.start, send.then) = ([], nil, nil)
             changes.append(.send(send))
         }
     }

@@ -37,6 +37,7 @@ extension Limits {
     /// One kept answer, and all that a process keeps.
     package static let keptReplyBytes = 256 << 10
     package static let keyBytes = 16 << 20
+    package static let birthAhead: Duration = .seconds(300)
     /// The pause before a call with a key is made again.
     package static let keyedCallPause: ClosedRange<Duration> = .milliseconds(10) ... .milliseconds(200)
 
@@ -61,6 +62,25 @@ extension Limits {
     /// How long a receiver remembers a sender that never says it may forget, and from how many on it looks for those.
     package static let receiptTime: Duration = .seconds(30 * 86_400)
     package static let sweptReceipts = 1_024
+    package static let untoldSends = 16_384
+    /// The most stuck sends that a node names.
+    package static let stuckSends = 100
+
+    // MARK: Clerks
+
+    /// How long an heir keeps a receipt: twice as long as its sender tries.
+    package static let owedReceiptTime = sendPatience * 2
+    /// How long a process waits for a stop that was announced.
+    package static let stopExpected: Duration = .seconds(5)
+    /// By then, the senders of an heir's receipts have told it to forget them.
+    package static let heirReview: Duration = .seconds(20)
+    package static let heirIdle: Duration = .seconds(1)
+    package static let deadLettersIdle: Duration = .seconds(60)
+    /// What one send to a clerk carries, unless one change is larger.
+    package static let parcelBytes = 256 << 10
+    package static let digestsPerChange = 4_096
+    package static let deadLetters = 10_000
+    package static let deadLetterBytes = 16 << 20
     /// How long a leaving node waits for the next of the sends of processes that have ended.
     package static let lastSends: Duration = .seconds(2)
     /// The timers, and the sends, that a lookup lists.

@@ -95,7 +95,8 @@ extension HostedHub {
         case .events(let child, let slice): send(.unfollow(child, feed: slice.feed), to: peer)
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
-        case .journalAsked, .journal, .pendingAsked, .pending: complain(.wire, "a question that no simulated node asks")
+        case .journalAsked, .journal, .pendingAsked, .pending, .stopComing, .giveUp, .owing, .stuckAsked, .stuck:
+            complain(.wire, "a question that no simulated node asks")
         }
     }
 

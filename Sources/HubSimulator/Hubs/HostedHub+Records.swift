@@ -147,9 +147,9 @@ extension HostedHub {
                 ended.receiver.child, world.calls.begin(ended.receiver.child, of: self), for: .forget(ended, of: number)
             )
         }
-        for send in step.abandoned {
-            world.once.giveUp(CallBook.state(in: send.call.arguments))
-            change(agendaOf: number) { $0.reported(send, at: wall) }
+        for sends in step.abandoned {
+            for send in sends { world.once.giveUp(CallBook.state(in: send.call.arguments)) }
+            change(agendaOf: number) { $0.reported(sends, at: wall) }
         }
         if step.touches {
             let isRun = looks(number)

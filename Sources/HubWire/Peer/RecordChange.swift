@@ -19,14 +19,22 @@ extension ByteWriter {
 
     mutating func once(_ once: Once) {
         switch once {
-        case .key(let key, let fingerprint):
+        case .key(let key, let fingerprint, let terms):
             u8(0)
             text(key)
             u64(fingerprint)
-        case .send(let id): sendID(id, tag: 1)
+            if terms != KeyTerms() { self.terms(terms) }
+        case .send(let id, let wantsAnswer):
+            sendID(id, tag: 1)
+            if wantsAnswer { u8(1) }
         case .forget(let id): sendID(id, tag: 2)
         case .cursor: u8(3)
         }
+    }
+
+    private mutating func terms(_ terms: KeyTerms) {
+        varint(terms.owner)
+        time(terms.born)
     }
 
     private mutating func sendID(_ id: SendID, tag: UInt8? = nil) {
@@ -71,12 +79,24 @@ extension ByteWriter {
                 time(value ?? 0)
             }
             failures(timer.failures)
+            if timer.setter != .unknown { u8(timer.setter.rawValue) }
         case .timerRemoved(let name): text(name)
         case .key(let key, let answer):
             text(key)
             keptReply(answer.reply)
             u64(answer.fingerprint)
             time(answer.expires)
+            if answer.terms != KeyTerms() { terms(answer.terms) }
+        case .digests(let added, let dropped, let horizon):
+            // A release without digests reads that no key is forgotten.
+            for count in [0, dropped, added.count] { varint(UInt64(count)) }
+            time(horizon)
+            for digest in added {
+                u64(digest.name)
+                varint(UInt64(digest.fingerprint))
+                time(digest.expires)
+                terms(digest.terms)
+            }
         case .keysForgotten(let count), .eventsDropped(let count): varint(UInt64(count))
         case .send(let send):
             sendID(send.id)
@@ -85,9 +105,17 @@ extension ByteWriter {
             u8(send.start == nil ? 0 : 1)
             if let start = send.start { try specification(start) }
             failures(send.failures, abandoned: send.abandoned)
-        case .sendFailed(let receiver, let failures, let abandoned):
+            guard send.then != nil || send.sender != nil else { return }
+            u8((send.then == nil ? 0 : 1) | (send.sender == nil ? 0 : 2) | (send.isUntried ? 4 : 0))
+            if let then = send.then {
+                try call(then.call)
+                varint(UInt64(then.offset))
+            }
+            if let sender = send.sender { try name(sender) }
+        case .sendFailed(let receiver, let failures, let abandoned, let count):
             try self.receiver(receiver)
             self.failures(failures, abandoned: abandoned)
+            if count != 1 { varint(UInt64(count)) }
         case .sendRemoved(let receiver): try self.receiver(receiver)
         case .sendEnded(let ended):
             sendID(ended.id)
@@ -98,9 +126,10 @@ extension ByteWriter {
         case .receiverForgot(let key):
             try receiver(key.receiver)
             stamp(key.origin)
-        case .received(let id, let time):
+        case .received(let id, let time, let answer):
             sendID(id)
             self.time(time)
+            if let answer { keptReply(.whole(answer)) }
         case .senderForgotten(let origin): stamp(origin)
         case .eventsBegin(let cursor): self.cursor(cursor)
         case .event(let event):
@@ -119,7 +148,7 @@ extension RecordChange {
         case .timer: 2
         case .timerRemoved: 3
         case .key: 4
-        case .keysForgotten: 5
+        case .keysForgotten, .digests: 5
         case .send: 6
         case .sendFailed: 7
         case .sendRemoved: 8
@@ -149,12 +178,31 @@ extension ByteReader {
 
     mutating func once() throws(WireFault) -> Once {
         switch try u8() {
-        case 0: .key(try text(limit: Limits.nameBytes), fingerprint: try u64())
-        case 1: .send(try sendID())
+        case 0: .key(try text(limit: Limits.nameBytes), fingerprint: try u64(), try terms())
+        case 1: .send(try sendID(), wantsAnswer: try lastByte() & 1 != 0)
         case 2: .forget(try sendID())
         case 3: .cursor
         default: throw fault(.laterVersion)
         }
+    }
+
+    /// A field that an earlier release did not write is 0.
+    private mutating func lastByte() throws(WireFault) -> UInt8 { isAtEnd ? 0 : try u8() }
+
+    private mutating func terms() throws(WireFault) -> KeyTerms {
+        isAtEnd ? KeyTerms() : KeyTerms(owner: try varint(), born: try time())
+    }
+
+    private mutating func forgottenKeys() throws(WireFault) -> RecordChange {
+        let keys = try number()
+        guard keys == 0, !isAtEnd else { return .keysForgotten(keys) }
+        let (dropped, count, horizon) = (try number(), try number(), try time())
+        var added: [KeyDigest] = []
+        for _ in 0..<count {
+            let (name, fingerprint) = (try u64(), UInt32(truncatingIfNeeded: try varint()))
+            added.append(KeyDigest(name: name, fingerprint: fingerprint, expires: try time(), try terms()))
+        }
+        return .digests(added, dropped: dropped, horizon: horizon)
     }
 
     private mutating func sendID() throws(WireFault) -> SendID { SendID(try stamp(), try varint()) }
@@ -190,25 +238,37 @@ extension ByteReader {
         case 2:
             var timer = KeptTimer(try text(), try call(), at: try time(), every: try duration())
             (timer.deadline, timer.failures) = (try duration(), try failures().0)
+            timer.setter = KeptTimer.Setter(rawValue: try lastByte()) ?? .unknown
             return .timer(timer)
         case 3: return .timerRemoved(try text())
-        case 4: return .key(try text(), KeptAnswer(try keptReply(), to: try u64(), expires: try time()))
-        case 5: return .keysForgotten(try number())
+        case 4:
+            let key = try text()
+            var answer = KeptAnswer(try keptReply(), to: try u64(), expires: try time())
+            answer.terms = try terms()
+            return .key(key, answer)
+        case 5: return try forgottenKeys()
         case 6:
             var send = KeptSend(try sendID(), to: try receiver(), try call(), start: nil)
             if try u8() != 0 { send.start = try specification() }
             (send.failures, send.abandoned) = try failures()
+            let flags = try lastByte()
+            send.isUntried = flags & 4 != 0
+            if flags & 1 != 0 { send.then = CallBack(try call(), answerAt: try number()) }
+            if flags & 2 != 0 { send.sender = try name() as ChildID }
             return .send(send)
         case 7:
             let (receiver, (failures, abandoned)) = (try receiver(), try failures())
-            return .sendFailed(receiver, failures, abandoned: abandoned)
+            return .sendFailed(receiver, failures, abandoned: abandoned, count: isAtEnd ? 1 : try number())
         case 8: return .sendRemoved(try receiver())
         case 9:
             var ended = EndedSend(try sendID(), to: try receiver(), method: try name(), due: try time())
             ended.attempts = try number()
             return .sendEnded(ended)
         case 10: return .receiverForgot(EndedSend.Key(try receiver(), try stamp()))
-        case 11: return .received(try sendID(), at: try time())
+        case 11:
+            let (id, at) = (try sendID(), try time())
+            guard !isAtEnd, case .whole(let answer) = try keptReply() else { return .received(id, at: at) }
+            return .received(id, at: at, answer: answer)
         case 12: return .senderForgotten(try stamp())
         case 13: return .eventsBegin(try cursor())
         case 14:

@@ -28,6 +28,26 @@ extension RecordMessage {
                 for count in [work.timers, work.sends, work.keys, work.receipts] { writer.varint(UInt64(count)) }
                 try writer.rowCount(work.changes.count)
                 for change in work.changes { try writer.change(change) }
+            case .stopComing(let children, let request):
+                try writer.head(13, request)
+                try writer.list(children)
+            case .giveUp(let child, let send, let request):
+                try writer.head(14, request, child)
+                writer.text(send)
+            case .owing(let request, let children, let absent):
+                try writer.head(15, request)
+                try writer.list(children)
+                try writer.list(absent)
+            case .stuckAsked(let request, let time):
+                try writer.head(16, request)
+                writer.time(time.wholeNanoseconds)
+            case .stuck(let request, let sends, let times):
+                try writer.head(17, request)
+                try writer.rowCount(min(sends.count, times.count))
+                for (send, time) in zip(sends, times) {
+                    try writer.change(.send(send))
+                    writer.time(time.wholeNanoseconds)
+                }
             }
         }
     }
@@ -36,7 +56,7 @@ extension RecordMessage {
     init?(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let tag = try fields.u8()
-        guard tag <= 8 else { return nil }
+        guard tag <= 8 || (13...17).contains(tag) else { return nil }
         let number = try fields.varint()
         switch tag {
         case 0:
@@ -54,6 +74,18 @@ extension RecordMessage {
         case 5: self = .journal(request: number, try HandedState(from: &fields))
         case 6: self = .pendingAsked(try fields.name(), request: number)
         case 7: self = .pending(request: number, nil)
+        case 13: self = .stopComing(try fields.list(), request: number)
+        case 14: self = .giveUp(try fields.name(), send: try fields.text(), request: number)
+        case 15: self = .owing(request: number, try fields.list(), absent: try fields.list())
+        case 16: self = .stuckAsked(request: number, .nanoseconds(try fields.time()))
+        case 17:
+            var (sends, times) = ([KeptSend](), [Duration]())
+            for _ in 0..<(try fields.rowCount()) {
+                guard case .send(let send) = try fields.change() else { throw fields.fault(.invalidField) }
+                sends.append(send)
+                times.append(.nanoseconds(try fields.time()))
+            }
+            self = .stuck(request: number, sends, times: times)
         default:
             var work = PendingWork()
             (work.timers, work.sends) = (try fields.number(), try fields.number())
@@ -66,6 +98,11 @@ extension RecordMessage {
 }
 
 extension ByteWriter {
+    fileprivate mutating func list(_ children: [ChildID]) throws(WireFault) {
+        try rowCount(children.count)
+        try names(children)
+    }
+
     fileprivate mutating func head(_ tag: UInt8, _ number: UInt64, _ child: ChildID? = nil) throws(WireFault) {
         u8(tag)
         varint(number)
@@ -91,6 +128,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
+    fileprivate mutating func list() throws(WireFault) -> [ChildID] { try names(try rowCount()) }
+
     fileprivate mutating func slice(of feed: UInt64) throws(WireFault) -> EventSlice {
         let flags = try u8()
         let retention = EventRetention(

@@ -139,6 +139,8 @@ extension RecordChange {
         case .timer(let timer): timer.call.arguments.count + 48
         case .send(let send): send.call.arguments.count + 64
         case .key(_, let answer): if case .whole(let reply) = answer.reply { reply.bytes.count + 64 } else { 64 }
+        // Has the record written anew, because an earlier release would give up only the first of these sends.
+        case .sendFailed(_, _, _, let count) where count > 1: Limits.stateBytes
         default: 32
         }
     }

@@ -22,24 +22,24 @@ extension Hub {
 
     /// All desired children, unordered.
     public func children() -> [RegistryEntry] {
-        withActiveReplicas(node.calls.table.listings(of: id))
+        asShown(node.calls.table.listings(of: id))
     }
 
     /// The children that run on a node, unordered. Use `hub.children(on: hub.node.name)` for the local ones.
     public func children(on node: NodeName) -> [RegistryEntry] {
         if runtime.mayHaveSeveralActive { return children().filter { $0.runs(on: node) } }
-        return self.node.calls.table.listings(of: id, on: node)
+        return asShown(self.node.calls.table.listings(of: id, on: node))
     }
 
     /// The children with a tag, unordered. The cost is proportional to the number of matches.
     public func tagged(_ tag: String) -> [RegistryEntry] {
-        withActiveReplicas(node.calls.table.listings(of: id, tagged: tag))
+        asShown(node.calls.table.listings(of: id, tagged: tag))
     }
 
     /// The children whose metadata contains all of these values, unordered: `hub.children(with: ["region": "eu"])`. The
     /// cost is proportional to the number of children that have metadata or tags.
     public func children(with metadata: [String: MetadataValue]) -> [RegistryEntry] {
-        metadata.isEmpty ? children() : withActiveReplicas(node.calls.table.listings(of: id, with: metadata))
+        metadata.isEmpty ? children() : asShown(node.calls.table.listings(of: id, with: metadata))
     }
 
     /// Returns a child's arguments, policies and recorded nodes, or `nil` if no child with this id is desired.
@@ -55,8 +55,11 @@ extension Hub {
     /// The members that run this hub, including this node, sorted by name. Empty until this node has a view.
     public var members: [Member] { runtime.members }
 
-    func withActiveReplicas(_ entries: [RegistryEntry]) -> [RegistryEntry] {
-        runtime.mayHaveSeveralActive ? entries.map(withActiveReplicas) : entries
+    /// The entries as users see them: with their active replicas, and without clerks.
+    func asShown(_ entries: consuming [RegistryEntry]) -> [RegistryEntry] {
+        var shown = entries
+        shown.removeAll { $0.kind.isClerk }
+        return runtime.mayHaveSeveralActive ? shown.map(withActiveReplicas) : shown
     }
 
     private func withActiveReplicas(_ entry: RegistryEntry) -> RegistryEntry {

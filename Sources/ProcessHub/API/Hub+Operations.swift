@@ -54,7 +54,7 @@ extension Hub {
     ///
     /// The instance ends wherever it runs, and only a new start brings the child back. Cancelling the task cancels
     /// neither the wait nor the stop. A process may stop itself: this method returns, and the process ends after the
-    /// calling method returns.
+    /// calling method returns. Its saved sends are still delivered: see <doc:ExactlyOnce>.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
     ///   ``HubError/Code/deadlineExceeded``, and others.
@@ -69,7 +69,7 @@ extension Hub {
     public func stop(_ ids: [ChildID], options: StopOptions = StopOptions()) -> StopOperation {
         var replicas: [ChildID: [NodeName]] = [:]
         if runtime.mayHaveSeveralActive { for id in ids { replicas[id] = lookup(id)?.others.map(\.node) } }
-        return StopOperation(record: runtime.stop(ids, options), hub: self, replicas: replicas)
+        return StopOperation(record: runtime.stop(ids, options, keepsDebts: true), hub: self, replicas: replicas)
     }
 
     /// Moves a child to another member and waits until it runs there. A ``Handover`` process keeps its state.

@@ -51,7 +51,9 @@ extension Hub {
         try last?.validate()
         let page = try await runtime.listing(after: last, withStates: false)
         return (
-            page.all.map { StoredProcess(child: $0.child, isAsleep: $0.isAsleep, epoch: $0.copy?.epoch) }, page.next
+            page.all.filter { !$0.child.kind.isClerk }.map {
+                StoredProcess(child: $0.child, isAsleep: $0.isAsleep, epoch: $0.copy?.epoch)
+            }, page.next
         )
     }
 

@@ -34,7 +34,9 @@ struct BackupEntry: Sendable {
     func renewed(under epoch: Epoch, copies: Int, replacing earlier: [FoundCopy]) -> FoundCopy {
         var copy = copy
         copy.state.gate = GateCopy(epoch: epoch, version: copy.turns, since: epoch)
-        let marks = Array(Set(earlier.map(\.mark))).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLines)
+        // A stop that covers nothing makes the process look for an heir, which the backup may have too.
+        let stop = FoundCopy.erased(at: .zero).mark
+        let marks = Array(Set(earlier.map(\.mark) + [stop])).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLines)
         copy.state.line = StateLine(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
         copy.child = child.idle == nil ? nil : child
         if isHeld { (copy.state.due, copy.number) = (nil, 0) }

@@ -211,7 +211,9 @@ final class Restore {
             guard let name = hubs.last, let entries = try? BackupEntry.entries(in: payload) else {
                 throw file.fault("it has a process that this release cannot read")
             }
-            let chosen = entries.filter { options.only == nil || $0.child.id == options.only }
+            let chosen = entries.filter {
+                options.only == nil || [options.only, options.only?.heir].contains($0.child.id)
+            }
             if hub == nil || hub == name, !chosen.isEmpty { try await body(name, chosen) }
             fraction = max(fraction, share.lowerBound + (await file.fraction) * (share.upperBound - share.lowerBound))
             progress(BackupProgress(processes: count, fraction: fraction))

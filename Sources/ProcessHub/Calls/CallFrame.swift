@@ -77,7 +77,7 @@ final class CopyTarget: Sendable {
 final class CallPurpose: Sendable {
     enum Sort {
         /// Every call has this idempotency key.
-        case key(String)
+        case key(String, KeyTerms)
         /// The next call to this process is not made, but kept for a timer or a send.
         case keep(ProcessID)
         /// The first call to this process also fetches the cursor of its events.

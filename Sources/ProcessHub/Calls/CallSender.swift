@@ -372,7 +372,12 @@ extension CallSender {
             conclude(call, action, .failure(failure.error))
         case .failure(.thrown(let type), let payload):
             let action = call.tell { $0.replied(epoch, sending: number, at: now) }
-            conclude(call, action, .failure(thrown(type, payload, by: call.method.kind)))
+            let error = EncodedError(kind: call.method.kind.rawValue, type: type, bytes: payload)
+            if case .send(_, wantsAnswer: true) = call.once {
+                conclude(call, action, .failure(error))
+            } else {
+                conclude(call, action, .failure(decoded(error)))
+            }
         case .failure(.described(let type, let text), _):
             let action = call.tell { $0.replied(epoch, sending: number, at: now) }
             conclude(call, action, .failure(RemoteError(typeName: type, message: text)))
@@ -399,9 +404,9 @@ extension CallSender {
         }
     }
 
-    private func thrown(_ type: String, _ bytes: [UInt8], by kind: ProcessKind) -> any Error {
-        kinds.plan(of: kind)?.errors.decoded(type, bytes, with: codec)
-            ?? RemoteError(typeName: type, message: "an error that is not registered here, or does not decode")
+    func decoded(_ error: EncodedError) -> any Error {
+        kinds.plan(of: ProcessKind(error.kind))?.errors.decoded(error.type, error.bytes, with: codec)
+            ?? RemoteError(typeName: error.type, message: "an error that is not registered here, or does not decode")
     }
 
     /// Resumes the calls that were waiting for a connection to this node.

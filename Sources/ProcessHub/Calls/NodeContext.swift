@@ -134,6 +134,7 @@ protocol Home: AnyObject, Sendable {
     var clusterName: ClusterName { get }
     /// `nil` if the node has no such hub.
     func environment(of hub: HubID) -> HubEnvironment?
+    func records(of hub: HubID) -> (any RecordKeeper)?
     /// Whether the node has this hub and the hub's initial sync is pending.
     func isLearning(_ hub: HubID) -> Bool
     /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.

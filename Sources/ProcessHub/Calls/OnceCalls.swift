@@ -17,6 +17,7 @@ extension CallServer {
         var settings = AgendaSettings()
         (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
         (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
+        settings.isHeir = kind?.kind == .heir
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
         let record = info.adopt(
             ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))
@@ -47,10 +48,15 @@ extension CallSender {
                 purpose.result.withLock { $0.cursor = cursor }
                 return Array(reader.rest())
             }
-        case .key(let key) where frame.copyTarget?.id != id:
+        case .key(let key, let terms) where frame.copyTarget?.id != id:
             if kinds.plan(of: method.kind)?.handover?.saving.reads.contains(method.name) == true { return nil }
             let bytes = try encode(arguments, for: id, method)
-            let once = Once.key(key, fingerprint: try arguments.fingerprint(for: method.name, with: codec))
+            // Forgetting such a key would expire all others.
+            guard terms.born == 0 || terms.born <= wall.later(by: Limits.birthAhead) else {
+                throw HubError(
+                    .invalidConfiguration, "the idempotency key is born in the future", outcome: .notExecuted)
+            }
+            let once = Once.key(key, fingerprint: try arguments.fingerprint(for: method.name, with: codec), terms)
             guard frame.castTarget?.id == id else { return try await callUntilKnown(id, method, bytes, frame, once) }
             _ = try await callRemotely(id, method, bytes, frame, isCast: true, once: once)
             throw CastSent()
@@ -67,14 +73,37 @@ extension CallSender {
         frame.bound(at: end)
         while true {
             do {
-                return try await callRemotely(id, method, arguments, frame, once: once)
+                return try await callOrRecall(id, method, arguments, frame, once)
+            } catch let error as EncodedError {
+                throw decoded(error)
             } catch var error as HubError {
-                let isOpen = error.outcome == .unknown && error.code != .trapped
+                let isOpen = error.outcome == .unknown && error.code != .trapped && error.code != .expired
                 if isInDoubt, error.outcome == .notExecuted, error.code != .keyReused { error.outcome = .unknown }
                 guard isOpen, !isOver, Clock.elapsed().advanced(by: pause) < end,
                     (try? await Task.sleep(for: pause)) != nil
                 else { throw error }
                 (pause, isInDoubt) = (min(pause * 2, Limits.keyedCallPause.upperBound), true)
+            }
+        }
+    }
+
+    /// If the process has stopped, its heir may know that the call has run.
+    private func callOrRecall(
+        _ id: ProcessID, _ method: MethodPlan, _ arguments: [UInt8], _ frame: CallFrame, _ once: Once
+    ) async throws -> [UInt8] {
+        do {
+            return try await callRemotely(id, method, arguments, frame, once: once)
+        } catch let error as HubError where error.code == .unknownProcess || error.code == .wrongKind {
+            guard let records = home?.records(of: id.hub),
+                case .answer(let reply)? = try await records.estate(of: id.child, by: frame.limit)
+                    .verdict(on: once, at: wall)
+            else { throw error }
+            let answer: Answer? = if case .whole(let stored) = reply { Answer(stored) } else { nil }
+            switch answer {
+            case .result(let bytes): return bytes
+            case .failure(.thrown(let type), let bytes):
+                throw EncodedError(kind: method.kind.rawValue, type: type, bytes: bytes)
+            default: throw HubError(refused: .replyGone, "\(id).\(method.name)", outcome: .executed)
             }
         }
     }
@@ -87,8 +116,10 @@ extension CallSender {
         if let start { id = ProcessID(id, origin: ChildOrigin(start)) }
         frame.bound(at: end)
         do {
-            _ = try await callRemotely(id, method(call.method, of: receiver.kind), call.arguments, frame, once: once)
-            return .committed
+            let result = try await callOrRecall(id, method(call.method, of: receiver.kind), call.arguments, frame, once)
+            return once.wantsAnswer ? .answered(result) : .committed
+        } catch let error as EncodedError {
+            return (try? codec.encode(error)).map { .refused($0, error.type) } ?? .threw(error.type)
         } catch let error as HubError {
             let why = "\(error.code): \(error.message)".capped(bytes: Limits.shownBytes)
             if isOver { return .impossible(why, error.outcome) }
@@ -122,8 +153,16 @@ extension CallServer {
         let id: String
         switch once {
         case .cursor: return try await resultWithCursor(of: call, record)
-        case .key(let key, _): id = key
-        case .send(let send), .forget(let send): id = send.text
+        case .key(let key, _, let terms):
+            id = terms.owner == 0 ? key : "\(key)@\(String(terms.owner, radix: 36))"
+        case .send(let send, _), .forget(let send): id = send.text
+        }
+        if record.state.withLock({ $0.agenda.mayInherit }), let keeper = call.instance.owner.records {
+            do throws(HubError) {
+                try await keeper.inherit(into: record, of: call.instance, by: CallFrame.current.limit)
+            } catch {
+                return .error(error)
+            }
         }
         let (wall, holds) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
         let verdict = record.state.withLock { state in
@@ -138,6 +177,10 @@ extension CallServer {
         case .mismatch:
             let why = "\(call.place): the idempotency key was used with another method or other arguments"
             return .error(HubError(.keyReused, why, outcome: .notExecuted))
+        case .expired:
+            let why = "\(call.place): the idempotency key is older than those that the process remembers"
+            return .error(HubError(.expired, why, outcome: .unknown))
+        case .stopping: return .error(HubError(refused: .stopped, call.place, outcome: .notExecuted))
         case .busy:
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }
@@ -154,11 +197,12 @@ extension CallServer {
         case .result: isFinal = true
         case .failure(.hub(let failure), _): isFinal = failure.outcome == .executed
         case .failure(.thrown, _):
-            isFinal = !once.awaitsCommit && (!intercepts || current.hasRun.load(ordering: .relaxed))
+            isFinal = once.wantsAnswer && (!intercepts || current.hasRun.load(ordering: .relaxed))
         case .failure: break
         }
-        // Nobody reads the result of a send.
-        if isFinal, once.awaitsCommit { answer = .result([]) }
+        // Of a send, only a call-back reads the result.
+        let isFault = if case .failure(.hub, _) = answer { true } else { false }
+        if isFinal, once.awaitsCommit, isFault || !once.wantsAnswer { answer = .result([]) }
         let (reply, end) = (isFinal ? answer.stored : nil, self.wall)
         record.state.withLock { $0.agenda.finish(once, keeping: reply, at: end) }
         record.release(holds)

@@ -34,6 +34,12 @@ struct Meters: Sendable {
         case guessedState = "guessed_states"
         /// A state lost a fork and was set aside.
         case stateSetAside = "states_set_aside"
+        /// An idempotency key was forgotten before its time.
+        case forgottenKey = "forgotten_keys"
+        /// A send was given up, and is kept.
+        case deadLetter = "dead_letters"
+        /// A dead letter had to make room for a later one.
+        case droppedDeadLetter = "dropped_dead_letters"
         /// An epoch was more than a year ahead.
         case refusedEpoch = "refused_epochs"
         /// A hook threw, or changed a child into one that breaks a limit.
@@ -47,8 +53,8 @@ struct Meters: Sendable {
     private let counters = Dictionary(
         uniqueKeysWithValues: Event.allCases.map { ($0, Counter(label: "process_hub_\($0.rawValue)_total")) })
 
-    func count(_ event: Event) {
-        counters[event]?.increment()
+    func count(_ event: Event, times: Int = 1) {
+        counters[event]?.increment(by: times)
     }
 
     // Created eagerly, like those above: a rate needs a zero sample before the first event.

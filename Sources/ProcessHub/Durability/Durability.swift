@@ -34,6 +34,8 @@ final class Durability: Sendable {
         var instances: [FlowID: Instance] = [:]
         var waiting: [Ticket: @Sendable (Answer) -> Void] = [:]
         var wake: (@Sendable (ChildID) -> Void)?
+        /// Each opens when the child's first fence is decided.
+        var fences: [ChildID: Latch] = [:]
         var isOver = false
     }
 
@@ -249,6 +251,23 @@ extension Durability: CopyKeeper {
         if case .labelled(let state) = await ask({ .sealed(flow, $0, state) }) { state } else { nil }
     }
 
+    func followsStop(_ flow: CopyFlow) async -> Bool? {
+        defer { state.withLock { $0.fences.removeValue(forKey: flow.child.id) }?.open() }
+        while !Task.isCancelled {
+            let decided = state.withLock { state in
+                let latch = state.fences[flow.child.id] ?? Latch()
+                state.fences[flow.child.id] = latch
+                return latch
+            }
+            if let follows = driver.look({ $0.followsStop(flow.id) }) { return follows }
+            // The machine answers in order, so it then knows that the instance has begun.
+            if case .finished(_?) = await ask({ .flushAsked($0, awaitsEnded: false) }) { return nil }
+            if let follows = driver.look({ $0.followsStop(flow.id) }) { return follows }
+            _ = await decided.wait(atMost: Limits.copyRetry)
+        }
+        return nil
+    }
+
     var hasEarlierReleases: Bool { settings.sendsCopies && driver.look { $0.hasEarlierReleases } }
 
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains) {
@@ -282,7 +301,9 @@ extension Durability {
         case .giveStandby(let standby, let state): standbys.give(state, to: standby)
         case .endStandby(let standby, let isStopped): standbys.stop(standby, isStopped ? .stopped : .superseded(nil))
         case .promoted(let ticket, let standby): answer(ticket, .promoted(standby))
-        case .fenced(let instance, let isEmpty): callbacks.post(.instanceFenced(instance, isEmpty: isEmpty))
+        case .fenced(let instance, let isEmpty):
+            callbacks.post(.instanceFenced(instance, isEmpty: isEmpty))
+            state.withLock { $0.fences.removeValue(forKey: instance.child) }?.open()
         case .outranked(let instance, let epoch): callbacks.post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance): callbacks.post(.instanceOutdated(instance))
         case .wake(let child): state.withLock { $0.wake }?(child)

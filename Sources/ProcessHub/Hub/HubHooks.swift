@@ -23,7 +23,7 @@ final class HubHooks: Sendable {
     }
 
     func note(_ note: HubNote) {
-        guard dispatcher.isListening else { return }
+        guard dispatcher.isListening, !note.isOfClerk else { return }
         switch note {
         case .activated, .childMoved, .redistributed: break
         default: flush()
@@ -91,8 +91,9 @@ final class HubHooks: Sendable {
         guard dispatcher.isListening else { return }
         switch report {
         case .started(let instances):
-            dispatcher.tell(.postChildrenStart, ChildrenStarted(started: instances.map(\.child)))
-        case .failed(let instance, let fault):
+            let started = instances.map(\.child).filter { !$0.isClerk }
+            if !started.isEmpty { dispatcher.tell(.postChildrenStart, ChildrenStarted(started: started)) }
+        case .failed(let instance, let fault) where !instance.child.isClerk:
             let failure = ChildrenStarted.Failure(
                 child: instance.child, why: HubError(.startFailed(fault, on: node), of: instance.child).message)
             dispatcher.tell(.postChildrenStart, ChildrenStarted(started: [], failed: [failure]))
@@ -103,9 +104,10 @@ final class HubHooks: Sendable {
     /// Reports starts that are forwarded to another node.
     func note(_ message: HubMessage, to peer: NodeName) {
         guard dispatcher.isListening, case .operation(.asked(let request)) = message, request.hops > 0,
-            case .start(let items, _) = request.work
+            case .start(let items, _) = request.work,
+            case let children = items.map(\.child.id).filter({ !$0.isClerk }), !children.isEmpty
         else { return }
-        dispatcher.tell(.forwardedMigration, ForwardedStart(children: items.map(\.child.id), to: peer))
+        dispatcher.tell(.forwardedMigration, ForwardedStart(children: children, to: peer))
     }
 }
 
@@ -117,7 +119,7 @@ extension HubHooks {
     /// - Parameter shown: a child's hosts before the rows are published.
     func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
         guard dispatcher.isListening, hearsOfRegistry else { return [] }
-        return watch.news(in: rows, shown: shown)
+        return watch.news(in: rows.filter { !$0.child.isClerk }, shown: shown)
     }
 
     private var hearsOfRegistry: Bool {
@@ -153,6 +155,18 @@ extension HubHooks.Gathered {
             moving[place].children.append(child)
         } else {
             moving.append(ChildrenRedistribution(children: [child], to: target))
+        }
+    }
+}
+
+extension HubNote {
+    var isOfClerk: Bool {
+        switch self {
+        case .activated(let instance, _, _), .deactivated(let instance, _): instance.child.isClerk
+        case .quarantined(let child, _), .conflictResolved(let child, _, _), .droppedAsStopped(let child),
+            .childMoved(let child, _, _), .redistributed(let child, _):
+            child.isClerk
+        default: false
         }
     }
 }

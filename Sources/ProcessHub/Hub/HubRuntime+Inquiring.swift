@@ -101,7 +101,10 @@ extension HubRuntime {
         case .live: if let id = ids.first { return try await liveState(of: id) }
         case .save:
             for state in question.states {
-                if let copy = try state.copy() { try ownStorage.perform(.saveState(state.child, copy), for: .none) }
+                guard let copy = try state.copy() else { continue }
+                try ownStorage.perform(
+                    copy.isErased ? .erase(state.child, at: copy.epoch.stamp) : .saveState(state.child, copy),
+                    for: .none)
             }
             try await untilWritten(ids)
         case .desire:

@@ -13,9 +13,9 @@ extension HubRuntime {
         _ children: [Child], _ options: StartOptions, onAnswer: (@Sendable ([ChildAnswer]) -> Void)? = nil
     ) -> OperationRecord {
         let record = OperationRecord(children.map(\.id), onAnswer: onAnswer)
-        guard let storage,
-            storage.hasSleepers || !handler.ready.isOpen || operationOrder.holdsBack(record.children)
-                || hold.mark.phase != .open
+        guard
+            storage.map({ $0.hasSleepers || !handler.ready.isOpen }) == true
+                || operationOrder.holdsBack(record.children) || hold.mark.phase != .open
         else {
             return start(children, options, as: record)
         }
@@ -141,7 +141,8 @@ extension HubRuntime {
         return .spared(at: entry?.route, isKept: options.existing == .keep && entry?.kind == child.kind)
     }
 
-    func stop(_ ids: [ChildID], _ options: StopOptions) -> OperationRecord {
+    /// - Parameter keepsDebts: whether what the processes still owe goes to their heirs first.
+    func stop(_ ids: [ChildID], _ options: StopOptions, keepsDebts: Bool = false) -> OperationRecord {
         var refused: [Int: ChildFailure] = [:]
         var accepted: [ChildID] = []
         var seen: Set<ChildID> = []
@@ -161,12 +162,15 @@ extension HubRuntime {
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
         let needsMajority = storage?.isShared == true && !accepted.isEmpty
         let areListed = !accepted.contains(where: mayBeUnlisted)
-        if !needsMajority, areListed { return stop(accepted, options, as: record) }
+        let debtors = keepsDebts ? possibleDebtors(among: accepted) : []
+        let end = Clock.elapsed().advanced(by: options.deadline * 0.9)
+        if !needsMajority, areListed, debtors.isEmpty { return stop(accepted, options, as: record) }
         return prepare(record, within: options.deadline, leads: areListed) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }
+            try await self.secureDebts(of: debtors.filter { self.isKnown($0) || sleepers[$0] != nil }, by: end)
             return sleepers
         } then: { [accepted, options] sleepers, time in
             var options = options

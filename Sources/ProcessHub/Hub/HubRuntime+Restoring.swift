@@ -43,11 +43,16 @@ extension HubRuntime {
         if step != .check { try checkClosed(for: restore) }
         switch step {
         case .check: try await checkKinds(of: entries.map(\.child))
-        case .stop: return try await stopExisting(among: entries.map(\.child.id))
+        case .stop:
+            let (ids, heirs) = (entries.map(\.child.id), entries.map(\.child.id.heir))
+            let stopped = try await stopExisting(among: ids)
+            if try await stopExisting(among: heirs) > 0 { try await askMembers(StoreInquiry(.discard, about: heirs)) }
+            return stopped
         case .save: return try await save(entries, policy)
         case .record: try await record(entries.filter { $0.child.idle == nil }, policy)
         case .start: try await tellMembers(StoreInquiry(.recall))
         case .release:
+            try await markStopped(for: entries.filter { $0.child.kind == .heir })
             let heads = entries.filter(\.isHeld).compactMap { try? StoredState($0.child.id, $0.copy.head) }
             try await ask(keepers.map { ($0, StoreInquiry(.release, heads)) })
         }
@@ -119,7 +124,19 @@ extension HubRuntime {
         if !entries.isEmpty { try await askMembers(StoreInquiry(.discard, about: entries.map(\.child.id))) }
         if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
         try await saveStates(of: entries.filter(\.copy.hasState), over: earlier)
-        return entries.count
+        return entries.count { !$0.child.kind.isClerk }
+    }
+
+    /// Only a process that follows a tombstone looks for an heir.
+    private func markStopped(for heirs: [BackupEntry]) async throws(HubError) {
+        var tombstones = heirs.compactMap { heir in
+            (try? calls.codec.decode(String.self, from: heir.child.arguments)).map {
+                StoredState(child: ChildID($0), version: FoundCopy.erased(at: heir.copy.epoch.stamp).version, value: [])
+            }
+        }
+        let stored = try await heads(of: tombstones.map(\.child))
+        tombstones.removeAll { stored[$0.child] != nil || isKnown($0.child) }
+        if !tombstones.isEmpty { try await ask(keepers.map { ($0, StoreInquiry(.save, tombstones)) }) }
     }
 
     /// What a restore writes must outrank the stops before it.

@@ -147,6 +147,9 @@ final class HubRuntime: NodeComponent {
                 replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },
                 members: { [weak self] in self?.members.map(\.name) ?? [] },
+                takesChildren: { [weak self] in
+                    self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
+                }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .relaxed) }))
     }
 }

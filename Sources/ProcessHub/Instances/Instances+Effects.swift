@@ -91,6 +91,9 @@ extension Instances: InstanceHost {
         }
         instance.owner.copies?.ended(instance, remains)
         guard let (isStopped, sendsGoOn) = remains.record else { return }
+        if remains.sleeps, let record = instance.info.record {
+            instance.owner.records?.slept(record, of: instance.child)
+        }
         instance.info.record?.end(instance, isStopped: isStopped, goesOn: sendsGoOn && !calls.hasCrashed)
     }
 

@@ -70,7 +70,7 @@ extension Instances {
 
     /// Makes an instance and then runs its body, on this thread until the first suspension.
     private func launch(_ instance: Instance, _ order: StartOrder, in batch: StartBatch) {
-        let hooks = instance.owner.hooks.flatMap { $0.altersChildren ? $0 : nil }
+        let hooks = instance.owner.hooks.flatMap { $0.altersChildren && !order.child.kind.isClerk ? $0 : nil }
         let (strand, handle) = (calls.rig?.hand.clock.beginStrand(), TurnHandle())
         instance.state.withLock { $0.task = handle }
         let task = ImmediateTask.begin {
@@ -126,7 +126,8 @@ extension Instances {
         // During a move, calls go to the old instance and do not wait for this one.
         let turn = order.isHidden ? nil : calls.mintTurn()
         var process = standby?.actor as? P
-        let info = process?.id.info ?? InstanceInfo(calls.home?.environment(of: owner.shownHub))
+        let info =
+            process?.id.info ?? InstanceInfo(plan.kind.isClerk ? nil : calls.home?.environment(of: owner.shownHub))
         info.belong(to: instance, order, as: child, start?.activation ?? order.activation)
         if process == nil {
             do {

@@ -55,3 +55,10 @@ struct ErrorForms: Sendable {
         decoders[name].flatMap { try? $0.decode(bytes, codec) }
     }
 }
+
+/// A registered error as it came from the receiver of a send. The sender's node need not know its type.
+struct EncodedError: Error, Codable {
+    let kind: String
+    let type: String
+    let bytes: [UInt8]
+}

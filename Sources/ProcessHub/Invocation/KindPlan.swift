@@ -109,6 +109,7 @@ struct RecordPlan: Sendable {
         }
         try check(keys.time > .zero, "keyRetention.time must be positive")
         try check((1...Limits.keys).contains(keys.count), "keyRetention.count must be from 1 to \(Limits.keys)")
+        try check((0...Limits.keys).contains(keys.digests), "keyRetention.digests must be from 0 to \(Limits.keys)")
         try check(changeVersion ?? 1 >= 1, "changeVersion must be at least 1")
         guard let events else { return }
         let (count, bytes) = (Limits.retainedEvents, Limits.retainedEventBytes)

@@ -82,8 +82,10 @@ public final class Node: Service, Home {
         self.traits = traits
         self.network = network
         statusDirectory = status
+        var identity = NodeIdentity(cluster: cluster, node: name, incarnation: incarnation)
+        identity.features = .clerks
         plan = TransportPlan(
-            identity: NodeIdentity(cluster: cluster, node: name, incarnation: incarnation), listen: listen,
+            identity: identity, listen: listen,
             advertise: advertise, discovery: discovery, tls: tls)
         calls = CallDriver(
             NodeContext(
@@ -120,6 +122,7 @@ public final class Node: Service, Home {
     }
 
     func environment(of hub: HubID) -> HubEnvironment? { components[hub]?.environment }
+    func records(of hub: HubID) -> (any RecordKeeper)? { (components[hub] as? HubRuntime)?.handler.records }
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress {

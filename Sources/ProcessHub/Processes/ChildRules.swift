@@ -8,6 +8,9 @@ enum ChildRules {
     static func check(_ child: Child) throws(HubError) {
         try child.id.validate()
         try child.kind.validate()
+        guard child.id.isClerk == child.kind.isClerk else {
+            throw HubError(.invalidName, "\(child.id): this id or its kind is the library's", outcome: .notExecuted)
+        }
         if let flaw = child.flaw {
             throw HubError(.unencodableArguments, "\(child.id): \(flaw)", outcome: .notExecuted)
         }

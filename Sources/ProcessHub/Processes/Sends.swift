@@ -14,7 +14,7 @@ extension HubProcess {
     ///
     /// It returns without waiting. The call leaves after this process's state has been saved, and is repeated until the
     /// receiver has saved its own. Sends to one receiver run in order. One that cannot be delivered ends in the hook
-    /// ``HookKey/sendFailed``. See <doc:ExactlyOnce>.
+    /// ``HookKey/sendFailed`` and as a ``DeadLetter``. See <doc:ExactlyOnce>.
     ///
     /// - Parameters:
     ///   - receiver: a reference from ``Hub/process(_:as:orStart:metadata:tags:idle:)`` starts it if necessary.
@@ -22,6 +22,12 @@ extension HubProcess {
     /// - Throws: ``HubError`` if the arguments cannot be encoded, or with ``HubError/Code/overloaded`` if too many
     ///   sends are pending. Nothing is sent then.
     public func send<Other: HubProcess, T>(to receiver: Other, _ call: @Sendable (Other) async throws -> T) async throws
+    {
+        try await send(call, to: receiver, nil)
+    }
+
+    func send<Other: HubProcess, T>(_ call: @Sendable (Other) async throws -> T, to receiver: Other, _ then: CallBack?)
+        async throws
     {
         let id = receiver.id
         try id.hub.validate()
@@ -31,39 +37,12 @@ extension HubProcess {
                 let why = "\(self.id) has stopped, so a crash would lose the send: send before context.stop()"
                 throw HubError(.processStopped, why, outcome: .notExecuted)
             }
-            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: id.origin)
+            if agenda.isOutboxClosed, self.id.info?.instance?.isEnding == false {
+                throw HubError(.processStopped, "\(self.id) is being stopped", outcome: .notExecuted)
+            }
+            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: id.origin, then: then)
         }
     }
-}
-
-/// Makes the calls of a closure take effect once for each key, however often and on whichever node it runs.
-///
-/// ```swift
-/// try await withIdempotencyKey(request.id) { try await auction.bid(100) }
-/// ```
-///
-/// A process that has seen the key answers as it did the first time, and runs nothing. So a call whose outcome is
-/// unknown is repeated until its deadline. A key stands for one call to each process; calls of its ``Handover/reads``
-/// are ordinary ones. See <doc:ExactlyOnce>.
-///
-/// - Parameters:
-///   - key: from 1 to 255 bytes, without control characters.
-///   - isolation: the caller's actor, on which the closure runs.
-///   - body: makes the calls.
-/// - Throws: the closure's error, or ``HubError/Code/invalidName`` for an invalid key. A call throws
-///   ``HubError/Code/keyReused`` if the process has seen the key with another method or other arguments.
-public func withIdempotencyKey<T>(
-    _ key: String, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
-) async throws -> T {
-    try IdempotencyKey(key).validate()
-    var frame = CallFrame.current
-    frame.purpose = CallPurpose(.key(key))
-    return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
-}
-
-private struct IdempotencyKey: TextName {
-    static let noun = "idempotency key"
-    let rawValue: String
 }
 
 /// A send that its receiver has yet to confirm.

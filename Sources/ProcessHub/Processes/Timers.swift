@@ -51,7 +51,9 @@ extension HubProcess {
             throw HubError(.invalidConfiguration, "a timer's period must be at least 1 ms", outcome: .notExecuted)
         }
         let due = first?.since1970.wholeNanoseconds ?? actorSystem.calls.wall.later(by: period)
-        try await schedule(name, at: due, every: .nanoseconds(period.wholeNanoseconds), deadline: deadline, call)
+        try await schedule(
+            name, at: due, every: .nanoseconds(period.wholeNanoseconds), deadline: deadline, isAligned: first != nil,
+            call)
     }
 
     /// Removes a timer, if the process has one of this name.
@@ -60,7 +62,7 @@ extension HubProcess {
     }
 
     private func schedule<T>(
-        _ name: String, at due: WallTime, every period: Duration?, deadline: Duration?,
+        _ name: String, at due: WallTime, every period: Duration?, deadline: Duration?, isAligned: Bool = false,
         _ call: @Sendable (Self) async throws -> T
     ) async throws {
         try TimerName(name).validate()
@@ -69,7 +71,7 @@ extension HubProcess {
         }
         try await keep(call, to: self) { kept, _, agenda throws(HubError) in
             var timer = KeptTimer(name, kept, at: max(0, due), every: period)
-            timer.deadline = deadline
+            (timer.deadline, timer.isAligned) = (deadline, isAligned)
             try agenda.schedule(timer)
         }
     }
@@ -96,7 +98,7 @@ extension HubProcess {
         try changeAgenda { agenda throws(HubError) in try body(kept, kind, &agenda) }
     }
 
-    private nonisolated var ownRecord: ProcessRecord {
+    nonisolated var ownRecord: ProcessRecord {
         actorSystem.calls.server.record(of: id.info ?? InstanceInfo(), actorSystem.plan(of: Self.self))
     }
 

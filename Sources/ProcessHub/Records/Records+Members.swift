@@ -27,7 +27,16 @@ extension Records {
                 self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
             }
         case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
-        case .journal(let request, _), .pending(let request, _): questions.heard(message, to: request, from: peer)
+        case .stopComing(let children, let request):
+            // The task ends with the answer, which does not wait long.
+            Task.detached { self.send(await self.expectStop(of: children, request), to: peer) }
+        case .giveUp(let child, let id, let request):
+            let isOwed = instance(of: child).map { $0.info.record?.change { $0.agenda.giveUp(send: id) } ?? false }
+            send(
+                .owing(request: request, isOwed == true ? [child] : [], absent: isOwed == nil ? [child] : []), to: peer)
+        case .stuckAsked(let request, let time): send(stuckSends(atLeast: time, request), to: peer)
+        case .journal(let request, _), .pending(let request, _), .owing(let request, _, _), .stuck(let request, _, _):
+            questions.heard(message, to: request, from: peer)
         }
     }
 
@@ -36,7 +45,7 @@ extension Records {
         await questions.ask(node, within: time) { send(question($0), to: node) == .queued }
     }
 
-    private func instance(of child: ChildID) -> Instance? { calls.table.instance(ProcessID(hub: hub, child: child)) }
+    func instance(of child: ChildID) -> Instance? { calls.table.instance(ProcessID(hub: hub, child: child)) }
 
     private func pending(of child: ChildID) -> PendingWork? {
         instance(of: child).map { instance in

@@ -14,6 +14,7 @@ extension Records {
             }
             try await Task.sleep(for: Limits.tickSpacing)
         }
+        state.withLock { $0.untold = UntoldReceivers() }
         for record in state.withLock({ Array($0.orphans.values) }) where record.child.map(isReplaced) == true {
             record.change { $0.agenda.discardSends() }
         }

@@ -16,6 +16,9 @@ final class Records: Sendable {
         let replica: @Sendable (ChildID) -> HandedState?
         let handsOver: @Sendable (ChildID, NodeName) -> Bool
         let members: @Sendable () -> [NodeName]
+        /// Whether any member does.
+        let takesChildren: @Sendable () -> Bool
+        let durability: Durability
         let isInformed: @Sendable () -> Bool
     }
 
@@ -30,6 +33,11 @@ final class Records: Sendable {
         var feeds = Feeds()
         /// Opens when an orphan has done something.
         var progress: Latch?
+        /// Each opens when its record owes nothing.
+        var settling: [ObjectIdentifier: Latch] = [:]
+        /// The records whose last attempt of some send has missed its receiver.
+        var missing: [ObjectIdentifier: ChildID] = [:]
+        var untold = UntoldReceivers()
         var isOver = false
     }
 
@@ -39,9 +47,11 @@ final class Records: Sendable {
     let hold = DeliveryHold()
     let state = Mutex(State())
     let questions = Questions<RecordMessage>()
-    private let hooks: HookDispatcher
-    private let logger: Logger
+    let hooks: HookDispatcher
+    let logger: Logger
     private let faults = LogRate()
+    private let forgottenKeys = LogRate()
+    private let unchangedTimers = LogRate()
 
     var calls: CallDriver { instances.calls }
     var callbacks: HubCallbacks? { state.withLock { $0.callbacks } }
@@ -116,6 +126,7 @@ extension Records: RecordKeeper {
         alarms.remove(record)
         let isKept = state.withLock { state in
             if !state.isOver { state.orphans[ObjectIdentifier(record)] = record }
+            state.missing[ObjectIdentifier(record)] = nil
             guard state.publishers[id.child] === record else { return false }
             state.publishers[id.child] = nil
             if isStopped { state.stopped[id.child] = record }
@@ -145,14 +156,32 @@ extension Records: RecordKeeper {
         }
         // These tasks end by the deadlines of their calls.
         let end = work.now.advanced(by: calls.callDeadline)
-        for send in step.sends { Task.detached { await self.deliver(send, by: end, for: record) } }
-        for send in step.abandoned { Task.detached { await self.report(send, of: work.id, for: record) } }
-        for send in step.ended { Task.detached { await self.tellToForget(send, by: end, for: record) } }
+        for send in step.sends { Task.detached { await self.deliver(send, of: work.id.child, by: end, for: record) } }
+        for sends in step.abandoned { Task.detached { await self.report(sends, of: work.id.child, for: record) } }
+        for send in step.ended { Task.detached { await self.tellToForget(send, for: record) } }
         guard let instance = work.instance else { return }
+        warn(of: step.warnings, instance)
         if step.stops { instance.info.requestStop(always: true) }
         for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
         if step.touches { inTask { await self.touch(instance, for: record, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: record) } }
+    }
+
+    private func warn(of warnings: Agenda.Warnings, _ instance: Instance) {
+        var metadata: Logger.Metadata {
+            ["child": "\(Escaped(instance.child.rawValue))", "kind": "\(instance.kind.kind)"]
+        }
+        if warnings.forgottenKeys > 0 {
+            calls.meters.count(.forgottenKey, times: warnings.forgottenKeys)
+            if forgottenKeys.admits(at: Clock.elapsed()) {
+                logger.warning(
+                    "an idempotency key is forgotten before its time: raise keyRetention", metadata: metadata)
+            }
+        }
+        guard let name = warnings.unchangedTimers.first, unchangedTimers.admits(at: Clock.elapsed()) else { return }
+        logger.warning(
+            "a timer keeps its old period, because a method may have set it: schedule it in a method to change it",
+            metadata: metadata.merging(["timer": "\(Escaped(name))"]) { $1 })
     }
 
     private func inTask(_ body: @escaping @Sendable (TurnHandle) async -> Void) {
@@ -229,44 +258,10 @@ extension Records {
         }
     }
 
-    private func log(_ text: Logger.Message, _ child: ChildID, _ facts: [String: String], isRateLimited: Bool = true) {
+    func log(_ text: Logger.Message, _ child: ChildID, _ facts: [String: String], isRateLimited: Bool = true) {
         guard !isRateLimited || faults.admits(at: Clock.elapsed()) else { return }
         var metadata: Logger.Metadata = facts.mapValues { "\(Escaped($0))" }
         metadata["child"] = "\(Escaped(child.rawValue))"
         logger.error(text, metadata: metadata)
-    }
-}
-
-// MARK: - Sends
-
-extension Records {
-    private func deliver(_ send: KeptSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await hold.attempt(from: record.child) {
-            await calls.sender.deliver(send.call, to: send.receiver, start: send.start, .send(send.id), by: end)
-        }
-        let wall = wall
-        record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
-    }
-
-    private func tellToForget(_ send: EndedSend, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await hold.attempt(from: record.child) {
-            await calls.sender.deliver(
-                KeptCall(send.method, []), to: send.receiver, start: nil, .forget(send.id), by: end)
-        }
-        let wall = wall
-        record.change { $0.agenda.noteForgetSent(send, delivery, at: wall) }
-    }
-
-    private func report(_ send: KeptSend, of sender: ProcessID, for record: ProcessRecord) async {
-        let facts = [
-            "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
-            "why": send.failures.last,
-        ]
-        let isHeard = hooks.hears(.sendFailed)
-        log("a send was given up", sender.child, facts, isRateLimited: isHeard)
-        hooks.tell(.sendFailed, FailedSend(send, from: sender, calls.codec))
-        if isHeard { await hooks.settled(atMost: Limits.hookTime) }
-        let wall = wall
-        record.change { $0.agenda.reported(send, at: wall) }
     }
 }

@@ -13,6 +13,10 @@ extension Hub {
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
     }
 
+    package var childrenAndClerks: [RegistryEntry] {
+        children() + node.calls.table.listings(of: id).filter(\.kind.isClerk)
+    }
+
     /// Whether a lost node still counts as one that may have states, so that a second loss would be one too many.
     package var isReplacingKeepers: Bool { runtime.durability.driver.look { $0.isReplacingKeepers } }
 

@@ -28,6 +28,8 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// Gives a moving state its line; `nil` if it must not move.
     func label(_ state: HandedState, of flow: FlowID) async -> HandedState?
 
+    /// See ``DurabilityMachine/followsStop(_:)``. It waits for the first fence, and is `nil` if the task is cancelled.
+    func followsStop(_ flow: CopyFlow) async -> Bool?
     /// Whether a member may need the state of a losing instance sent as a rival.
     var hasEarlierReleases: Bool { get }
 

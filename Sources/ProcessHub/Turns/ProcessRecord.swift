@@ -13,6 +13,13 @@ protocol RecordKeeper: AnyObject, Sendable {
     func ended(_ record: ProcessRecord, of id: ProcessID, isStopped: Bool)
     /// Gives the hidden instance of a move the journal of the instance that still serves.
     func catchUp(_ instance: Instance) async
+    /// `nil` if the process can have none.
+    func heir(of child: ChildID) -> Clerk?
+    /// The record of a process's heir; empty if it has none.
+    func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState
+    /// Gives a record the keys and receipts of its stopped predecessor.
+    func inherit(into record: ProcessRecord, of instance: Instance, by end: Instant?) async throws(HubError)
+    func slept(_ record: ProcessRecord, of child: ChildID)
 }
 
 /// Holds an instance's timers, keys, sends, events and journal under one lock, and has its hub do what they ask. It
@@ -117,7 +124,7 @@ extension ProcessRecord {
             (state.home, state.instance) = (
                 (ProcessID(hub: instance.owner.shownHub, child: instance.child), keeper), instance
             )
-            state.phase = .begun(state.agenda.begin(since: isFirst ? Clock.elapsed() : nil))
+            state.phase = .begun(state.agenda.begin(since: isFirst ? Clock.elapsed() : nil, at: keeper.wall))
             if publishes { state.publisher = Publisher(after: state.adopted) }
         }
     }
@@ -132,16 +139,20 @@ extension ProcessRecord {
             return commit
         }
         guard let commit else { return }
-        if state.withLock({ $0.agenda.state.isStopAsked }) { instance.post(.stopAsked(isPostponed: true)) }
+        if state.withLock({ $0.agenda.state.isStopAsked }) {
+            _ = postponesStop(of: instance)
+            instance.post(.stopAsked(isPostponed: true))
+        }
         instance.owner.records?.opened(self, of: instance)
         turnEnded(commit, in: instance)
     }
 
-    /// See ``Agenda/postponesStop()``.
+    /// See ``Agenda/postponesStop(heir:at:)``.
     func postponesStop(of instance: Instance) -> Bool {
         guard instance.role == .active else { return false }
         begin(instance, isFirst: false)
-        return state.withLock { $0.agenda.postponesStop() }
+        let (heir, wall) = (instance.owner.records?.heir(of: instance.child), instance.owner.records?.wall ?? 0)
+        return state.withLock { $0.agenda.postponesStop(heir: heir, at: wall) }
     }
 
     /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
@@ -209,6 +220,7 @@ extension ProcessRecord {
         case .open: acts = state.instance?.isEnding == false
         case .ended(let stopped, let goesOn): (acts, isStopped, work.isDone) = (goesOn, stopped, !goesOn)
         }
+        if acts { state.agenda.passOnDebts(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts { work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts, state.instance == nil { work.isDone = state.agenda.isDone }
         if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
@@ -235,6 +247,8 @@ extension ProcessRecord {
             return state.released
         }?.waitUnlessCancelled()
     }
+
+    func hold() { state.withLock { $0.holds += 1 } }
 
     /// Ends what was added to `holds`.
     func release(_ holds: Int) {

@@ -28,7 +28,7 @@ struct ExactlyOnceTests {
         }
     }
 
-    @Test("calls with one key that arrive together run once; a key past the retention runs again")
+    @Test("calls with one key that arrive together run once; a key past its time runs again")
     func retention() async throws {
         try await Keeping.replicas.run([Purse.self]) { cluster in
             let purse = try await cluster.hub.start(Purse.self, id: "p")
@@ -39,7 +39,12 @@ struct ExactlyOnceTests {
             try await cluster.advance(by: .seconds(3601))
             #expect(try await withIdempotencyKey("k") { try await purse.take(1) } == 98)
             for number in 0..<5 { _ = try await withIdempotencyKey("\(number)") { try await purse.take(1) } }
-            #expect(try await withIdempotencyKey("k") { try await purse.take(1) } == 92)
+            try await cluster.failOver("p")
+            let repeated = await hubError { try await withIdempotencyKey("k") { try await purse.take(1) } }
+            #expect(repeated?.code == .replyGone && repeated?.outcome == .executed)
+            #expect(
+                await hubError { try await withIdempotencyKey("k") { try await purse.take(2) } }?.code == .keyReused)
+            #expect(try await purse.balance() == 93)
         }
     }
 

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+// Calls that run once: those with a key, and sends that arrive.
+extension Agenda {
+    /// Call this as the turn begins, and ``finish(_:keeping:at:)`` before it ends if the verdict is `run`.
+    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
+        if once.awaitsCommit { wantsCommit = true }
+        if let verdict = state.verdict(on: once, at: wall) { return verdict }
+        switch once {
+        case .cursor: return .run
+        case .key(_, _, let terms):
+            let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
+            if terms.born > 0, terms.born <= horizon { return .expired }
+        case .send: if ending.isStopComing { return .stopping }
+        case .forget(let id):
+            if state.received[id.origin]?.number ?? .max <= id.number { record(.senderForgotten(id.origin)) }
+            return .answer(.whole(.empty))
+        }
+        return running.insert(once.subject).inserted ? .run : .busy
+    }
+
+    /// - Parameter reply: `nil` if the call has failed in a way that lets it run again.
+    package mutating func finish(_ once: Once, keeping reply: StoredReply?, at wall: WallTime) {
+        running.remove(once.subject)
+        guard let reply else { return }
+        let fits = reply.bytes.count <= Limits.keptReplyBytes
+        switch once {
+        case .cursor, .forget: return
+        case .key(let key, let fingerprint, let terms):
+            let expires = max(wall, terms.born).later(by: settings.keys.time)
+            var answer = KeptAnswer(fits ? .whole(reply) : .gone, to: fingerprint, expires: expires)
+            answer.terms = terms
+            record(.key(state.name(of: key, terms, at: wall), answer))
+            forgetKeys(at: wall)
+            if ending.leavesKeys { ending.hasLeftMemory = false }
+        case .send(let id, let wantsAnswer):
+            guard !reply.isFailure || (wantsAnswer && fits) else { return }
+            if state.received[id.origin]?.number ?? 0 < id.number {
+                record(.received(id, at: wall, answer: wantsAnswer && fits ? reply : nil))
+            }
+            (wantsCommit, ending.hasLeftMemory) = (true, false)
+            sweepReceipts(at: wall)
+        }
+    }
+
+    /// Drops what has expired, and what exceeds the retention: first answers, and then digests.
+    mutating func forgetKeys(at wall: WallTime) {
+        var (count, bytes, added, horizon) = (0, state.keyBytes, [KeyDigest](), state.digests.horizon)
+        while count < state.keyOrder.count, let kept = state.keys[state.keyOrder[count]],
+            kept.expires <= wall || state.keys.count - count > settings.keys.count || bytes > Limits.keyBytes
+        {
+            added.append(KeyDigest(state.keyOrder[count], kept))
+            (count, bytes) = (count + 1, bytes - kept.byteCount)
+        }
+        if count > 0 { record(.keysForgotten(count)) }
+        var dropped = 0
+        let (known, total) = (state.digests.count, state.digests.count + added.count)
+        while dropped < total,
+            let digest = dropped < known ? state.digests.byName[state.digests.order[dropped]] : added[dropped - known],
+            digest.expires <= wall || total - dropped > settings.keys.digests
+        {
+            if digest.expires > wall { warnings.forgottenKeys += 1 }
+            (dropped, horizon) = (dropped + 1, max(horizon, digest.terms.born))
+        }
+        added.removeFirst(max(0, dropped - known))
+        guard !added.isEmpty || min(dropped, known) > 0 || horizon > state.digests.horizon else { return }
+        record(.digests(added, dropped: min(dropped, known), horizon: horizon))
+    }
+
+    /// A sender that has lost its state, or whose receiver slept, never says that its sends may be forgotten.
+    private mutating func sweepReceipts(at wall: WallTime) {
+        guard state.received.count >= receiptsToSweep else { return }
+        for origin in state.received.filter({ $0.value.at.later(by: Limits.receiptTime) < wall }).keys.sorted() {
+            record(.senderForgotten(origin))
+        }
+        receiptsToSweep = max(Limits.sweptReceipts, state.received.count * 2)
+    }
+}
+
+extension LibraryState {
+    /// - Returns: `nil` unless the call is known.
+    package func verdict(on once: Once, at wall: WallTime) -> Agenda.Verdict? {
+        switch once {
+        case .cursor, .forget: return nil
+        case .key(let key, let fingerprint, let terms):
+            let name = name(of: key, terms, at: wall)
+            if let kept = keys[name], kept.expires > wall {
+                return kept.fingerprint == fingerprint ? .answer(kept.reply) : .mismatch
+            }
+            guard let digest = digest(of: name, at: wall) else { return nil }
+            return digest.fingerprint == UInt32(truncatingIfNeeded: fingerprint) ? .answer(.gone) : .mismatch
+        case .send(let id, _):
+            guard let receipt = received[id.origin], receipt.number >= id.number else { return nil }
+            return .answer(.whole(receipt.number == id.number ? receipt.answer ?? .empty : .empty))
+        }
+    }
+
+    /// The first owner of a key keeps it under its plain name, where a release without owners finds it too.
+    fileprivate func name(of key: String, _ terms: KeyTerms, at wall: WallTime) -> String {
+        guard terms.owner != 0 else { return key }
+        let own = "\(key)\t\(String(terms.owner, radix: 36))"
+        if digest(of: own, at: wall) != nil { return own }
+        return digest(of: key, at: wall)?.terms.sharesKeys(with: terms) == false ? own : key
+    }
+
+    private func digest(of name: String, at wall: WallTime) -> KeyDigest? {
+        let digest = keys[name].map { KeyDigest(name, $0) } ?? digests.byName[XXHash64.hash(name)]
+        return digest.flatMap { $0.expires > wall ? $0 : nil }
+    }
+}
+
+extension Once {
+    /// The same for calls that must not run side by side.
+    fileprivate var subject: Once {
+        switch self {
+        case .key(let key, _, _): .key(key, fingerprint: 0)
+        case .send(let id, _): .send(id)
+        case .forget, .cursor: self
+        }
+    }
+}
+
+extension StoredReply {
+    fileprivate static var empty: StoredReply { StoredReply(bytes: [], isFailure: false) }
+}

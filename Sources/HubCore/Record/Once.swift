@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import DequeModule
+
+/// What makes a call more than an ordinary one. The process's record decides whether it runs.
+package enum Once: Hashable, Sendable {
+    case key(String, fingerprint: UInt64, KeyTerms = KeyTerms())
+    /// With `wantsAnswer`, the receipt keeps the result or the registered error.
+    case send(SendID, wantsAnswer: Bool = false)
+    /// Runs nothing: the receiver may forget this send and the earlier ones of its origin.
+    case forget(SendID)
+    /// The result is preceded by the cursor of the events that it includes.
+    case cursor
+
+    /// Whether the reply waits for a commit even if the kind is copied at intervals.
+    package var awaitsCommit: Bool {
+        switch self {
+        case .send, .forget: true
+        case .key, .cursor: false
+        }
+    }
+
+    /// Whether the caller reads the result.
+    package var wantsAnswer: Bool { if case .send(_, let wants) = self { wants } else { !awaitsCommit } }
+}
+
+/// Whose an idempotency key is, and since when. Each is 0 if the caller or an earlier release did not say.
+package struct KeyTerms: Hashable, Sendable {
+    /// A hash of the client's name.
+    package var owner: UInt64
+    package var born: WallTime
+
+    package init(owner: UInt64 = 0, born: WallTime = 0) { (self.owner, self.born) = (owner, born) }
+
+    /// A key without an owner is everybody's.
+    func sharesKeys(with other: KeyTerms) -> Bool { owner == other.owner || owner == 0 || other.owner == 0 }
+}
+
+/// How long a process remembers idempotency keys. Whichever limit is reached first applies.
+public struct KeyRetention: Hashable, Sendable {
+    /// A day by default.
+    public var time: Duration
+    /// How many keys of one process keep their answers; 1,000 by default, and from 1 to 100,000.
+    public var count: Int
+    /// How many more are remembered without their answers; 10,000 by default, and at most 100,000.
+    public var digests = 10_000
+
+    /// Creates a retention.
+    public init(time: Duration = .seconds(86_400), count: Int = 1_000) {
+        self.time = time
+        self.count = count
+    }
+
+    /// Creates a retention with its own number of ``digests``.
+    public init(time: Duration = .seconds(86_400), count: Int = 1_000, digests: Int) {
+        self.init(time: time, count: count)
+        self.digests = digests
+    }
+}
+
+/// What is left of a key whose answer was dropped.
+package struct KeyDigest: Equatable, Sendable {
+    /// The hash of the name that it was kept under.
+    package var name: UInt64
+    package var fingerprint: UInt32
+    package var expires: WallTime
+    package var terms: KeyTerms
+
+    package init(name: UInt64, fingerprint: UInt32, expires: WallTime, _ terms: KeyTerms) {
+        (self.name, self.fingerprint, self.expires, self.terms) = (name, fingerprint, expires, terms)
+    }
+
+    init(_ name: String, _ answer: KeptAnswer) {
+        self.init(
+            name: XXHash64.hash(name), fingerprint: UInt32(truncatingIfNeeded: answer.fingerprint),
+            expires: answer.expires, answer.terms)
+    }
+}
+
+package struct KeyDigests: Equatable, Sendable {
+    private(set) var byName: [UInt64: KeyDigest] = [:]
+    /// Oldest first.
+    private(set) var order: Deque<UInt64> = []
+    /// The latest birth among the keys that are forgotten altogether.
+    private(set) var horizon: WallTime = 0
+
+    package var count: Int { order.count }
+    var isEmpty: Bool { order.isEmpty && horizon == 0 }
+    var all: [KeyDigest] { order.compactMap { byName[$0] } }
+
+    mutating func apply(_ added: [KeyDigest], dropped: Int, horizon: WallTime) {
+        for _ in 0..<min(dropped, order.count) { byName[order.removeFirst()] = nil }
+        for digest in added where byName.updateValue(digest, forKey: digest.name) == nil { order.append(digest.name) }
+        self.horizon = max(self.horizon, horizon)
+    }
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A *clerk* is a process that the library runs for a hub. It is placed, copied, fenced and backed up like any other, but
+// users' lists, hooks, interceptors and distributions do not see it.
+
+extension ProcessKind {
+    /// Keeps what a stopped process still owes.
+    package static let heir: ProcessKind = "$hub.Heir"
+    package static let deadLetters: ProcessKind = "$hub.DeadLetters"
+
+    package var isClerk: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
+}
+
+extension ChildID {
+    package static let deadLetters: ChildID = "$hub.dead-letters"
+    private static let heirPrefix = "$hub.heir:"
+
+    package var isClerk: Bool {
+        rawValue.utf8.first == 0x24 && (self == .deadLetters || rawValue.utf8.starts(with: Self.heirPrefix.utf8))
+    }
+
+    /// The id of the clerk that keeps what this process owes once it is stopped.
+    package var heir: ChildID {
+        let id = Self.heirPrefix + rawValue
+        guard id.utf8.count > Limits.nameBytes else { return ChildID(id) }
+        let hash = rawValue.utf8.reduce(0 as UInt128) { ($0 ^ UInt128($1)) &* (1 << 88 | 0x13B) }
+        return ChildID(Self.heirPrefix + "#" + String(hash, radix: 16))
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Parts of a record on their way to a clerk: the one argument of its method `take(_:)`. Outboxes store it.
+package struct Parcel: Codable, Sendable {
+    package static let method: MethodName = "take(_:)"
+
+    package var bytes: [UInt8] = []
+    /// For an heir: how many answers and digests the kind keeps.
+    package var keys: [Int] = []
+    /// For dead letters: whether a hook was told of them.
+    package var isReported = false
+
+    package init(keys: KeyRetention?) { self.keys = keys.map { [$0.count, $0.digests] } ?? [] }
+    package init(isReported: Bool) { self.isReported = isReported }
+
+    /// The calls that carry the changes, in parcels like this one.
+    package func calls(with changes: [RecordChange]) -> [KeptCall] {
+        var parcels: [Parcel] = []
+        for bytes in changes.map(Self.bytes(of:)) {
+            if parcels.last.map({ $0.bytes.count + bytes.count > Limits.parcelBytes }) ?? true { parcels.append(self) }
+            parcels[parcels.count - 1].bytes += bytes
+        }
+        return parcels.compactMap { try? KeptCall(Self.method, ValueEncoder().encode([$0])) }
+    }
+
+    /// Only an invalid name cannot be encoded, and no record has one.
+    package static func bytes(of change: RecordChange) -> [UInt8] {
+        var writer = ByteWriter(capacity: 128)
+        return (try? writer.change(change)) == nil ? [] : writer.bytes
+    }
+
+    package static func changes(in bytes: [UInt8]) throws -> [RecordChange] {
+        try bytes.withUnsafeBytes { memory in
+            var (reader, changes) = (ByteReader(memory), [RecordChange]())
+            while !reader.isAtEnd { changes.append(try reader.change()) }
+            return changes
+        }
+    }
+}
+
+extension Agenda {
+    /// Call this before ``next(at:wall:isInTurn:)``.
+    package mutating func passOnDebts(at now: Instant, wall: WallTime, isInTurn: Bool) {
+        guard let (heir, debts) = takeDebts(at: now, wall: wall, isInTurn: isInTurn) else { return }
+        send(Parcel(keys: settings.keys).calls(with: debts), to: heir)
+    }
+
+    /// As an heir.
+    package mutating func take(_ parcel: Parcel, at wall: WallTime) throws {
+        if parcel.keys.count >= 2 { (settings.keys.count, settings.keys.digests) = (parcel.keys[0], parcel.keys[1]) }
+        inherit(try Parcel.changes(in: parcel.bytes), at: wall)
+    }
+
+    /// Ends sends that were given up, and passes those without a call-back to the clerk for dead letters.
+    package mutating func reported(_ sends: [KeptSend], toHook: Bool, keptBy clerk: Clerk?, at wall: WallTime) {
+        let letters = reported(sends, at: wall)
+        guard let clerk else { return }
+        send(Parcel(isReported: toHook).calls(with: letters.map { .send($0.passedOn(by: clerk.sender)) }), to: clerk)
+    }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+
+/// A send that was given up, and that no call-back was told of. See <doc:ExactlyOnce>.
+public struct DeadLetter: Sendable, Identifiable {
+    /// Its sender, receiver, last error, outcome and arguments.
+    public let failed: FailedSend
+    /// When it was given up.
+    public let time: HubClock.Instant
+    /// Whether a retry may count twice: its outcome is unknown, or a ``HookKey/sendFailed`` hook may have refunded it.
+    public let needsForce: Bool
+
+    /// The id of the send.
+    public var id: String { failed.send.id }
+}
+
+/// A send whose receiver does not answer it. The later ones to that receiver wait.
+public struct StuckSend: Hashable, Sendable {
+    /// The process whose outbox has it. For a process that was stopped, that is its heir.
+    public let sender: ChildID
+    /// Its id, its receiver and the last error.
+    public let send: PendingSend
+    /// How long its attempts have failed on the sender's current node.
+    public let time: Duration
+}
+
+extension Hub {
+    /// The hub's dead letters, oldest first. It keeps the last 10,000, or 16 MiB.
+    ///
+    /// - Parameter limit: the most to return.
+    /// - Throws: ``HubError``, as a call does.
+    public func deadLetters(limit: Int = .max) async throws -> [DeadLetter] {
+        var (all, last) = ([DeadLetter](), 0)
+        while all.count < limit,
+            let page = try await askBox("page(after:limit:)", last, limit - all.count, as: [DeadLetters.Letter].self),
+            let end = page.last
+        {
+            last = end.number
+            for letter in page {
+                guard let send = letter.decoded, let sender = send.sender else { continue }
+                all.append(
+                    DeadLetter(
+                        failed: FailedSend(send, from: ProcessID(hub: id, child: sender), runtime.calls.codec),
+                        time: HubClock.Instant(since1970: .nanoseconds(letter.time)),
+                        needsForce: letter.needsForce(send.abandoned)))
+            }
+        }
+        return all
+    }
+
+    /// Replaces a dead letter by a new send. If that is given up too, it is a dead letter again, with a new id.
+    ///
+    /// - Parameters:
+    ///   - id: the ``DeadLetter/id``.
+    ///   - force: whether to retry one that ``DeadLetter/needsForce``.
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if it was retried or discarded already,
+    ///   ``HubError/Code/refused`` if it needs force, or what a call throws. Repeating it is safe.
+    public func retry(deadLetter id: String, force: Bool = false) async throws {
+        switch try await askBox("retry(_:force:)", id, force, as: DeadLetterBox.Retry.self) ?? .missing {
+        case .sent: return
+        case .missing: throw HubError(.unknownProcess, "there is no dead letter \(id)", outcome: .notExecuted)
+        case .full: throw HubError(.overloaded, "too many retries are under way", outcome: .notExecuted)
+        case .needsForce:
+            let why = "dead letter \(id) may have run, or a sendFailed hook may have refunded it: check, then force it"
+            throw HubError(.refused, why, outcome: .notExecuted)
+        }
+    }
+
+    /// Deletes a dead letter.
+    ///
+    /// - Returns: whether it was there.
+    /// - Throws: ``HubError``, as a call does.
+    @discardableResult
+    public func discard(deadLetter id: String) async throws -> Bool {
+        try await askBox("discard(_:)", id, as: Bool.self) ?? false
+    }
+
+    /// - Returns: `nil` if the hub never had a dead letter.
+    private func askBox<Value: Decodable>(_ method: MethodName, _ values: any Codable..., as type: Value.Type)
+        async throws -> Value?
+    {
+        let (records, calls) = (runtime.handler.records, runtime.calls)
+        var arguments = Arguments()
+        for value in values { arguments.append(value) }
+        do {
+            let bytes = try await records.call(
+                KeptCall(method, try arguments.encoded(with: calls.codec)), of: records.deadLetters(for: .deadLetters),
+                starts: false, by: Clock.elapsed().advanced(by: calls.callDeadline))
+            return try calls.codec.decode(type, from: bytes)
+        } catch let error as HubError where error.code == .unknownProcess {
+            return nil
+        }
+    }
+
+    /// The sends that are stuck, the longest first: at most 100 of each member that answers within two seconds.
+    ///
+    /// - Parameter time: how long their attempts must have failed.
+    public func stuckSends(atLeast time: Duration = .seconds(30)) async -> [StuckSend] {
+        await withTaskGroup(of: RecordMessage?.self) { group in
+            for member in members {
+                group.addTask {
+                    await self.runtime.handler.records.ask(member.name, within: Limits.pauseLimit * 2) {
+                        .stuckAsked(request: $0, time)
+                    }
+                }
+            }
+            var all: [StuckSend] = []
+            for await case .stuck(_, let sends, let times)? in group {
+                all += zip(sends, times).map { StuckSend(sender: $0.sender ?? "", send: PendingSend($0), time: $1) }
+            }
+            return all.sorted { $0.time > $1.time }
+        }
+    }
+
+    /// Gives up the first send to a receiver unless its next attempt succeeds, and waits until the later ones go on. It
+    /// ends like any send that is given up: in its call-back, or as a dead letter.
+    ///
+    /// - Parameters:
+    ///   - send: its ``PendingSend/id``.
+    ///   - sender: the process whose outbox has it.
+    ///   - deadline: for the whole operation.
+    /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if the process has no such send at the head of a lane,
+    ///   or ``HubError/Code/deadlineExceeded``.
+    public func giveUp(send: String, of sender: ChildID, deadline: Duration = .seconds(30)) async throws {
+        try sender.validate()
+        try ChildID(send).validate()
+        let end = Clock.elapsed().advanced(by: deadline)
+        var wasFound = false
+        while let entry = node.calls.table[ProcessID(hub: id, child: sender)] {
+            if let host = entry.route?.node,
+                case .owing(_, let owing, let absent)? = await runtime.handler.records.ask(
+                    host, within: Limits.pauseLimit, { .giveUp(sender, send: send, request: $0) }), absent.isEmpty
+            {
+                if owing.isEmpty { break }
+                wasFound = true
+            }
+            guard Clock.elapsed() < end else {
+                throw HubError(.deadlineExceeded, "\(sender) has not given up \(send) yet", outcome: .unknown)
+            }
+            try await Task.sleep(for: Limits.copyRetry)
+        }
+        guard wasFound else {
+            throw HubError(.unknownProcess, "\(sender) is not attempting a send \(send)", outcome: .notExecuted)
+        }
+    }
+}

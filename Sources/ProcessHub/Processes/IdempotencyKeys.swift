@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Foundation
+internal import HubCore
+
+/// Makes the calls of a closure take effect once for each key, however often and on whichever node it runs.
+///
+/// ```swift
+/// try await withIdempotencyKey(request.id) { try await auction.bid(100) }
+/// ```
+///
+/// A process that has seen the key answers as it did the first time, and runs nothing. So a call whose outcome is
+/// unknown is repeated until its deadline. A key stands for one call to each process; calls of its ``Handover/reads``
+/// are ordinary ones. See <doc:ExactlyOnce>.
+///
+/// - Parameters:
+///   - key: from 1 to 255 bytes, without control characters.
+///   - isolation: the caller's actor, on which the closure runs.
+///   - body: makes the calls.
+/// - Throws: the closure's error, or ``HubError/Code/invalidName`` for an invalid key. A call throws
+///   ``HubError/Code/keyReused`` if the process has seen the key with another method or other arguments.
+public func withIdempotencyKey<T>(
+    _ key: String, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async throws -> T {
+    try await withIdempotencyKey(key, KeyTerms(), isolation: isolation, body)
+}
+
+/// Like ``withIdempotencyKey(_:isolation:_:)``, but a key that the process has forgotten never runs again.
+///
+/// - Parameters:
+///   - key: from 1 to 255 bytes, without control characters.
+///   - born: when the first attempt was made, by a server's clock. Every retry must give the same time.
+///   - isolation: the caller's actor, on which the closure runs.
+///   - body: makes the calls.
+/// - Throws: as the form without `born`. A call throws ``HubError/Code/expired``, and runs nothing, if the process does
+///   not know the key and may have forgotten it. It throws ``HubError/Code/invalidConfiguration`` if `born` is more
+///   than five minutes ahead.
+public func withIdempotencyKey<T>(
+    _ key: String, born: Date, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async throws -> T {
+    let time = WallTime(exactly: (born.timeIntervalSince1970 * 1e9).rounded()) ?? (born < Date() ? 1 : .max)
+    return try await withIdempotencyKey(key, KeyTerms(born: max(1, time)), isolation: isolation, body)
+}
+
+/// Like the form that takes a `Date`, with a time of ``ProcessContext/clock``.
+public func withIdempotencyKey<T>(
+    _ key: String, born: HubClock.Instant, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async throws -> T {
+    try await withIdempotencyKey(
+        key, KeyTerms(born: max(1, born.since1970.wholeNanoseconds)), isolation: isolation, body)
+}
+
+/// - Parameter owner: a client whose keys no other client shares.
+package func withIdempotencyKey<T>(
+    _ key: String, owner: String?, isolation: isolated (any Actor)? = #isolation, _ body: () async throws -> T
+) async throws -> T {
+    try await withIdempotencyKey(
+        key, KeyTerms(owner: owner.map { XXHash64.hash($0) | 1 } ?? 0), isolation: isolation, body)
+}
+
+private func withIdempotencyKey<T>(
+    _ key: String, _ terms: KeyTerms, isolation: isolated (any Actor)?, _ body: () async throws -> T
+) async throws -> T {
+    try IdempotencyKey(key).validate()
+    var frame = CallFrame.current
+    frame.purpose = CallPurpose(.key(key, terms))
+    return try await CallFrame.$current.withValue(frame, operation: body, isolation: isolation)
+}
+
+private struct IdempotencyKey: TextName {
+    static let noun = "idempotency key"
+    let rawValue: String
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+public import HubCore
+
+/// How a send has ended, for its call-back. `Value` is the result of the receiver's method, or `Void`.
+public enum SendAnswer<Value: Sendable>: Sendable {
+    /// The method has returned this, and its state is saved.
+    case value(Value)
+    /// The method has thrown one of its kind's ``HubProcess/errors``. On a node that does not know that kind, it is a
+    /// ``RemoteError``.
+    case thrown(any Error)
+    /// No answer will come. ``Outcome/executed`` means that the result could not be encoded, or exceeds 256 KiB.
+    case givenUp(Outcome)
+}
+
+extension SendAnswer: Codable {
+    /// Decodes an answer.
+    public init(from decoder: any Decoder) throws {
+        var list = try decoder.unkeyedContainer()
+        switch try list.decode(Int.self) {
+        case 0:
+            let decoded: Any = if let type = Value.self as? any Decodable.Type { try list.decode(type) } else { () }
+            guard let value = decoded as? Value else {
+                throw DecodingError.dataCorruptedError(in: list, debugDescription: "\(Value.self) is not Decodable")
+            }
+            self = .value(value)
+        case 1:
+            let (error, system) = (try list.decode(EncodedError.self), decoder.userInfo[.actorSystemKey])
+            self = .thrown((system as? HubActorSystem)?.calls.sender.decoded(error) ?? error)
+        case 2: self = .givenUp(try list.decode(Outcome.self))
+        default: self = .thrown(try list.decode(RemoteError.self))
+        }
+    }
+
+    /// Encodes the answer. An error becomes a ``RemoteError``.
+    public func encode(to encoder: any Encoder) throws {
+        if case .thrown(let placeholder as Placeholder) = self { return try placeholder.mark.encode(to: encoder) }
+        var list = encoder.unkeyedContainer()
+        switch self {
+        case .value(let value):
+            try list.encode(0)
+            if let value = value as? any Encodable { try list.encode(value) } else { try list.encodeNil() }
+        case .givenUp(let outcome):
+            try list.encode(2)
+            try list.encode(outcome)
+        case .thrown(let error):
+            try list.encode(3)
+            try list.encode(error as? RemoteError ?? RemoteError(describing: error))
+        }
+    }
+}
+
+/// Stands for the answer while a call-back is recorded. No other argument has its mark.
+private struct Placeholder: Error {
+    let mark = String(UInt128.random(in: 0 ... .max), radix: 36)
+}
+
+extension HubProcess {
+    /// Sends a call like ``send(to:_:)``, and has one of this process's own methods called once with its end.
+    ///
+    /// ```swift
+    /// try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
+    /// ```
+    ///
+    /// A registered error ends the send at once. The call-back runs like a timer: it is repeated if it throws, and a
+    /// stop cancels it.
+    ///
+    /// - Parameters:
+    ///   - receiver: the process to call.
+    ///   - call: its first call to the given process is kept with its arguments, and no code after that runs.
+    ///   - then: runs now, with a stand-in for the answer, which it must pass on unchanged to a method of the given
+    ///     process.
+    /// - Throws: ``HubError`` as ``send(to:_:)`` does, and ``HubError/Code/invalidConfiguration`` unless `then` passes on
+    ///   the answer exactly once. Nothing is sent then.
+    public func send<Other: HubProcess, T: Sendable, U>(
+        to receiver: Other, _ call: @Sendable (Other) async throws -> T,
+        then: @Sendable (Self, SendAnswer<T>) async throws -> U
+    ) async throws {
+        let (placeholder, record) = (Placeholder(), ownRecord)
+        record.hold()
+        defer { record.release(1) }
+        var kept = KeptCall("", [])
+        try await keep({ try await then($0, .thrown(placeholder)) }, to: self) { call, _, _ throws(HubError) in
+            kept = call
+        }
+        let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.mark))
+        guard places.count == 1 else {
+            let why = "the closure `then` runs before the answer exists: it must pass it on, once and unchanged"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        kept.arguments.removeSubrange(places[0])
+        try await send(call, to: receiver, CallBack(kept, answerAt: places[0].lowerBound))
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubTransport
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+extension Records {
+    func deliver(_ send: KeptSend, of child: ChildID, by end: Instant, for record: ProcessRecord) async {
+        let delivery = await hold.attempt(from: child) {
+            await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
+        }
+        let (wall, key) = (wall, ObjectIdentifier(record))
+        record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
+        let (isSettled, isClosed) = record.state.withLock { ($0.agenda.owesNothing, $0.isClosed) }
+        let (settled, untold) = state.withLock { state -> (Latch?, [EndedSend]) in
+            let settled = isSettled ? state.settling.removeValue(forKey: key) : nil
+            switch delivery {
+            case .committed, .answered, .refused: return (settled, state.untold.take(for: send.receiver))
+            case .missed: if !isClosed { state.missing[key] = child }
+            case .threw, .unknown, .impossible: break
+            }
+            return (settled, [])
+        }
+        settled?.open()
+        await tellToForget(untold, of: child)
+    }
+
+    func report(_ sends: [KeptSend], of child: ChildID, for record: ProcessRecord) async {
+        // A dead letter has been reported once, and a call-back tells its sender instead.
+        let isHeard = hooks.hears(.sendFailed)
+        let box = child.isClerk || allKnowClerks ? deadLetters(for: child) : nil
+        for (index, send) in sends.enumerated() where send.then == nil {
+            let sender = send.sender ?? child
+            let facts = [
+                "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
+                "why": send.failures.last,
+            ]
+            log("a send was given up", sender, facts, isRateLimited: isHeard)
+            guard isHeard, child != .deadLetters, !send.receiver.kind.isClerk else { continue }
+            hooks.tell(.sendFailed, FailedSend(send, from: ProcessID(hub: hub, child: sender), calls.codec))
+            // The queue of hook calls is bounded.
+            if (index + 1).isMultiple(of: Limits.sendsUnderWay) { await hooks.settled(atMost: Limits.hookTime) }
+        }
+        if isHeard { await hooks.settled(atMost: Limits.hookTime) }
+        let wall = wall
+        record.change { $0.agenda.reported(sends, toHook: isHeard, keptBy: box, at: wall) }
+    }
+
+    func stuckSends(atLeast time: Duration, _ request: UInt64) -> RecordMessage {
+        var (sends, times) = ([KeptSend](), [Duration]())
+        for (key, child) in state.withLock({ $0.missing }) where sends.count < Limits.stuckSends {
+            let stuck = instance(of: child)?.info.record?.state.withLock { $0.agenda.stuckSends(at: Clock.elapsed()) }
+            if stuck?.isEmpty != false { state.withLock { $0.missing[key] = nil } }
+            for var one in stuck ?? [] where one.time >= time && sends.count < Limits.stuckSends {
+                (one.send.call.arguments, one.send.start, one.send.sender) = ([], nil, nil)
+                sends.append(one.send.passedOn(by: child))
+                times.append(one.time)
+            }
+        }
+        return .stuck(request: request, sends, times: times)
+    }
+}
+
+// MARK: - Telling receivers to forget
+
+extension Records {
+    func tellToForget(_ send: EndedSend, for record: ProcessRecord) async {
+        let delivery = await tellToForget(send, of: record.child)
+        let wall = wall
+        record.change { $0.agenda.noteForgetSent(send, delivery, at: wall) }
+    }
+
+    /// A receiver that sleeps is told after this node's next send to it.
+    private func tellToForget(_ send: EndedSend, of sender: ChildID?) async -> Delivery {
+        await hold.attempt(from: sender) { await tellIfAwake(send) }
+    }
+
+    /// A restore may bring these sends back.
+    private func tellToForget(_ sends: [EndedSend], of sender: ChildID) async {
+        let mark = hold.mark
+        for send in sends where hold.mark == mark { _ = await tellToForget(send, of: sender) }
+    }
+
+    private func tellIfAwake(_ send: EndedSend) async -> Delivery {
+        func tell(_ receiver: Receiver, _ method: MethodName) async -> Delivery? {
+            guard calls.table[ProcessID(hub: receiver.hub, child: receiver.child)] != nil else { return nil }
+            let end = Clock.elapsed().advanced(by: calls.callDeadline)
+            return await calls.sender.deliver(KeptCall(method, []), to: receiver, start: nil, .forget(send.id), by: end)
+        }
+        _ = await tell(Receiver(send.receiver.child.heir, of: send.receiver.hub, kind: .heir), Parcel.method)
+        if let delivery = await tell(send.receiver, send.method) { return delivery }
+        if send.receiver.kind != .heir { state.withLock { $0.untold.add(send) } }
+        return .committed
+    }
+
+    /// Tells a sleeper's receivers in its place. Only its saved state shows that no successor will repeat a send.
+    func slept(_ record: ProcessRecord, of child: ChildID) {
+        guard record.state.withLock({ $0.agenda.tellsToForget }),
+            let due = record.state.withLock({ $0.agenda.state.endedSends.values.map(\.due).max() })
+        else { return }
+        LoopTimer.after(max(Limits.sendMargin, .nanoseconds(due - wall))) { [weak self] in
+            guard let self, calls.table[ProcessID(hub: hub, child: child)] == nil else { return }
+            // The task ends by the deadlines of its calls.
+            Task.detached {
+                let saved = try? await self.savedRecord(of: child, within: self.calls.callDeadline)
+                await self.tellToForget(saved?.endedSends.values.filter { $0.due <= due } ?? [], of: child)
+            }
+        }
+    }
+}

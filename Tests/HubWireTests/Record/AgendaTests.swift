@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import HubWire
+import Testing
+
+@Suite("Agendas")
+struct AgendaTests {
+    private static let gate = GateCopy(epoch: .none, version: 0, since: .none)
+    private static let second: WallTime = 1_000_000_000
+
+    private func writer(_ time: UInt64 = 1) -> RecordWriter {
+        let origin = Stamp(time: time, incarnation: Incarnation(rawValue: 1))
+        return RecordWriter(Agenda(origin: origin, AgendaSettings()), isJournaled: false)
+    }
+
+    private func run(_ once: Once, answering byte: UInt8, in agenda: inout Agenda) -> [UInt8]? {
+        let verdict = agenda.admit(once, at: 1)
+        if verdict == .run { agenda.finish(once, keeping: StoredReply(bytes: [byte], isFailure: false), at: 1) }
+        return if case .answer(.whole(let reply)) = verdict { reply.bytes } else if verdict == .run { [byte] } else {
+            nil
+        }
+    }
+
+    @Test("each owner has its own keys, and a key without an owner is everybody's")
+    func owners() {
+        var agenda = writer().agenda
+        let calls: [(String, UInt64)] = [("k", 1), ("k", 2), ("k", 1), ("k", 2), ("k", 0), ("old", 0), ("old", 2)]
+        let answers = calls.enumerated().map { place, call in
+            run(.key(call.0, fingerprint: 1, KeyTerms(owner: call.1)), answering: UInt8(place), in: &agenda)
+        }
+        #expect(answers == [[0], [1], [0], [1], [0], [5], [5]])
+    }
+
+    @Test("a key outlasts 2,000 others, saves stay small, and one that is forgotten early is counted")
+    func digests() throws {
+        var (first, written, last) = (writer(), 0, nil as HandedState?)
+        first.agenda.settings.keys.digests = 1_001
+        for number in 0...2_001 {
+            _ = run(.key("\(number)", fingerprint: 1), answering: 0, in: &first.agenda)
+            let state = try first.snapshot(of: (1, [0]), with: Self.gate, at: .zero)
+            written += (last?.position.flatMap(state.changes(after:)) ?? state).byteCount
+            last = state
+        }
+        #expect(written / 2_000 < 300)
+        #expect(first.agenda.next(at: .zero, wall: 1, isInTurn: false).warnings.forgottenKeys == 1)
+        let library = try RecordContents(try #require(last)).library
+        #expect(library == first.agenda.state)
+        #expect(library.verdict(on: .key("1", fingerprint: 1), at: 1) == .answer(.gone))
+        #expect(library.verdict(on: .key("0", fingerprint: 1), at: 1) == nil)
+    }
+
+    @Test("an initializer's new period applies, unless a method has replaced or cancelled the timer")
+    func periods() throws {
+        func timer(_ name: String, _ seconds: Int64) -> KeptTimer {
+            KeptTimer(name, KeptCall("tick()", []), at: seconds * Self.second, every: .seconds(seconds))
+        }
+        let names = ["cancelled", "old", "own", "replaced"]
+        var (old, new) = (writer(), writer(2))
+        for name in names { try old.agenda.schedule(timer(name, 60)) }
+        _ = old.agenda.begin(since: nil)
+        old.agenda.cancel(timer: "cancelled")
+        try old.agenda.schedule(timer("replaced", 30))
+        old.agenda.record(.timer(timer("old", 60)))
+        let state = try old.snapshot(of: (1, [0]), with: Self.gate, at: .zero)
+
+        for name in names { try new.agenda.schedule(timer(name, 10)) }
+        new.adopt(state, try RecordContents(state))
+        _ = new.agenda.begin(since: nil)
+        #expect(names.map { new.agenda.state.timers[$0]?.period } == [nil, .seconds(60), .seconds(10), .seconds(30)])
+        #expect(new.agenda.due == 10 * Self.second)
+        #expect(new.agenda.next(at: .zero, wall: 0, isInTurn: false).warnings.unchangedTimers == ["old"])
+    }
+
+    @Test("a receiver that fills the outbox leaves room for the others")
+    func room() throws {
+        var agenda = writer().agenda
+        func send(to child: ChildID) throws {
+            try agenda.send(KeptCall("m()", []), to: Receiver(child, of: "h", kind: "K"), start: nil)
+        }
+        for _ in 0..<Limits.outboxSends { try send(to: "stuck") }
+        #expect(throws: HubError.self) { try send(to: "stuck") }
+        try send(to: "live")
+    }
+
+    @Test("new fields follow those of format 2, under its tags")
+    func trailingFields() throws {
+        let id = SendID(Stamp(time: 1, incarnation: Incarnation(rawValue: 2)), 3)
+        let plain = KeptSend(id, to: Receiver("c", of: "h", kind: "K"), KeptCall("m()", [0x80]), start: nil)
+        var (send, answer) = (plain, KeptAnswer(.gone, to: 1, expires: 2))
+        (send.then, send.sender) = (CallBack(KeptCall("n(_:)", [0x81]), answerAt: 1), "s")
+        answer.terms = KeyTerms(owner: 4, born: 5)
+        let digest = KeyDigest(name: 1, fingerprint: 2, expires: 3, answer.terms)
+        let pairs: [(RecordChange, RecordChange)] = [
+            (.send(plain), .send(send)), (.key("k", KeptAnswer(.gone, to: 1, expires: 2)), .key("k", answer)),
+            (.keysForgotten(0), .digests([digest], dropped: 6, horizon: 7)),
+            (.received(id, at: 1), .received(id, at: 1, answer: StoredReply(bytes: [1], isFailure: true))),
+            (
+                .sendFailed(plain.receiver, Failures(), abandoned: .unknown),
+                .sendFailed(plain.receiver, Failures(), abandoned: .unknown, count: 9)
+            ),
+        ]
+        for (old, new) in pairs {
+            let (short, long) = (Parcel.bytes(of: old), Parcel.bytes(of: new))
+            #expect(short[0] == long[0] && long.dropFirst(2).starts(with: short.dropFirst(2)))
+            #expect(try Parcel.changes(in: short + long) == [old, new])
+        }
+    }
+
+    @Test("dead letters are bounded, and the oldest go first")
+    func bounded() {
+        var box = DeadLetters()
+        let letters = (0..<UInt64(Limits.deadLetters + 2)).map {
+            DeadLetters.Letter(SendID(.zero, $0), [0], at: 0, isReported: false)
+        }
+        #expect(box.apply(.added(letters + letters.suffix(1))) == 2)
+        #expect(box.page(after: 0, limit: 1).map(\.id) == [letters[2].id])
+    }
+}
