@@ -172,7 +172,7 @@ extension Agenda {
                 && commit.serial >= courier.lanes[send.receiver]?.serial ?? 0
                 && commit.since.duration(to: now) < Limits.sendConfirmation
         }
-        let isUrgent = ending.skipsCommit && send.receiver.kind.isClerk
+        let isUrgent = skipsCommit && send.receiver.kind.isClerk
         guard isOrphan || isUrgent || isCommitted == true else { return courier.parked.append(send.receiver) }
         if send.abandoned == nil, courier.lanes[send.receiver]?.missingSince != nil {
             guard courier.retries.count < Limits.sendsUnderWay / 2 else {

@@ -20,16 +20,12 @@ struct RecordEnding: Sendable {
     /// It has asked for the stop itself.
     var leavesKeys = false
     var hasLeftMemory = false
-    /// A later send would overtake those that the heir has, so it goes there too.
-    var hasLeftSends = false
     /// When a stop from outside was announced first, and when it is no longer expected.
     var announced: ClosedRange<Instant>?
     /// The announced stop has waited long enough for a snapshot. A process that gives none must be stoppable too.
     var isImpatient = false
 
     var isStopComing: Bool { announced != nil }
-    /// Receipts alone need no commit, because they are only copied.
-    var skipsCommit: Bool { isStopComing && (isImpatient || !hasLeftSends) }
 }
 
 // A stop erases the record. What the process still owes goes to its *heir* first: its outbox, its receipts and, if it
@@ -64,7 +60,10 @@ extension Agenda {
     }
 
     /// Whether a send that is made now could be erased before it is safe.
-    package var isOutboxClosed: Bool { ending.isStopComing || ending.hasLeftSends }
+    package var isOutboxClosed: Bool { ending.isStopComing || state.hasLeftSends }
+
+    /// Receipts alone need no commit, because they are only copied.
+    var skipsCommit: Bool { ending.isStopComing && (ending.isImpatient || !state.hasLeftSends) }
 
     private var owesMemory: Bool { ending.heir != nil && !ending.hasLeftMemory }
 
@@ -85,12 +84,12 @@ extension Agenda {
         guard isOrphan || isOutboxClosed || (state.isStopAsked && isQuiet) else { return nil }
         var debts = ending.hasLeftMemory ? [] : state.memory(withKeys: ending.leavesKeys, at: wall)
         ending.hasLeftMemory = true
-        // A process that stops itself delivers its own sends, as long as that goes well.
+        // A process that stops itself delivers its own sends, unless repeats of its keys would wait long for that.
         let isDelayed = courier.lanes.contains { receiver, lane in
             state.sends[receiver]?.first?.failures.count ?? 0 > 0
                 || lane.missingSince.map { $0.duration(to: now) >= Limits.pauseLimit } == true
         }
-        guard isOutboxClosed || isDelayed else { return (heir, debts) }
+        guard isOutboxClosed || (isDelayed && !state.keys.isEmpty) else { return (heir, debts) }
         for receiver in state.sends.keys.sorted() where !receiver.kind.isClerk {
             // One that is given up stays until it is reported, unless that waits for a snapshot.
             while let send = state.sends[receiver]?.first, isSaved(send), send.abandoned == nil || ending.isImpatient {
@@ -100,11 +99,11 @@ extension Agenda {
                     && !courier.attempts.contains(send.id)
                 debts.append(.send(debt))
                 apply(.sendRemoved(receiver))
-                ending.hasLeftSends = true
+                // Without its outbox it cannot go on, so it stops itself if the announced stop is lost.
+                saveStopRequest()
+                if !state.hasLeftSends { record(.sendsLeft) }
             }
         }
-        // Without its outbox it cannot go on, so it stops itself if the announced stop is lost.
-        if ending.hasLeftSends { saveStopRequest() }
         return (heir, debts)
     }
 
@@ -113,7 +112,7 @@ extension Agenda {
         guard let times = ending.announced, !isOrphan else { return }
         let waits = !ending.isImpatient && !state.sends.isEmpty
         Instant.lower(&step.wake, to: waits ? patience(after: times, isInTurn) : times.upperBound)
-        if ending.skipsCommit { courier.unpark() }
+        if skipsCommit { courier.unpark() }
     }
 
     private func patience(after times: ClosedRange<Instant>, _ isInTurn: Bool) -> Instant {

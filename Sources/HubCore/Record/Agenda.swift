@@ -157,8 +157,6 @@ extension Agenda {
             initialTimers = (initialTimers + [timer.name]).suffix(Limits.initialTimers)
             if state.timers[timer.name] == nil { record(.timer(timer)) }
         }
-        // The heir may have earlier sends of the same lanes.
-        if state.isStopAsked { ending.hasLeftSends = true }
         resumeSends()
         guard let since else { return nil }
         isChanged = false

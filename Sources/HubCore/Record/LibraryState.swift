@@ -239,6 +239,8 @@ package enum RecordChange: Equatable, Sendable {
     case eventsDropped(Int)
     /// The process has asked for its stop, which waits for its sends.
     case stopAsked
+    /// The same, and its heir has some of its sends. A later one would overtake those, so it goes there too.
+    case sendsLeft
 }
 
 /// The part of a process's record that the library owns. It is taken in the same snapshot as the process's own state.
@@ -264,6 +266,7 @@ package struct LibraryState: Equatable, Sendable {
 
     package private(set) var events = EventLog()
     package private(set) var isStopAsked = false
+    private(set) var hasLeftSends = false
 
     package struct Receipt: Equatable, Sendable {
         package var number: UInt64
@@ -319,6 +322,7 @@ package struct LibraryState: Equatable, Sendable {
         case .event(let event): events.append(event)
         case .eventsDropped(let count): events.dropFirst(count)
         case .stopAsked: isStopAsked = true
+        case .sendsLeft: (isStopAsked, hasLeftSends) = (true, true)
         }
     }
 
@@ -366,7 +370,7 @@ package struct LibraryState: Equatable, Sendable {
         all += allSends.map(RecordChange.send)
         all += endedSends.sorted { $0.key < $1.key }.map { .sendEnded($0.value) }
         all += receiptChanges { _ in true }
-        if isStopAsked { all.append(.stopAsked) }
+        if isStopAsked { all.append(hasLeftSends ? .sendsLeft : .stopAsked) }
         if events.start != .start { all.append(.eventsBegin(events.start)) }
         return all + events.events.map(RecordChange.event)
     }

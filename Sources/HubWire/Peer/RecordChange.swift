@@ -136,6 +136,7 @@ extension ByteWriter {
             varint(event.history)
             raw(event.bytes)
         case .stopAsked: break
+        case .sendsLeft: u8(1)
         }
     }
 }
@@ -159,7 +160,7 @@ extension RecordChange {
         case .eventsBegin: 13
         case .event: 14
         case .eventsDropped: 15
-        case .stopAsked: 16
+        case .stopAsked, .sendsLeft: 16
         }
     }
 }
@@ -275,7 +276,7 @@ extension ByteReader {
             let history = try varint()
             return .event(LoggedEvent(Array(rest()), history: history))
         case 15: return .eventsDropped(try number())
-        case 16: return .stopAsked
+        case 16: return try lastByte() & 1 == 0 ? .stopAsked : .sendsLeft
         default: throw fault(.laterVersion)
         }
     }
