@@ -103,6 +103,7 @@ paths:
                     type: array
                     items: {$ref: "#/components/schemas/Process"}
                   failingCount: {type: integer}
+                  stuckSends: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/StuckSend"}}
                   quarantines:
                     type: array
                     items:
@@ -410,7 +411,8 @@ paths:
           in: header
           description: |
             A call that is repeated with its key takes effect once and gets the first answer. The key with another method or
-            other arguments gets 422 with the code `keyReused`. Quotes around it are not part of it.
+            other arguments gets 422 with the code `keyReused`. Quotes around it are not part of it. Each token
+            has its own keys.
           schema: {type: string, minLength: 1, maxLength: 255, pattern: '^[!#-~]([ -~]*[!-~])?$'}
       requestBody:
         required: true
@@ -545,8 +547,11 @@ paths:
       - {$ref: "#/components/parameters/hub"}
     get:
       tags: [state]
-      summary: The states that lost when a history forked
+      summary: Stuck sends, dead letters, and the states that lost when a history forked
       operationId: statesSetAside
+      parameters:
+        - {name: limit, in: query, description: The most dead letters of each hub, schema: {type: integer, minimum: 1, maximum: 10000, default: 100}}
+        - {name: stuckSeconds, in: query, description: How long a send must have been stuck, schema: {type: integer, minimum: 0, maximum: 86400, default: 30}}
       responses:
         "200":
           description: All of them
@@ -554,8 +559,12 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [states]
+                required: [states, stuckSends, deadLetters, hasMoreDeadLetters]
                 properties:
+                  stuckSends: {type: array, description: The longest first, items: {$ref: "#/components/schemas/StuckSend"}}
+                  deadLetters: {type: array, description: Each hub's oldest first, items: {$ref: "#/components/schemas/DeadLetter"}}
+                  hasMoreDeadLetters: {type: boolean}
+                  deadLettersFault: {type: string, description: Why the dead letters of some hub are missing}
                   states:
                     type: array
                     items:
@@ -575,14 +584,25 @@ paths:
       - {$ref: "#/components/parameters/hub"}
     get:
       tags: [state]
-      summary: A state that was set aside; needs the full token
+      summary: A state that was set aside, or a dead letter with its arguments; needs the full token
       operationId: stateSetAside
       responses:
-        "200": {$ref: "#/components/responses/HeldState"}
+        "200":
+          description: Whichever has this id
+          content:
+            application/json:
+              schema:
+                oneOf:
+                  - {$ref: "#/components/schemas/HeldState"}
+                  - type: object
+                    required: [deadLetter, arguments]
+                    properties:
+                      deadLetter: {$ref: "#/components/schemas/DeadLetter"}
+                      arguments: {description: "In their order, as they are encoded"}
         default: {$ref: "#/components/responses/Fault"}
     delete:
       tags: [state]
-      summary: Discards a state that was set aside
+      summary: Discards a state that was set aside, or a dead letter
       operationId: discard
       responses:
         "200": {$ref: "#/components/responses/Change"}
@@ -595,6 +615,38 @@ paths:
       tags: [state]
       summary: Restarts the process from this state, and sets its current one aside
       operationId: keep
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/set-aside/{id}/retry:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Replaces a dead letter by a new send
+      operationId: retry
+      description: One that needs force gets 409 with the code `needsForce`. A repetition gets 404 with `unknownSend`.
+      requestBody:
+        content:
+          application/json:
+            schema:
+              type: object
+              additionalProperties: false
+              properties:
+                force: {type: [boolean, "null"], default: false}
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/set-aside/{id}/give-up:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [state]
+      summary: Gives up a stuck send, unless its next attempt succeeds
+      operationId: giveUp
+      description: It ends in its sender's call-back, or as a dead letter.
       responses:
         "200": {$ref: "#/components/responses/Change"}
         default: {$ref: "#/components/responses/Fault"}
@@ -898,17 +950,7 @@ components:
       description: A state
       content:
         application/json:
-          schema:
-            type: object
-            required: [id, hub, kind, source, version, turns, state]
-            properties:
-              id: {type: string}
-              hub: {type: string}
-              kind: {type: string}
-              source: {enum: [instance, store, setAside]}
-              version: {type: integer, description: The kind's state version when it was taken}
-              turns: {type: integer, description: The calls in its history}
-              state: {description: "As the kind's type encodes it, or as it is stored if this node cannot decode that"}
+          schema: {$ref: "#/components/schemas/HeldState"}
     Change:
       description: It was done
       content:
@@ -1002,6 +1044,46 @@ components:
             storeFault: {type: string}
             isPartitioned: {type: boolean}
     Time: {type: string, format: date-time}
+    HeldState:
+      type: object
+      required: [id, hub, kind, source, version, turns, state]
+      properties:
+        id: {type: string}
+        hub: {type: string}
+        kind: {type: string}
+        source: {enum: [instance, store, setAside]}
+        version: {type: integer, description: The kind's state version when it was taken}
+        turns: {type: integer, description: The calls in its history}
+        state: {description: "As the kind's type encodes it, or as it is stored if this node cannot decode that"}
+    Send:
+      type: object
+      required: [id, hub, to, method, failures]
+      properties:
+        id: {type: string}
+        hub: {type: string}
+        to: {type: string}
+        method: {type: string}
+        failures: {type: integer}
+        lastError: {type: string}
+    DeadLetter:
+      type: object
+      required: [hub, sender, send, time, outcome, needsForce]
+      properties:
+        hub: {type: string, description: The sender's hub}
+        sender: {type: string}
+        send: {$ref: "#/components/schemas/Send"}
+        time: {$ref: "#/components/schemas/Time"}
+        outcome: {$ref: "#/components/schemas/Outcome"}
+        needsForce: {type: boolean, description: "It may have run, or a `sendFailed` hook may have refunded it"}
+    StuckSend:
+      type: object
+      required: [hub, sender, isSenderStopped, send, seconds]
+      properties:
+        hub: {type: string, description: The sender's hub}
+        sender: {type: [string, "null"], description: Null for the retry of a dead letter}
+        isSenderStopped: {type: boolean}
+        send: {$ref: "#/components/schemas/Send"}
+        seconds: {type: integer, description: How long its attempts have failed on the sender's current node}
     DeadNode:
       type: object
       required: [name, time, why]
@@ -1087,16 +1169,7 @@ components:
                   lastError: {type: string}
             sends:
               type: array
-              items:
-                type: object
-                required: [id, hub, to, method, failures]
-                properties:
-                  id: {type: string}
-                  hub: {type: string}
-                  to: {type: string}
-                  method: {type: string}
-                  failures: {type: integer}
-                  lastError: {type: string}
+              items: {$ref: "#/components/schemas/Send"}
         replicas:
           type: array
           items:

@@ -57,3 +57,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write to its store"
           description: The log has the error. Keep the nodes running, because unsaved changes are only in their memory.
+      - alert: ProcessHubSendsGivenUp
+        expr: increase(process_hub_dead_letters_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: Sends were given up, and are kept as dead letters
+          description: "`phub set-aside` lists them. Fix the cause, then retry or discard each."
+      - alert: ProcessHubKeysForgotten
+        expr: increase(process_hub_forgotten_keys_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} forgets idempotency keys before their time"
+          description: The log names the kind. Raise its `keyRetention`.

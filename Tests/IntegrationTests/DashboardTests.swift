@@ -55,8 +55,10 @@ struct DashboardTests {
     @Test("the page has each element that its script looks for, and never takes text for HTML")
     func page() throws {
         let page = try Repository.text(of: "\(Self.folder)/index.html")
-        let script = try ["dashboard", "elements", "graphs"].map { try Repository.text(of: "\(Self.folder)/\($0).js") }
-            .joined()
+        let script = try ["dashboard", "elements", "graphs", "aside"].map {
+            try Repository.text(of: "\(Self.folder)/\($0).js")
+        }
+        .joined()
         let names = Set(script.matches(of: #/\$\("([\w-]+)"\)/#).map { String($0.output.1) })
         #expect(names.count > 20)
         for name in names { #expect(page.contains("id=\"\(name)\""), "\(name)") }

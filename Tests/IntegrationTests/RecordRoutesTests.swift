@@ -38,6 +38,25 @@ struct RecordRoutesTests {
         }
     }
 
+    @Test("each token has its own keys, and keeps them when it is rotated")
+    func keysOfTokens() async throws {
+        try await AdminCluster.run { cluster in
+            try await cluster.hubs[0].start(Counter.self, id: "c", .init())
+            for _ in 0..<2 {
+                for (name, sum) in [("ann", 1), (nil, 2), ("bob", 3)] as [(String?, Int)] {
+                    let token = try name.map {
+                        try ScopedToken.made($0, Grant(call: ["*": ["*"]]), in: cluster.directory)
+                    }
+                    let answer = try await cluster.send(
+                        .POST, "/v1/processes/c/call", #"{"method": "increment", "arguments": [1]}"#,
+                        token: token?.token.text, headers: ["Idempotency-Key": "k"])
+                    #expect(answer.text.contains(#""result":\#(sum)"#), "\(answer)")
+                    if let name { try ScopedToken.revoke(name, in: cluster.directory) }
+                }
+            }
+        }
+    }
+
     distributed actor Planner: Publishing {
         typealias Event = Int
 

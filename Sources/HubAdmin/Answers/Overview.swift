@@ -21,6 +21,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var queues: [ProcessLoad]
     /// Newest first.
     package var events: [ShownPastEvent]
+    /// The longest first. A node of an earlier release leaves it out.
+    package var stuckSends: [ShownStuckSend]?
 }
 
 /// What a member says of itself.

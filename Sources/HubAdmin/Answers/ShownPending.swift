@@ -31,6 +31,14 @@ package struct ShownPending: Codable, Hashable, Sendable {
     package var sendCount: Int
 }
 
+extension ShownPending.Send {
+    init(_ send: PendingSend) {
+        self.init(
+            id: send.id, hub: send.receiver.hub.rawValue, to: send.receiver.child.rawValue,
+            method: send.method.rawValue, failures: send.failures, lastError: send.lastError)
+    }
+}
+
 extension ShownPending {
     init(_ pending: PendingActions) {
         func text(_ time: HubClock.Instant) -> String { ShownTime.text(time.since1970.wholeNanoseconds / 1_000_000) }
@@ -39,11 +47,7 @@ extension ShownPending {
                 name: $0.name, method: $0.method.rawValue, due: text($0.due), nextAttempt: text($0.nextAttempt),
                 periodSeconds: $0.period.map { $0 / .seconds(1) }, failures: $0.failures, lastError: $0.lastError)
         }
-        let sends = pending.sends.map {
-            Send(
-                id: $0.id, hub: $0.receiver.hub.rawValue, to: $0.receiver.child.rawValue, method: $0.method.rawValue,
-                failures: $0.failures, lastError: $0.lastError)
-        }
+        let sends = pending.sends.map(Send.init)
         self.init(timers: timers, timerCount: pending.timerCount, sends: sends, sendCount: pending.sendCount)
     }
 }

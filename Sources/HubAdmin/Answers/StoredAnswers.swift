@@ -26,6 +26,12 @@ struct StateAnswer: Encodable {
 
 package struct AsidesAnswer: Codable, Sendable {
     package var states: [Entry]
+    /// A node of an earlier release leaves these out.
+    package var stuckSends: [ShownStuckSend]?
+    package var deadLetters: [ShownDeadLetter]?
+    package var hasMoreDeadLetters: Bool?
+    /// Why those of some hub are missing.
+    package var deadLettersFault: String?
 
     package struct Entry: Codable, Sendable {
         package var id: String

@@ -7,32 +7,36 @@ if (location.hash.length > 1) {
 }
 
 const status = document.getElementById("status");
+/** How many dead letters of each hub are shown. */
+let limit = 100;
 
 /** Numbers keep their digits where the browser allows it: a state may have integers beyond 2^53. */
 const exact = (_, value, context) => typeof value === "number" && context && JSON.rawJSON ? JSON.rawJSON(context.source) : value;
 
-async function ask(method, path, query = {}, reviver = undefined) {
+async function ask(method, path, query = {}, { reviver, body } = {}) {
     const headers = { Authorization: `Bearer ${sessionStorage.getItem("token") ?? ""}` };
-    const response = await fetch(`v1/${path}?${new URLSearchParams(query)}`, { method, headers });
+    if (body) headers["Content-Type"] = "application/json";
+    const response = await fetch(`v1/${path}?${new URLSearchParams(query)}`, { method, headers, body: JSON.stringify(body) });
     if (response.status === 401) throw new Error("Open the link that `phub set-aside page` prints.");
     const answer = JSON.parse(await response.text(), reviver);
     if (!response.ok) throw new Error(answer.error.message);
     return answer;
 }
 
-async function show(place, path, query) {
+async function show(place, path, query, field = "state") {
     try {
-        place.textContent = JSON.stringify((await ask("GET", path, query, exact)).state, null, 2);
+        place.textContent = JSON.stringify((await ask("GET", path, query, { reviver: exact }))[field], null, 2);
     } catch (error) {
         place.textContent = error.message;
     }
 }
 
-async function change(question, done, method, path, query) {
+async function change(question, done, method, path, query, body) {
     if (!confirm(question)) return;
     status.textContent = "Working…";
+    status.focus();
     try {
-        await ask(method, path, query);
+        await ask(method, path, query, { body });
         await list(done);
     } catch (error) {
         status.textContent = error.message;
@@ -43,7 +47,7 @@ function entry({ id, hub, process, kind, epoch, turns }) {
     const section = document.getElementById("entry").content.firstElementChild.cloneNode(true);
     const part = (selector) => section.querySelector(selector);
     const path = `set-aside/${encodeURIComponent(id)}`;
-    part("h2").textContent = process;
+    part("h3").textContent = process;
     part(".facts").textContent = `${kind} in hub ${hub}, after ${turns} calls, under epoch ${epoch}`;
     part(".show").onclick = () => {
         part(".both").hidden = false;
@@ -57,10 +61,54 @@ function entry({ id, hub, process, kind, epoch, turns }) {
     return section;
 }
 
-async function list(news = "") {
-    const { states } = await ask("GET", "set-aside");
-    document.getElementById("states").replaceChildren(...states.map(entry));
-    status.textContent = `${news} ${states.length || "None"} set aside.`.trim();
+function sendEntry(sender, send, facts, without) {
+    const section = document.getElementById("send").content.firstElementChild.cloneNode(true);
+    const part = (selector) => section.querySelector(selector);
+    part(without).remove();
+    part("h3").textContent = `${send.method} from ${sender} to ${send.to}`;
+    part(".facts").textContent = `${send.id} ${facts}`;
+    part(".why").textContent = send.lastError ?? "";
+    return { section, part, path: `set-aside/${encodeURIComponent(send.id)}` };
 }
 
-list().catch((error) => { status.textContent = error.message; });
+function stuckEntry({ hub, sender, isSenderStopped, send, seconds }) {
+    const from = `${sender ?? "a retry"}${isSenderStopped ? " (stopped)" : ""}`;
+    const { section, part, path } = sendEntry(from, send, `in hub ${hub}, stuck for ${seconds} s.`, ".letter");
+    part(".give-up").onclick = () =>
+        change(`Give up this send to ${send.to}?`, "The send has left its outbox.", "POST", `${path}/give-up`, { hub });
+    return section;
+}
+
+function letterEntry({ hub, sender, send, time, outcome, needsForce }) {
+    const risk = outcome !== "notExecuted" ? "It may have run."
+        : needsForce ? "It did not run, but may have been refunded or retried." : "It did not run.";
+    const facts = `in hub ${hub}, given up at ${new Date(time).toLocaleString("en-GB")}. ${risk}`;
+    const { section, part, path } = sendEntry(sender, send, facts, ".stuck");
+    part(".show").onclick = () => {
+        part("pre").hidden = false;
+        show(part("pre"), path, { hub }, "arguments");
+    };
+    if (needsForce) part(".retry").textContent = "Force a retry";
+    const question = `${risk} Send it to ${send.to} again${needsForce ? ", although it may count twice" : ""}?`;
+    part(".retry").onclick = () => change(question, "It is sent again.", "POST", `${path}/retry`, { hub }, { force: needsForce });
+    part(".discard").onclick = () =>
+        change(`Delete this send to ${send.to} for good?`, "The dead letter is discarded.", "DELETE", path, { hub });
+    return section;
+}
+
+async function list(news = "") {
+    const { states, stuckSends, deadLetters, hasMoreDeadLetters, deadLettersFault } = await ask("GET", "set-aside", { limit });
+    document.getElementById("stuck").replaceChildren(...stuckSends.map(stuckEntry));
+    document.getElementById("letters").replaceChildren(...deadLetters.map(letterEntry));
+    document.getElementById("more").hidden = !hasMoreDeadLetters;
+    document.getElementById("states").replaceChildren(...states.map(entry));
+    const letters = deadLettersFault ? `not known (${deadLettersFault})` : `${hasMoreDeadLetters ? "over " : ""}${deadLetters.length}`;
+    status.textContent = `${news} Stuck sends: ${stuckSends.length}. Dead letters: ${letters}. States: ${states.length}.`.trim();
+}
+
+const load = () => list().catch((error) => { status.textContent = error.message; });
+document.getElementById("more").onclick = () => {
+    limit = Math.min(10 * limit, 10_000);
+    load();
+};
+load();

@@ -150,7 +150,7 @@ function troubleOf({ isAnswering, health }) {
 
 /** What is wrong, in a line each. */
 function showVerdict(overview) {
-    const { dead, nodes, failing, failingCount, quarantines, queues } = overview;
+    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [] } = overview;
     const lines = [
         ...dead.map((node) => ({ tone: "bad", text: `Node ${node.name} died ${distance(node.time, now())}: ${node.why}.` })),
         ...nodes.filter(troubleOf).map((node) => ({ tone: "bad", text: `Node ${node.name} ${troubleOf(node)}.` })),
@@ -160,6 +160,10 @@ function showVerdict(overview) {
         const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : " fails"];
         const why = process.held ?? process.failure?.error ?? process.stalled?.slice(0, -1);
         lines.push({ tone: "bad", process, text: `${more}${why ? `: ${why}` : ""}.` });
+    }
+    if (stuckSends.length > 0) {
+        const [{ send, seconds: time }, more] = [stuckSends[0], stuckSends.length > 1 ? " Others are stuck too." : ""];
+        lines.push({ tone: "bad", isAside: true, text: `A send of ${send.method} to ${send.to} has been stuck for ${seconds(time)}: ${send.lastError}.${more}` });
     }
     const process = hottest(overview);
     if (process) {
@@ -174,6 +178,7 @@ function showVerdict(overview) {
         row.className = line.tone;
         write(row, { text: line.text });
         part(row, "id").hidden = !line.process;
+        part(row, "aside").hidden = !line.isAside;
         linkProcess(part(row, "id"), line.process ?? { id: "" });
     });
 }

@@ -12,6 +12,8 @@ struct AdminContext: RequestContext {
     var grant: Grant?
     /// The same at a later time, for a stream; `nil` once the token is revoked.
     var currentGrant: (@Sendable () -> Grant?)?
+    /// The name of a scoped token; empty for the others.
+    var tokenName = ""
 
     init(source: Source) { coreContext = .init(source: source) }
 }
@@ -72,7 +74,7 @@ struct TokenGuard: RouterMiddleware {
         guard let access = text.flatMap({ tokens.access(by: $0) }) else {
             if let text, let known = tokens.scoped.find(text) {
                 guard known.throttle.admits() else { throw AdminFault.tooMany }
-                context.grant = known.scoped.grant
+                (context.grant, context.tokenName) = (known.scoped.grant, known.scoped.name)
                 context.currentGrant = { [tokens] in tokens.scoped.find(text)?.scoped.grant }
                 return try await next(request, context)
             }

@@ -32,6 +32,7 @@ struct OverviewRoutes: Sendable {
     }
 
     private func overview(for access: AdminAccess?) async -> OverviewAnswer {
+        async let stuck = node.hubs.stuckSends()
         let reports = await node.reports()
         let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), node.childCounts)
         let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
@@ -48,7 +49,8 @@ struct OverviewRoutes: Sendable {
             },
             busiest: Array(all.flatMap(\.busiest).sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
             queues: Array(all.flatMap(\.queues).sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
-            events: all.flatMap(\.events).shown)
+            events: all.flatMap(\.events).shown,
+            stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) })
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

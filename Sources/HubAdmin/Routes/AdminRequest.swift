@@ -15,6 +15,7 @@ struct AdminRequest: Sendable {
     /// Set for a scoped token. See ``AdminContext``.
     let grant: Grant?
     let currentGrant: (@Sendable () -> Grant?)?
+    let tokenName: String
     private let parameters: Parameters
     private let query: [(name: String, value: String)]
 
@@ -22,7 +23,7 @@ struct AdminRequest: Sendable {
     init(_ request: Request, _ context: AdminContext, of route: AdminRoute) throws {
         self.request = request
         (access, grant, currentGrant) = (context.access, context.grant, context.currentGrant)
-        parameters = context.parameters
+        (tokenName, parameters) = (context.tokenName, context.parameters)
         query = Self.fields(of: request.uri.query ?? "")
         for (name, _) in query where !route.query.contains(name) && !route.isPage {
             let known = route.query.isEmpty ? "it takes none" : "it takes \(route.query.joined(separator: ", "))"
@@ -58,7 +59,20 @@ struct AdminRequest: Sendable {
             id = given
         }
         try ChildID(id).validate()
+        guard !ChildID(id).isClerk else {
+            let why = "the library runs \(id) for stopped processes or dead letters; see `phub set-aside`"
+            throw AdminFault(.forbidden, "libraryProcess", why)
+        }
         return ChildID(id)
+    }
+
+    /// A query parameter that is a whole number.
+    func number(_ name: String, in range: ClosedRange<Int>) throws -> Int? {
+        guard let text = self[name] else { return nil }
+        guard let number = Int(text), range.contains(number) else {
+            throw AdminFault.bad("\"\(name)\" must be \(range.lowerBound) to \(range.upperBound)")
+        }
+        return number
     }
 
     /// - Throws: ``AdminFault`` if the header is there twice.

@@ -54,7 +54,8 @@ struct NamedCall: Sendable {
             func call() async throws -> (any Encodable)? {
                 try await hub.call(method, of: id, arguments, orStart: origin)
             }
-            result = if let key { try await withIdempotencyKey(key, call) } else { try await call() }
+            let owner = request.tokenName
+            result = if let key { try await withIdempotencyKey(key, owner: owner, call) } else { try await call() }
         } catch let error as HubError {
             throw error
         } catch {

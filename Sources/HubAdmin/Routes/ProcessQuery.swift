@@ -32,12 +32,7 @@ struct ProcessQuery: Hashable, Sendable {
             }
             state = known
         }
-        if let text = request["limit"] {
-            guard let number = Int(text), (1...AdminLimits.longestPage).contains(number) else {
-                throw AdminFault.bad("\"limit\" must be 1 to \(AdminLimits.longestPage)")
-            }
-            limit = number
-        }
+        limit = try request.number("limit", in: 1...AdminLimits.longestPage) ?? limit
     }
 
     /// Holds no more than a part of the processes and two pages at a time.

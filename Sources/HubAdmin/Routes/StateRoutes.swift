@@ -6,7 +6,7 @@ internal import Hummingbird
 internal import HummingbirdCore
 internal import ProcessHub
 
-/// Routes that show states, and decide about those that were set aside.
+/// Routes that show states, and decide about what was set aside: states, dead letters and stuck sends.
 struct StateRoutes: Sendable {
     let hubs: KnownHubs
 
@@ -20,45 +20,52 @@ struct StateRoutes: Sendable {
                 return try show(
                     state, of: (process.id, process.kind), in: hub, from: state.isLive ? "instance" : "store")
             },
-            .get("/v1/set-aside", query: ["hub"]) { request in
-                let states = try hubs.named(request.hub()).flatMap { hub in
-                    hub.statesSetAside().map { state in
-                        AsidesAnswer.Entry(
-                            id: state.id, hub: hub.id.rawValue, process: state.child.rawValue,
-                            kind: state.kind.rawValue,
-                            epoch: "\(state.epoch)", turns: state.turns)
-                    }
-                }
-                return .json(AsidesAnswer(states: states))
-            },
+            .get("/v1/set-aside", query: ["hub", "limit", "stuckSeconds"]) { .json(try await list($0)) },
             .get(one, query: ["hub"]) { request in
                 try request.checkFullAccess()
-                let (hub, state) = try aside(request)
+                guard let (hub, state) = try aside(request) else { return try await showDeadLetter(request) }
                 return try show(
                     await hub.inspect(state), of: (state.child.rawValue, state.kind.rawValue), in: hub, from: "setAside"
                 )
             },
             .post("\(one)/keep", query: ["hub"]) { request in
                 _ = try await request.body(NoBody.self)
-                let (hub, state) = try aside(request)
+                guard let (hub, state) = try aside(request) else { throw try unknown("state", request) }
                 try await hub.restore(state)
                 try await hub.discard(state)
                 return .json(hubs.changed(state.child, in: hub))
             },
             .delete(one, query: ["hub"]) { request in
-                let (hub, state) = try aside(request)
+                guard let (hub, state) = try aside(request) else { return try await discardDeadLetter(request) }
                 try await hub.discard(state)
                 return .json(ChangeAnswer())
             },
+            .post("\(one)/retry", query: ["hub"]) { try await retryDeadLetter($0) },
+            .post("\(one)/give-up", query: ["hub"]) { try await giveUp($0) },
         ]
     }
 
-    private func aside(_ request: AdminRequest) throws -> (Hub, SetAsideState) {
+    private func list(_ request: AdminRequest) async throws -> AsidesAnswer {
+        let states = try hubs.named(request.hub()).flatMap { hub in
+            hub.statesSetAside().map { state in
+                AsidesAnswer.Entry(
+                    id: state.id, hub: hub.id.rawValue, process: state.child.rawValue, kind: state.kind.rawValue,
+                    epoch: "\(state.epoch)", turns: state.turns)
+            }
+        }
+        return try await addingSends(to: AsidesAnswer(states: states), request)
+    }
+
+    private func aside(_ request: AdminRequest) throws -> (Hub, SetAsideState)? {
         let id = try request.id()
         for hub in try hubs.named(request.hub()) {
             if let state = hub.statesSetAside().first(where: { $0.id == id.rawValue }) { return (hub, state) }
         }
-        throw AdminFault(.notFound, "unknownState", "no state \(id) is set aside; `phub set-aside` lists them")
+        return nil
+    }
+
+    func unknown(_ thing: String, code: String = "unknownState", _ request: AdminRequest) throws -> AdminFault {
+        AdminFault(.notFound, code, "there is no \(thing) \(try request.id()); `phub set-aside` lists them")
     }
 
     private func show(
@@ -75,10 +82,10 @@ struct StateRoutes: Sendable {
 }
 
 extension AdminRequest {
-    /// States are the users' data, which the read-only token does not show.
+    /// States and arguments are the users' data, which the read-only token does not show.
     func checkFullAccess() throws {
         guard access == .all else {
-            throw AdminFault(.forbidden, "readOnly", "a state needs the full-access token; `phub token` prints it")
+            throw AdminFault(.forbidden, "readOnly", "this data needs the full-access token; `phub token` prints it")
         }
     }
 }

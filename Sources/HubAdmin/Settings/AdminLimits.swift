@@ -41,6 +41,8 @@ package enum AdminLimits {
     package static let longestPage = 1_000
     /// The maximum number of ids listed in an event or receipt.
     static let shownIDs = 100
+    /// How long the attempts of a send must have failed before it is shown.
+    static let stuckSeconds = 30
     static let drainSeconds = 25.0
     static let longestDrain = 3_600.0
     /// The longest idle time of a process that a call starts, in seconds.

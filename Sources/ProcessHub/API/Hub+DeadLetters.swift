@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import HubCore
+internal import HubTransport
 
 /// A send that was given up, and that no call-back was told of. See <doc:ExactlyOnce>.
 public struct DeadLetter: Sendable, Identifiable {
@@ -99,6 +100,10 @@ extension Hub {
     public func stuckSends(atLeast time: Duration = .seconds(30)) async -> [StuckSend] {
         await withTaskGroup(of: RecordMessage?.self) { group in
             for member in members {
+                // An earlier release would not answer.
+                if runtime.calls.switchboard?.connection(to: member.name)?.features.contains(.clerks) == false {
+                    continue
+                }
                 group.addTask {
                     await self.runtime.handler.records.ask(member.name, within: Limits.pauseLimit * 2) {
                         .stuckAsked(request: $0, time)

@@ -110,6 +110,7 @@ extension Observatory {
         _ sort: PastEvent.Sort, _ child: ChildID?, in hub: HubID, _ detail: String? = nil,
         change: (inout Memory) -> Void = { _ in }
     ) {
+        if child?.isClerk == true, sort != .failed { return }
         let event = PastEvent(
             sort: sort.rawValue, time: Self.now, node: name.rawValue, hub: hub.rawValue, id: child?.rawValue,
             detail: detail?.capped(bytes: ObservationLimits.errorBytes))

@@ -2,6 +2,7 @@
 
 internal import Distributed
 public import HubCore
+internal import HubWire
 internal import Synchronization
 
 extension HubProcess {
@@ -92,6 +93,9 @@ public struct FailedSend: Sendable {
         (self.sender, send, outcome) = (sender, PendingSend(kept), kept.abandoned ?? .unknown)
         (arguments, self.codec) = (kept.call.arguments, codec)
     }
+
+    /// The arguments as they are encoded. The method that gave them their types may be gone.
+    package var plainArguments: any Encodable { PlainValue((try? ValueTree(decoding: arguments)) ?? .bytes(arguments)) }
 
     /// Decodes the call's arguments: `let (amount, note) = try failed.arguments(Int.self, String.self)`.
     ///

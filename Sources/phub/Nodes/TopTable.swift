@@ -47,13 +47,18 @@ struct TopTable {
     }
 }
 
-/// The processes that fail, are busy or have a queue, as text.
+/// The processes that fail, are busy or have a queue, and the sends that are stuck, as text.
 struct TroubleTable {
     let overview: OverviewAnswer
     let style: TextStyle
 
     var lines: [String] {
-        failing + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+        failing + stuck + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+    }
+
+    private var stuck: [String] {
+        let table = Array((overview.stuckSends ?? []).prefix(ObservationLimits.ranked)).lines
+        return table.first.map { ["", style.red($0)] + table.dropFirst() } ?? []
     }
 
     private var failing: [String] {

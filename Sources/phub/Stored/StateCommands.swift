@@ -18,38 +18,41 @@ struct StateCommand: AsyncParsableCommand {
     func run() async throws { try process.admin.printState(try await process.ask(.GET, "state", within: .seconds(60))) }
 }
 
-/// Lists the states that were set aside, and decides about them.
+/// Lists the states that were set aside, dead letters and stuck sends, and decides about them.
 struct SetAsideCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "set-aside", abstract: "Lists, shows, keeps or discards states that lost when a history forked.",
-        subcommands: [List.self, Show.self, Keep.self, Discard.self, Page.self], defaultSubcommand: List.self)
+        commandName: "set-aside",
+        abstract: "Lists and settles dead letters, stuck sends, and states that lost when a history forked.",
+        subcommands: [List.self, Show.self, Keep.self, Retry.self, GiveUp.self, Discard.self, Page.self],
+        defaultSubcommand: List.self)
 
     struct One: ParsableArguments {
-        @Argument(help: "The id of the state, from the list.") var id: String
+        @Argument(help: "An id from the list.") var id: String
         @OptionGroup var admin: AdminOptions
 
-        func ask(_ method: HTTPMethod, _ what: String...) async throws -> Data {
-            try await admin.client().ask(method, ["v1", "set-aside", id] + what, within: .seconds(60))
+        func ask(_ method: HTTPMethod, _ what: String..., body: JSONValue? = nil) async throws -> Data {
+            try await admin.client().ask(method, ["v1", "set-aside", id] + what, body: body, within: .seconds(60))
         }
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Lists the states.")
+        static let configuration = CommandConfiguration(abstract: "Lists them all.")
         @Option(help: "Only those of this hub.") var hub: String?
+        @Option(help: "The most dead letters of each hub, oldest first; 100 by default.") var limit: Int?
+        @Option(help: "How long a send must have been stuck; 30 by default.") var stuckSeconds: Int?
         @OptionGroup var admin: AdminOptions
 
         func run() async throws {
-            let data = try await admin.client().ask(.GET, ["v1", "set-aside"], query: ["hub": hub])
+            let query = ["hub": hub, "limit": limit?.description, "stuckSeconds": stuckSeconds?.description]
+            let data = try await admin.client().ask(.GET, ["v1", "set-aside"], query: query)
             if admin.json { return Screen.print(data) }
-            let rows = try AdminClient.decode(AsidesAnswer.self, from: data).states
-                .map { [$0.id, $0.process, $0.kind, $0.hub, "\($0.turns)"].map(\.escaped) }
-            if rows.isEmpty { return print("no states are set aside") }
-            for line in aligned([["id", "process", "kind", "hub", "calls"]] + rows) { print(line) }
+            for line in try AdminClient.decode(AsidesAnswer.self, from: data).lines { print(line) }
         }
     }
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Prints a state as JSON.")
+        static let configuration = CommandConfiguration(
+            abstract: "Prints a state, or a dead letter with its arguments, as JSON.")
         @OptionGroup var state: One
 
         func run() async throws { try state.admin.printState(try await state.ask(.GET)) }
@@ -67,8 +70,32 @@ struct SetAsideCommand: ParsableCommand {
         }
     }
 
+    struct Retry: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Replaces a dead letter by a new send.")
+        @Flag(help: "Retries it although it may have run, or a sendFailed hook may have refunded it.") var force = false
+        @OptionGroup var letter: One
+
+        func run() async throws {
+            let data = try await letter.ask(.POST, "retry", body: .object(["force": .bool(force)]))
+            try letter.admin.tell(data) { (_: ChangeAnswer) in "\(letter.id) is sent again" }
+        }
+    }
+
+    struct GiveUp: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Gives up a stuck send, so that the later ones to its receiver go on.",
+            discussion: "Unless its last attempt succeeds, it ends in its sender's call-back or as a dead letter.")
+        @OptionGroup var send: One
+
+        func run() async throws {
+            try send.admin.tell(try await send.ask(.POST, "give-up")) { (_: ChangeAnswer) in
+                "\(send.id) has left its outbox"
+            }
+        }
+    }
+
     struct Discard: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Deletes a state on all nodes.")
+        static let configuration = CommandConfiguration(abstract: "Deletes a state or a dead letter on all nodes.")
         @OptionGroup var state: One
 
         func run() async throws {
@@ -86,16 +113,16 @@ struct SetAsideCommand: ParsableCommand {
 }
 
 extension AdminOptions {
-    /// Prints the field `state` of an answer.
+    /// Prints the field `state` of an answer, or all of a dead letter.
     fileprivate func printState(_ data: Data) throws {
         if json { return Screen.print(data) }
         // Unlike `JSONValue`, this keeps integers above `Int64.max`.
-        guard let state = (try JSONSerialization.jsonObject(with: data) as? [String: Any])?["state"] else {
+        guard let answer = try JSONSerialization.jsonObject(with: data) as? [String: Any] else {
             throw AdminTarget.Fault(description: "this version of phub cannot decode the node's response")
         }
         Screen.print(
             try JSONSerialization.data(
-                withJSONObject: state,
+                withJSONObject: answer["state"] ?? answer,
                 options: [.fragmentsAllowed, .prettyPrinted, .sortedKeys, .withoutEscapingSlashes]))
     }
 }

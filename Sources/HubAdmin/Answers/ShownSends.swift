@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ProcessHub
+
+package struct ShownDeadLetter: Codable, Sendable {
+    /// The sender's hub.
+    package var hub: String
+    package var sender: String
+    package var send: ShownPending.Send
+    package var time: String
+    package var outcome: String
+    package var needsForce: Bool
+
+    init(_ letter: DeadLetter) {
+        (hub, sender) = (letter.failed.sender.hub.rawValue, letter.failed.sender.child.rawValue)
+        (send, outcome, needsForce) = (.init(letter.failed.send), letter.failed.outcome.word, letter.needsForce)
+        time = ShownTime.text(letter.time.since1970.wholeNanoseconds / 1_000_000)
+    }
+}
+
+struct DeadLetterAnswer: Encodable {
+    let deadLetter: ShownDeadLetter
+    let arguments: StateAnswer.Value
+}
+
+package struct ShownStuckSend: Codable, Sendable {
+    /// The sender's hub.
+    package var hub: String
+    /// Null for the retry of a dead letter.
+    @Nullable package var sender: String?
+    package var isSenderStopped: Bool
+    package var send: ShownPending.Send
+    package var seconds: Int
+}
+
+extension ShownStuckSend {
+    init(_ stuck: StuckSend, in hub: HubID) {
+        let (isRetry, id) = (stuck.sender == .deadLetters, stuck.sender.rawValue.utf8)
+        let isHeir = stuck.sender.isClerk && !isRetry
+        let sender = String(decoding: id.dropFirst(isHeir ? ChildID("").heir.rawValue.utf8.count : 0), as: UTF8.self)
+        self.init(
+            hub: hub.rawValue, sender: isRetry ? nil : sender, isSenderStopped: isHeir, send: .init(stuck.send),
+            seconds: Int(stuck.time.components.seconds))
+    }
+}

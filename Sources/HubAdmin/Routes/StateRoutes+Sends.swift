@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HTTPTypes
+internal import Hummingbird
+internal import HummingbirdCore
+internal import ProcessHub
+
+// Dead letters and stuck sends. The id of a send is unique among all hubs.
+extension StateRoutes {
+    private struct Retry: AdminBody {
+        var force: Bool?
+        static let keys = ["force"]
+    }
+
+    /// Dead letters need a quorum and the store. Their failure must not hide the rest.
+    func addingSends(to states: AsidesAnswer, _ request: AdminRequest) async throws -> AsidesAnswer {
+        let limit = try request.number("limit", in: 1...Limits.deadLetters) ?? AdminLimits.pageLength
+        let seconds = try request.number("stuckSeconds", in: 0...Int(Limits.sendPatience.components.seconds))
+        let hubs = try hubs.named(request.hub())
+        async let stuck = hubs.stuckSends(seconds: seconds ?? AdminLimits.stuckSeconds)
+        var (answer, letters, hasMore) = (states, [ShownDeadLetter](), false)
+        for hub in hubs {
+            do {
+                let page = try await hub.deadLetters(limit: limit + 1)
+                letters += page.prefix(limit).map(ShownDeadLetter.init)
+                hasMore = hasMore || page.count > limit
+            } catch {
+                answer.deadLettersFault = AdminFault(error).message
+            }
+        }
+        (answer.deadLetters, answer.hasMoreDeadLetters) = (letters, hasMore)
+        answer.stuckSends = await stuck.map { ShownStuckSend($1, in: $0.id) }
+        return answer
+    }
+
+    func showDeadLetter(_ request: AdminRequest) async throws -> Response {
+        let id = try request.id().rawValue
+        for hub in try hubs.named(request.hub()) {
+            guard let letter = try await hub.deadLetters().first(where: { $0.id == id }) else { continue }
+            let arguments = StateAnswer.Value(value: letter.failed.plainArguments)
+            return .json(DeadLetterAnswer(deadLetter: ShownDeadLetter(letter), arguments: arguments))
+        }
+        throw try unknown("state or dead letter", request)
+    }
+
+    func discardDeadLetter(_ request: AdminRequest) async throws -> Response {
+        for hub in try hubs.named(request.hub()) where try await hub.discard(deadLetter: request.id().rawValue) {
+            return .json(ChangeAnswer())
+        }
+        throw try unknown("state or dead letter", request)
+    }
+
+    func retryDeadLetter(_ request: AdminRequest) async throws -> Response {
+        let (id, force) = (try request.id().rawValue, try await request.body(Retry.self).force ?? false)
+        for hub in try hubs.named(request.hub()) {
+            do {
+                try await hub.retry(deadLetter: id, force: force)
+                return .json(ChangeAnswer())
+            } catch let error as HubError where error.code == .refused {
+                throw AdminFault(.conflict, "needsForce", error.message)
+            } catch let error as HubError where error.code == .unknownProcess {
+                continue
+            }
+        }
+        throw try unknown("dead letter", code: "unknownSend", request)
+    }
+
+    func giveUp(_ request: AdminRequest) async throws -> Response {
+        _ = try await request.body(NoBody.self)
+        let (id, hubs) = (try request.id().rawValue, try hubs.named(request.hub()))
+        // A node names only so many, so younger ones could hide one that was listed.
+        for seconds in [AdminLimits.stuckSeconds, 0] {
+            for (hub, stuck) in await hubs.stuckSends(seconds: seconds) where stuck.send.id == id {
+                try await hub.giveUp(send: id, of: stuck.sender)
+                return .json(ChangeAnswer())
+            }
+        }
+        throw try unknown("stuck send", code: "unknownSend", request)
+    }
+}
+
+extension [Hub] {
+    /// The longest first. Sends to clerks cannot be given up; a clerk that takes none shows as failing.
+    func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> [(Hub, StuckSend)] {
+        await withTaskGroup(of: [(Hub, StuckSend)].self) { group in
+            for hub in self { group.addTask { await hub.stuckSends(atLeast: .seconds(seconds)).map { (hub, $0) } } }
+            var all: [(Hub, StuckSend)] = []
+            for await found in group { all += found.filter { !$1.send.receiver.child.isClerk } }
+            return all.sorted { $0.1.time > $1.1.time }
+        }
+    }
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubAdmin
+internal import ProcessHub
+internal import phubSupport
+
+extension AsidesAnswer {
+    var lines: [String] {
+        let rows = states.map { [$0.id, $0.process, $0.kind, $0.hub, "\($0.turns)"] }
+        let first = rows.isEmpty ? ["no states are set aside"] : table(["id", "process", "kind", "hub", "calls"], rows)
+        return [first, stuckSends?.lines ?? [], letterLines].filter { !$0.isEmpty }.joined(separator: [""]).map(\.self)
+    }
+
+    private var letterLines: [String] {
+        let rows: [[String]] = (deadLetters ?? []).map {
+            [$0.send.id, $0.sender, $0.send.to, $0.send.method, $0.hub, $0.time, $0.outcome]
+                + [$0.needsForce ? "--force" : "safe", $0.send.lastError ?? ""]
+        }
+        var lines = table(["dead letter", "from", "to", "method", "hub", "given up", "outcome", "retry", "why"], rows)
+        if hasMoreDeadLetters == true { lines.append("there are more dead letters: raise --limit") }
+        if let deadLettersFault { lines.append("dead letters cannot be read: \(deadLettersFault.escaped)") }
+        return lines
+    }
+}
+
+extension [ShownStuckSend] {
+    var lines: [String] {
+        let rows: [[String]] = map {
+            let sender = ($0.sender ?? "(a retry)") + ($0.isSenderStopped ? " (stopped)" : "")
+            return [$0.send.id, sender, $0.send.to, $0.send.method, $0.hub, "\($0.seconds) s", $0.send.lastError ?? ""]
+        }
+        return table(["stuck send", "from", "to", "method", "hub", "for", "why"], rows)
+    }
+}
+
+private func table(_ header: [String], _ rows: [[String]]) -> [String] {
+    rows.isEmpty ? [] : aligned([header] + rows.map { $0.map(\.escaped) })
+}

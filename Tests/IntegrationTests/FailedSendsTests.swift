@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Foundation
+import HubAdmin
+import NIOHTTP1
+import ProcessHub
+import TestSupport
+import Testing
+
+@testable import phub
+
+@Suite("Dead letters and stuck sends over HTTP", .live)
+struct FailedSendsTests {
+    distributed actor Desk: Replicated {
+        static var kind: ProcessKind { "desk" }
+        private var notes: [String] = []
+        private var isJammed = false
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed func post(_ notes: [String], to other: Desk) async throws {
+            for note in notes { try await send(to: other) { try await $0.take(note) } }
+        }
+
+        distributed func take(_ note: String) async throws {
+            if isJammed, note == "long" { try await Task.sleep(for: .seconds(600)) }
+            notes.append(note)
+        }
+
+        distributed func jam(_ isJammed: Bool) { self.isJammed = isJammed }
+        distributed func all() -> [String] { notes }
+
+        func prepareHandoverState() -> [String] { notes }
+        func alterHandoverState(_ received: [String]) { notes = received }
+    }
+
+    private func run(_ body: @Sendable (AdminCluster, Hub) async throws -> Void) async throws {
+        let store = MemoryStore()
+        try await AdminCluster.run(["a", "b"]) {
+            ($0.processes, $0.store) = ([Desk.self], store)
+        } _: {
+            try await body($0, $0.hubs[0])
+        }
+    }
+
+    private func list(_ cluster: AdminCluster, until isWanted: (AsidesAnswer) -> Bool) async throws -> AsidesAnswer {
+        try await ask(until: isWanted) {
+            try await cluster.client.ask(AsidesAnswer.self, .GET, ["v1", "set-aside"], query: ["stuckSeconds": "0"])
+        }
+    }
+
+    @Test("phub lists, shows, retries and discards dead letters, and no request sees or reaches their clerk")
+    func deadLetters() async throws {
+        try await run { cluster, hub in
+            try await hub.start(Desk.self, id: "ann").post(["secret", "2"], to: hub.process("bob", as: Desk.self))
+            let ids = try await list(cluster) { $0.deadLetters?.count == 2 }.deadLetters?.map(\.send.id) ?? []
+            let text = try await cluster.phub("set-aside", "--limit", "1").output
+            #expect(text.contains(ids[0]) && !text.contains(ids[1]) && text.contains("raise --limit"), "\(text)")
+            #expect(try await cluster.phub("set-aside", "show", ids[0]).output.contains("secret"))
+
+            let reader = try AdminToken(file: AdminToken.path(in: cluster.directory, for: .read)).text
+            for path in ["set-aside", "overview", "processes", "processes?state=asleep", "kinds", "nodes", "graphs"] {
+                let (status, text) = try await cluster.send(.GET, "/v1/\(path)", token: reader)
+                #expect(status == 200 && !text.contains("$hub") && !text.contains("secret"), "\(path): \(text)")
+            }
+            let (letter, clerk) = ("set-aside/\(ids[0])", "processes/%24hub.dead-letters")
+            for (method, path, body, token, status) in [
+                (.GET, letter, nil, reader, 403), (.POST, "\(letter)/retry", nil, reader, 403),
+                (.POST, "\(letter)/retry", #"{"force": 1}"#, nil, 400), (.GET, "set-aside?limit=0", nil, nil, 400),
+                (.POST, "\(letter)/give-up", nil, nil, 404), (.POST, "\(letter)/keep", nil, nil, 404),
+                (.DELETE, clerk, nil, nil, 403), (.GET, "processes/-/state?id=%24hub.heir:ann", nil, nil, 403),
+                (.POST, "\(clerk)/call", #"{"method": "discard", "arguments": ["x"]}"#, nil, 403),
+                (.POST, "processes", #"{"id": "$hub.heir:x", "kind": "desk"}"#, nil, 400),
+                (.POST, "processes", #"{"id": "$hub.heir:x", "kind": "$hub.Heir"}"#, nil, 400),
+            ] as [(HTTPMethod, String, String?, String?, Int)] {
+                let answer = try await cluster.send(method, "/v1/\(path)", body, token: token)
+                #expect(answer.status == status, "\(path): \(answer)")
+            }
+
+            let bob = try await hub.start(Desk.self, id: "bob")
+            #expect(try await cluster.phub("set-aside", "discard", ids[1]).status == 0)
+            #expect(try await cluster.send(.POST, "/v1/\(letter)/retry", #"{"force": true}"#).status == 200)
+            #expect(try await cluster.phub("set-aside", "retry", ids[0]).output.contains("unknownSend"))
+            try await ask(until: { $0 == ["secret"] }) { try await bob.all() }
+            #expect(try await hub.deadLetters().isEmpty)
+        }
+    }
+
+    @Test("a stuck send of a stopped process is given up, frees its lane, and is retried only by force")
+    func stuck() async throws {
+        try await run { cluster, hub in
+            let bob = try await hub.start(Desk.self, id: "bob")
+            try await bob.jam(true)
+            try await hub.start(Desk.self, id: "ann").post(["long", "next"], to: bob)
+            try await hub.stop("ann")
+            let answer = try await list(cluster) { $0.stuckSends?.count == 1 }
+            #expect(answer.lines.last?.contains("ann (stopped)") == true, "\(answer.lines)")
+            let id = try #require(answer.stuckSends?.first).send.id
+            #expect(try await cluster.phub("set-aside", "give-up", id).status == 0)
+            let letter = try await list(cluster) { $0.deadLetters?.count == 1 }.deadLetters?.first
+            #expect(letter?.sender == "ann" && letter?.outcome == "unknown")
+            try await ask(until: { $0 == ["next"] }) { try? await bob.all() }
+            try await bob.jam(false)
+            #expect(try await cluster.phub("set-aside", "retry", id).output.contains("needsForce"))
+            #expect(try await cluster.phub("set-aside", "retry", id, "--force").status == 0)
+            try await ask(until: { $0 == ["next", "long"] }) { try await bob.all() }
+        }
+    }
+}
