@@ -104,6 +104,7 @@ paths:
                     items: {$ref: "#/components/schemas/Process"}
                   failingCount: {type: integer}
                   stuckSends: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/StuckSend"}}
+                  crashCosts: {type: array, items: {type: string}, description: What a crash may cost each kind of this node}
                   quarantines:
                     type: array
                     items:
@@ -187,6 +188,7 @@ paths:
                         name: {type: string}
                         hub: {type: string}
                         errors: {type: array, items: {type: string}, description: The errors that arrive with their values}
+                        crashCost: {type: string, description: "What a process may lose when this node crashes, in words"}
                         methods:
                           type: array
                           items:

@@ -245,6 +245,22 @@ extension Documented {
     }
 }
 
+enum DocumentedEntity {
+    // Doc: Entity.swift
+    distributed actor Cart: Entity {
+        var state: [String] = []
+        distributed func add(_ item: String) -> Int { state.append(item); return state.count }
+    }
+    // Doc: end
+
+    static func add(in hub: Hub) async throws -> Int {
+        // Doc: Entity.swift
+        let count = try await hub[Cart.self, "ada"].add("tea")
+        // Doc: end
+        return count
+    }
+}
+
 struct Invoice: Sendable {}
 
 // Doc: Hub+Hooks.swift

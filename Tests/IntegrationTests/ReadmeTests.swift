@@ -9,13 +9,9 @@ import Testing
 /// spaces.
 enum Readme {
     // README
-    distributed actor Counter: Handover {
-        private var count = 0
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func increment() -> Int { count += 1; return count }
-
-        func prepareHandoverState() -> Int { count }  // the state that moves with it
-        func alterHandoverState(_ received: Int) { count = received }
+    distributed actor Counter: Entity {
+        var state = 0
+        distributed func increment() -> String { state += 1; return "\(state) on node \(context.hub.node.name)" }
     }
     // README: end
 
@@ -28,9 +24,8 @@ enum Readme {
         let hub = try Hub("visits", on: node) { $0.processes = [Counter.self] }
 
         try await node.run {
-            let counter = try await hub.start(Counter.self, id: "visits", options: .init(existing: .keep))
             while true {
-                print(try await counter.increment(), "on node", hub.lookup("visits")?.host?.node ?? "?")
+                print(try await hub[Counter.self, "visits"].increment())
                 try await Task.sleep(for: .seconds(1))
             }
         }
@@ -49,10 +44,10 @@ struct ReadmeTests {
         let node = Node(name: "one", listen: .loopback(7950), discovery: .seeds(["127.0.0.1:7951"]))
         let hub = try Hub("visits", on: node) { $0.processes = [Readme.Counter.self] }
         try await node.run {
-            while hub.members.count < 2 || hub.lookup("visits")?.host == nil {
+            while hub.members.count < 2 {
                 try await Task.sleep(for: .milliseconds(10))
             }
-            #expect(try await hub.process("visits", as: Readme.Counter.self).increment() > 0)
+            #expect(try await hub[Readme.Counter.self, "visits"].increment().contains("on node"))
         }
         program.cancel()
         _ = await program.result

@@ -13,6 +13,7 @@ distributed actor Account: Replicated {
     static var replication: CopyPace { .synchronous }
     static var saving: CopyPace { .synchronous }
     static var reads: Set<MethodName> { ["total()"] }
+    static var ignoredWarnings: Set<KindWarning> { [.changingRead] }
 
     distributed func add() { sum += 1 }
     distributed func total() -> Int { sum }
@@ -46,6 +47,7 @@ distributed actor Faulty: Replicated {
     static var saving: CopyPace { .synchronous }
     static var idempotent: Set<MethodName> { ["work()"] }
     static var reads: Set<MethodName> { ["total()"] }
+    static var ignoredWarnings: Set<KindWarning> { [.changingRead] }
 
     distributed func add() { sum += 1 }
     distributed func total() -> Int { sum }

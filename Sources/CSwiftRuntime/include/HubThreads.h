@@ -39,3 +39,6 @@ bool hub_task_is_child(void);
 
 /// A hash of the executable's build id, or 0 if it has none.
 uint64_t hub_build_id(void);
+
+/// Gives freed memory back to the system, if the allocator does not do that by itself.
+void hub_memory_trim(void);

@@ -19,6 +19,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var quarantines: [ShownQuarantine]
     package var busiest: [ProcessLoad]
     package var queues: [ProcessLoad]
+    /// A sentence for each kind of the node that was asked. Earlier releases have none.
+    package var crashCosts: [String]?
     /// Newest first.
     package var events: [ShownPastEvent]
     /// The longest first. A node of an earlier release leaves it out.

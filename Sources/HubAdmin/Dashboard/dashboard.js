@@ -123,6 +123,7 @@ async function loadOverview() {
     showVerdict(overview);
     showNodes(overview);
     showKinds(state.nodes);
+    $("crash-costs").replaceChildren(...(overview.crashCosts ?? []).map((text) => make("li", text)));
     showFailing(overview);
     showLoads("busiest", overview.busiest, hottest(overview));
     showLoads("queues", overview.queues);

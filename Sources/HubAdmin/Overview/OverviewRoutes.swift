@@ -49,6 +49,9 @@ struct OverviewRoutes: Sendable {
             },
             busiest: Array(all.flatMap(\.busiest).sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
             queues: Array(all.flatMap(\.queues).sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
+            crashCosts: node.hubs.flatMap { hub in
+                hub.kinds.map { "\($0) in hub \(hub.id) loses \(hub.crashCost(of: $0))." }
+            },
             events: all.flatMap(\.events).shown,
             stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) })
     }

@@ -11,6 +11,8 @@ package struct KindsAnswer: Codable, Sendable {
         package var methods: [Method]
         /// The types of the errors that arrive with their values.
         package var errors: [String]
+        /// What a process may lose when this node crashes. Earlier releases do not say.
+        package var crashCost: String?
     }
 
     package struct Method: Codable, Sendable {
@@ -52,7 +54,7 @@ struct KindRoutes: Sendable {
             }
             return KindsAnswer.Kind(
                 name: name, hub: hub.id.rawValue, methods: methods.compactMap(KindsAnswer.Method.init),
-                errors: (hub.type(of: kind)?.errors ?? []).map { "\($0)" }.sorted())
+                errors: (hub.type(of: kind)?.errors ?? []).map { "\($0)" }.sorted(), crashCost: hub.crashCost(of: kind))
         }
     }
 }

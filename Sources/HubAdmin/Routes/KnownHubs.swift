@@ -38,6 +38,9 @@ struct KnownHubs: Sendable {
         let hubs = try named(name)
         if hubs.allSatisfy({ $0.lookup(id) == nil }) {
             for hub in hubs { if let kind = try await hub.kind(of: id) { return (hub, kind) } }
+            if let kind = hubs.lazy.compactMap({ $0.kind(ofEntity: id) }).first {
+                return try hub(running: kind.rawValue, named: name)
+            }
         }
         let (hub, process) = try await find(id, in: name)
         return (hub, ProcessKind(process.kind))

@@ -82,12 +82,14 @@ extension StartFault {
     package init(_ code: HubError.Code, _ reason: String) { self = .initializerThrew("\(code): \(reason)") }
 
     /// The code and the reason, if the start failed because of a trap.
-    package var trap: (code: HubError.Code, reason: String)? { refusal.flatMap { $0.code == .startFailed ? nil : $0 } }
+    package var trap: (code: HubError.Code, reason: String)? {
+        refusal.flatMap { [.trapped, .quarantined].contains($0.code) ? $0 : nil }
+    }
 
     /// The code and the reason that ``init(_:_:)`` was given.
     package var refusal: (code: HubError.Code, reason: String)? {
-        guard case .initializerThrew(let text) = self,
-            let code = [HubError.Code.trapped, .quarantined, .startFailed].first(where: { text.hasPrefix("\($0): ") })
+        let codes: [HubError.Code] = [.trapped, .quarantined, .startFailed, .overloaded]
+        guard case .initializerThrew(let text) = self, let code = codes.first(where: { text.hasPrefix("\($0): ") })
         else { return nil }
         return (code, String(text.dropFirst("\(code): ".count)))
     }

@@ -130,8 +130,8 @@ package enum StoreRequest: Sendable {
     case erase(ChildID, at: Stamp)
     /// → `states`, including those that wait to be written. The journal of a state that `known` covers is not read.
     case loadStates([ChildID], known: [ChildID: StateLine.Mark] = [:])
-    /// Records in a shared store that lower epochs may acknowledge nothing. A stop's record may be deleted later.
-    case saveFence(ChildID, Epoch, isStop: Bool)
+    /// Records in a shared store that lower epochs may acknowledge nothing. One that expires is a tombstone.
+    case saveFence(ChildID, Epoch, expires: Bool)
     /// → `fence`
     case loadFence(ChildID)
     case saveRoster(RosterNews, floor: Epoch)

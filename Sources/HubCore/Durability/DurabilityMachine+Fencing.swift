@@ -147,7 +147,8 @@ extension DurabilityMachine {
         if question.epoch == .none || !recordsFences {
             loadFromSharedStore(number)
         } else {
-            effects.append(.store(.fence(number), .saveFence(child, question.epoch, isStop: false)))
+            let expires = fences.open[number].flatMap { settings.kinds[$0.activating.child.kind] }?.mayBeBlank == true
+            effects.append(.store(.fence(number), .saveFence(child, question.epoch, expires: expires)))
         }
     }
 

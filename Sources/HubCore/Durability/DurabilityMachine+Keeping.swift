@@ -25,7 +25,7 @@ extension DurabilityMachine {
             return
         }
         let held = HeldState(child: child, host: host, epoch: copy.epoch, number: copy.number)
-        let isStored = settings.store == .local && copy.hasState
+        let isStored = settings.store == .local && copy.hasState && !copy.state.isImplied
         // Also for a child that this node has not heard of yet.
         let waits = isStored && (listed.flatMap { settings.kinds[$0.kind]?.isSynchronous } ?? true)
         if waits {
@@ -103,7 +103,7 @@ extension DurabilityMachine {
         guard settings.store != .none else { return vault.noteStop(of: child, at: stamp) }
         effects.append(.store(.none, .erase(child, at: stamp)))
         countWrite()
-        if recordsFences { effects.append(.store(.none, .saveFence(child, Epoch(stamp), isStop: true))) }
+        if recordsFences { effects.append(.store(.none, .saveFence(child, Epoch(stamp), expires: true))) }
     }
 
     mutating func published(_ rows: [ReadRow]) {

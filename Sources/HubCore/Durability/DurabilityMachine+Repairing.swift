@@ -99,6 +99,7 @@ extension DurabilityMachine {
         }
         // A write that waits replaces the state anyway, and must keep its ticket.
         guard let copy, copy.hasState, !unwritten.keys.contains(where: { $0.child == child }) else { return }
+        if copy.state.isImplied { return }
         effects.append(.store(.none, .saveState(child, copy)))
     }
 

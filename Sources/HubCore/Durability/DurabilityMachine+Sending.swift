@@ -337,7 +337,7 @@ extension DurabilityMachine {
     private mutating func copy(_ copy: FoundCopy, to peer: NodeName, _ flow: inout Flow) {
         let hasSame = flow.policy.hasState && flow.source.holds(from: flow.same.since, on: peer)
         if peer == node {
-            if hasSame { stored(copy.number, .done, &flow) } else { save(copy, flow) }
+            if hasSame || copy.state.isImplied { stored(copy.number, .done, &flow) } else { save(copy, flow) }
         } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer]?.id != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {
@@ -353,6 +353,7 @@ extension DurabilityMachine {
     }
 
     mutating func save(_ copy: FoundCopy, _ flow: Flow) {
+        if copy.state.isImplied { return }
         effects.append(.store(.ownState(flow.id, copy.epoch, number: copy.number), .saveState(flow.child.id, copy)))
     }
 

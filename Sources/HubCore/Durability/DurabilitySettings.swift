@@ -14,6 +14,8 @@ package struct CopyPolicy: Equatable, Sendable {
     package var isConcurrent = false
     /// Whether replicas answer some methods.
     package var hasReplicaReads = false
+    /// Whether a process may come and go without a stored state, so that no stop would remove its fence.
+    package var mayBeBlank = false
 
     package init() {}
 }
@@ -42,6 +44,9 @@ package struct DurabilitySettings: Sendable {
     package var neverGuesses = false
     /// The backoff of a standby that fails.
     package var restarts = RestartSettings()
+    /// The share of `memoryLimit` above which entities sleep early; `nil` if memory is not watched.
+    package var sleepsAboveMemory: Double?
+    package var memoryLimit = UInt64.max
 
     package init() {}
 

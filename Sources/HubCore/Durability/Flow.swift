@@ -113,7 +113,9 @@ struct Flow: Sendable {
     /// Whether a state differs from the last one. An encoding may differ between nodes, so the first snapshot of an
     /// instance is judged by its turns too.
     func differs(_ state: HandedState) -> Bool {
-        guard let latest else { return state.gate.version > 0 }
+        // These are saved only with a state.
+        if state.isBlank, !child.metadata.isEmpty || !child.tags.isEmpty { return true }
+        guard let latest else { return state.gate.version > 0 && !state.isBlank }
         return !state.hasSameContent(as: latest.state) && !(latest.epoch != epoch && state.gate.version == latest.turns)
     }
 

@@ -14,7 +14,7 @@ package struct Idleness: Equatable, Sendable {
     /// The number of finished turns at the last look.
     private var turns: UInt64
     /// An upper bound for the time of the last call.
-    private var since: Instant
+    package private(set) var since: Instant
     /// When to look again.
     package private(set) var next: Instant
 
@@ -28,11 +28,14 @@ package struct Idleness: Equatable, Sendable {
         next.nanoseconds -= next.nanoseconds % step
     }
 
-    /// - Parameter isSaved: whether its copies have every change. It cannot sleep before.
-    package mutating func look(turns: UInt64, isBusy: Bool, isSaved: @autoclosure () -> Bool, at now: Instant)
-        -> Finding
-    {
+    /// - Parameters:
+    ///   - isSaved: whether its copies have every change. It cannot sleep before.
+    ///   - isUrgent: memory is short, so a moment without a call is enough.
+    package mutating func look(
+        turns: UInt64, isBusy: Bool, isSaved: @autoclosure () -> Bool, isUrgent: Bool = false, at now: Instant
+    ) -> Finding {
         if isBusy || turns != self.turns { (self.turns, since) = (turns, now) }
+        if isUrgent, since.duration(to: now) >= Limits.memoryLook, isSaved() { return .sleeps }
         next = min(since.advanced(by: idle), now.advanced(by: idle / 4))
         if next > now { return isBusy ? .busy : .awake }
         if !isBusy, isSaved() { return .sleeps }

@@ -78,6 +78,12 @@ package struct HandedState: Hashable, Sendable {
         self.gate = gate
     }
 
+    /// The state of an entity that has never changed: CBOR's `undefined`, which no value is encoded as.
+    package static let blankBytes: [UInt8] = [0xF7]
+    package var isBlank: Bool { bytes == Self.blankBytes }
+    /// Whether a store may go without it, because to find no state means the same.
+    package var isImplied: Bool { isBlank && line?.unchangedSince == .nothing }
+
     /// The version for a ``Copy``: the finished turns plus one, because 0 means unknown.
     package var version: UInt64 { gate.version &+ 1 }
 }

@@ -242,6 +242,18 @@ package enum Limits {
     package static let wakeRound: Duration = .milliseconds(3)
     /// Idle instances are looked at in groups that are at most this far apart.
     package static let idleStep: Duration = .milliseconds(250)
+    /// The default idle time of an entity.
+    package static let entityIdle: Duration = .seconds(120)
+    /// The shortest expiry of an entity.
+    package static let shortestExpiry: Duration = .seconds(1)
+    /// The share of its memory above which a node wakes no entity.
+    package static let fullMemory = 0.95
+    /// How often memory is measured while much of it is used, and how long an entity is idle before it sleeps early.
+    package static let memoryLook: Duration = .milliseconds(100)
+    /// The most entities that sleep early at one look.
+    package static let earlySleeps = 2_000
+    /// How often a hub says that memory is short.
+    package static let memoryWarning: Duration = .seconds(600)
     /// How long a search for a child waits for the last members once a majority has answered, and before it asks again.
     package static let searchRound: Duration = .milliseconds(100)
     /// After this time, a node says that it cannot tell whether a child exists.

@@ -79,8 +79,8 @@ extension StoredForm {
             return write
         case .erase(let child, let stop):
             return StoreWrite(.state(child), version: FoundCopy.erased(at: stop).version, value: [], ticket: ticket)
-        case .saveFence(let child, let epoch, let isStop):
-            return StoreWrite(.fence(child), version: epoch.bytes, value: isStop ? [] : [1], ticket: ticket)
+        case .saveFence(let child, let epoch, let expires):
+            return StoreWrite(.fence(child), version: epoch.bytes, value: expires ? [] : [1], ticket: ticket)
         case .saveRoster(let news, let floor):
             let value = try bytes(of: news, floor: floor)
             return StoreWrite(.hub(roster), version: mint().bytes, value: value, ticket: ticket)

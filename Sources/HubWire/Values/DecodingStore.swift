@@ -6,6 +6,7 @@
 final class DecodingStore {
     let leaves: [LeafTable.Leaf]
     let limits: ValueLimits
+    let audit: ReadingAudit?
     private let sharedInfo: UserInfo
     private(set) lazy var userInfo: [CodingUserInfoKey: Any] = sharedInfo().mapValues { $0 }
     // Unchecked for speed: every access is one load or store, and runs no user code.
@@ -15,12 +16,14 @@ final class DecodingStore {
     var additions = Additions()
 
     init(
-        _ tape: consuming Tape, leaves: LeafTable, userInfo: @escaping UserInfo, limits: ValueLimits
+        _ tape: consuming Tape, leaves: LeafTable, userInfo: @escaping UserInfo, limits: ValueLimits,
+        audit: ReadingAudit?
     ) {
         self.tape = tape
         self.leaves = leaves.leaves
         self.sharedInfo = userInfo
         self.limits = limits
+        self.audit = audit
     }
 
     func close() { tape.items.count = 0 }
@@ -68,7 +71,9 @@ final class DecodingStore {
     func find(_ name: String, in map: Int, consume: Bool) -> Int? {
         guard map < tape.items.count else { return nil }
         var name = name
-        return name.withUTF8 { tape.find($0, in: map, consume: consume) }
+        let found = name.withUTF8 { tape.find($0, in: map, consume: consume) }
+        if consume, let audit, let found { audit.take(found) }
+        return found
     }
 
     func container(_ kind: Tape.Item.Kind, at index: Int) throws -> Int {

@@ -8,6 +8,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     var codingPath: [any CodingKey] { store.path(to: map) }
 
     var allKeys: [Key] {
+        store.audit?.collections.insert(map)
         // Fast path for enums with payloads, which have one key; `append` would look up the array's type again.
         if let name = store.onlyName(in: map) {
             guard let key = Key(stringValue: name) else { return [] }
@@ -72,7 +73,8 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     private func missing(_ key: any CodingKey) -> DecodingError {
-        DecodingError.keyNotFound(key, store.context(.missingKey, at: map, key: key))
+        store.audit?.lastMiss = (map, key.stringValue)
+        return DecodingError.keyNotFound(key, store.context(.missingKey, at: map, key: key))
     }
 
     func decode(_ type: Int.Type, forKey key: Key) throws -> Int {

@@ -7,7 +7,7 @@
 package struct ValueDecoder: Sendable {
     private let leaves: LeafTable
     private let userInfo: UserInfo
-    private let limits: ValueLimits
+    let limits: ValueLimits
 
     package init(
         leaves: LeafTable = .none, userInfo: @escaping UserInfo = { [:] }, limits: ValueLimits = .standard
@@ -47,13 +47,25 @@ package struct ValueDecoder: Sendable {
         }
     }
 
+    func decode<T: Decodable>(_ type: T.Type, from bytes: [UInt8], _ audit: ReadingAudit) throws -> T {
+        try bytes.withUnsafeBytes { bytes in
+            var offset = 0
+            let tape = try Scanner.scan(bytes, at: &offset, limits: limits)
+            guard offset == bytes.count else { throw ValueError(.trailingBytes, offset: offset) }
+            return try read(type, tape, audit)
+        }
+    }
+
     /// Whether any single `Int` is within the limits, which the fast path requires.
     private var isUnbounded: Bool { limits.bytes >= Head.longest && limits.elements > 0 }
 
-    private func read<T: Decodable>(_ type: T.Type, _ tape: consuming Tape) throws -> T {
+    private func read<T: Decodable>(_ type: T.Type, _ tape: consuming Tape, _ audit: ReadingAudit? = nil) throws -> T {
         let start = tape.offset(of: 0)
-        let store = DecodingStore(tape, leaves: leaves, userInfo: userInfo, limits: limits)
-        defer { store.close() }
+        let store = DecodingStore(tape, leaves: leaves, userInfo: userInfo, limits: limits, audit: audit)
+        defer {
+            audit?.survey(store)
+            store.close()
+        }
         do {
             return try store.readValue(type, at: 0)
         } catch {

@@ -128,7 +128,7 @@ extension Hub {
         try child.validate()
         let calls = node.calls
         let id = ProcessID(hub: self.id, child: child)
-        let first = try await kind(of: child)
+        let first = try await kind(of: child) ?? kind(ofEntity: child)
         let find: @Sendable () throws -> (any Publishing.Type)? = {
             guard let kind = calls.table[id]?.kind ?? first else { return nil }
             if let type = calls.kinds.plan(of: kind)?.type as? any Publishing.Type { return type }

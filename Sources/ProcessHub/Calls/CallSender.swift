@@ -112,6 +112,13 @@ final class CallSender: NodePart, Sendable {
     /// What this node knows about where a call's process is.
     func routing(for call: RemoteCall) -> Routing { routing(table[call.id], for: call) }
 
+    /// The id of a call's process, with what the call starts. Nothing is started only to forget a send.
+    private func startable(_ call: RemoteCall) -> ProcessID {
+        if case .forget? = call.once { return call.id }
+        return kinds.origin(of: call.id, call.method.kind).map { ProcessID(call.id, origin: ChildOrigin($0)) }
+            ?? call.id
+    }
+
     /// If the process cannot be waited for, the reason is noted now. It may be gone by the time that the call fails.
     private func routing(_ entry: ReadEntry?, for call: RemoteCall) -> Routing {
         func absent(_ reason: HubError?) -> Routing {
@@ -120,7 +127,7 @@ final class CallSender: NodePart, Sendable {
         }
         guard let entry else {
             if isLearning(call.id.hub) { return .noHost }
-            switch home?.wakeIfPossible(call.id, calledAt: call.missedAt()) ?? .unknown {
+            switch home?.wakeIfPossible(startable(call), calledAt: call.missedAt()) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)
             case .unsure(let doubt): return absent(HubError(unsureOf: call.place, doubt))

@@ -249,7 +249,7 @@ extension CallServer {
             if let form, form.bytes.count <= Limits.resultBytes {
                 return .failure(.thrown(type: form.name), payload: form.bytes)
             }
-            let remote = RemoteError(describing: error)
+            let remote = call.instance.kind.described(error, logger)
             return .failure(.described(type: remote.typeName, text: remote.message))
         }
     }

@@ -56,8 +56,10 @@ extension CallServer {
         let timing = beginTiming(instance)
         defer { end(timing, of: instance) }
         do {
-            guard intercepts else { return try await method.call(on: instance.actor, arguments, into: result) }
-            try await invokeIntercepted(method, on: instance, arguments, into: result)
+            guard intercepts || instance.kind.watchesTurns else {
+                return try await method.call(on: instance.actor, arguments, into: result)
+            }
+            try await invokeSurrounded(method, on: instance, arguments, into: result)
         } catch {
             instance.kind.meter.countError()
             throw error
@@ -72,7 +74,7 @@ extension CallServer {
         let timing = beginTiming(call.instance)
         defer { end(timing, of: call.instance) }
         do {
-            if intercepts { return try await invokeIntercepted(call) }
+            if intercepts || call.instance.kind.watchesTurns { return try await invokeSurrounded(call) }
             return try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
         } catch {
             call.instance.kind.meter.countError()
@@ -85,10 +87,10 @@ extension CallServer {
         let timing = beginTiming(instance)
         defer { end(timing, of: instance) }
         do {
-            guard intercepts else {
+            guard intercepts || instance.kind.watchesTurns else {
                 return try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
             }
-            try await chain(around: cast.method, of: instance, isCast: true).run {
+            try await surround(cast.method, of: instance, isCast: true) {
                 try await cast.method.callForNobody(on: instance.actor, cast.arguments.value)
             }
         } catch {
@@ -99,11 +101,14 @@ extension CallServer {
 
     /// Runs the method of a timer.
     func invoke(_ method: MethodPlan, on instance: Instance, bytes: [UInt8]) async throws {
+        if method.name == KeptTimer.expiryMethod { return expire(entity: instance) }
         let timing = beginTiming(instance)
         defer { end(timing, of: instance) }
         do {
-            try await chain(around: method, of: instance, isCast: false).run {
-                _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
+            try await supervise(method, of: instance, isCall: false) {
+                try await chain(around: method, of: instance, isCast: false).run {
+                    _ = try await method.call(on: instance.actor, bytes: bytes, codec: codec)
+                }
             }
         } catch {
             instance.kind.meter.countError()
@@ -112,10 +117,10 @@ extension CallServer {
     }
 
     @inline(never)
-    private func invokeIntercepted(
+    private func invokeSurrounded(
         _ method: MethodPlan, on instance: Instance, _ arguments: Arguments, into result: ResultPlace
     ) async throws {
-        try await chain(around: method, of: instance, isCast: false).run {
+        try await surround(method, of: instance, isCast: false) {
             try await method.call(on: instance.actor, arguments, into: result)
         } discard: {
             ResultForms.form(of: result.type)?.destroy(result.address)
@@ -123,13 +128,26 @@ extension CallServer {
     }
 
     @inline(never)
-    private func invokeIntercepted(_ call: WireCall) async throws -> [UInt8] {
+    private func invokeSurrounded(_ call: WireCall) async throws -> [UInt8] {
         var bytes: [UInt8] = []
-        try await chain(around: call.method, of: call.instance, isCast: !call.wantsAnswer).run {
+        try await surround(call.method, of: call.instance, isCast: !call.wantsAnswer) {
             OnceCall.current?.hasRun.store(true, ordering: .relaxed)
             bytes = try await call.method.call(on: call.instance.actor, bytes: call.arguments, codec: codec)
         }
         return bytes
+    }
+
+    @inline(__always)
+    private func surround(
+        _ method: MethodPlan, of instance: Instance, isCast: Bool, _ body: () async throws -> Void,
+        discard: () -> Void = {}
+    ) async throws {
+        guard intercepts else { return try await supervise(method, of: instance, body, discard: discard) }
+        try await supervise(method, of: instance) {
+            try await chain(around: method, of: instance, isCast: isCast).run(body, discard: discard)
+        } discard: {
+            discard()
+        }
     }
 
     private func chain(around method: MethodPlan, of instance: Instance, isCast: Bool) -> InterceptorChain {

@@ -12,6 +12,7 @@ struct LocalTurn: Sendable {
 
     var actor: any DistributedActor { instance.actor }
     @usableFromInline var process: AnyObject { instance.actor as AnyObject }
+    @usableFromInline var isOfEntity: Bool { instance.kind.entity != nil }
     @usableFromInline var isSynchronous: Bool { instance.copies?.isSynchronous == true }
     /// The frame of the code that the turn runs.
     @usableFromInline var frame: CallFrame { CallFrame(in: scope) }

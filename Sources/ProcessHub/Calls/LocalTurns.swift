@@ -95,7 +95,7 @@ extension CallServer {
         case let refused as CallRefused: refused.error
         case is CancellationError, is RemoteError: error
         case _ where instance.kind.errors.contains(error): error
-        default: RemoteError(describing: error)
+        default: instance.kind.described(error, logger)
         }
     }
 }

@@ -35,10 +35,12 @@ extension CallSender {
     func call(
         _ id: ProcessID, _ method: MethodPlan, _ arguments: Arguments, for purpose: CallPurpose, _ frame: CallFrame
     ) async throws -> [UInt8]? {
+        if case .keep = purpose.sort { try checkIsFirst(method, of: purpose, frame) }
         switch purpose.sort {
         case .keep(id):
             let call = KeptCall(method.name, try encode(arguments, for: id, method))
             purpose.result.withLock { ($0.kept, $0.kind) = (call, method.kind) }
+            if frame.turn?.process?.entity != nil, method.signature?.result == Void.self { return [] }
             throw CastSent()
         case .cursor(id) where purpose.result.withLock({ $0.cursor == nil }) && frame.castTarget?.id != id:
             let bytes = try await callRemotely(id, method, try encode(arguments, for: id, method), frame, once: .cursor)

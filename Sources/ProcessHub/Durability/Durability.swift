@@ -46,6 +46,7 @@ final class Durability: Sendable {
     let driver: Driver<DurabilityMachine>
     let standbys: StandbyInstances
     let idle: IdleWatch
+    let memory: MemoryWatch
     private let callbacks: HubCallbacks
     private let log: DurabilityLog
     private let state = Mutex(State())
@@ -76,6 +77,7 @@ final class Durability: Sendable {
         }
         standbys = StandbyInstances(hub, settings, driver, instances, records, log)
         idle = IdleWatch(driver, instances, hasStore: storage != nil)
+        memory = MemoryWatch(settings, idle, logger)
         performer.target.withLock { $0 = self }
         storage?.writer.bind { [driver] in driver.post(contentsOf: $0) }
     }
@@ -97,6 +99,7 @@ final class Durability: Sendable {
     func end() {
         driver.stop()
         standbys.end()
+        memory.end()
         let last = state.withLock { state in
             defer { state = State(isOver: true) }
             return state
@@ -207,7 +210,7 @@ struct SleepingChild {
 extension Durability: CopyKeeper {
     func flow(for order: StartOrder, of kind: KindPlan) -> CopyFlow? {
         guard let policy = settings.kinds[kind.kind],
-            settings.hasReplicas || order.child.idle != nil || (storage != nil && policy.hasState)
+            settings.hasReplicas || idleTime(of: order.child, kind) != nil || (storage != nil && policy.hasState)
         else { return nil }
         let id = lastNumber.add(1, ordering: .relaxed).newValue
         return CopyFlow(id, order, policy, reads: kind.handover?.saving.reads ?? []) { [driver] event in
@@ -216,6 +219,17 @@ extension Durability: CopyKeeper {
             default: driver.post(event)
             }
         }
+    }
+
+    /// An entity goes by its kind in this release, and never sleeps without a store.
+    private func idleTime(of child: Child, _ kind: KindPlan) -> Duration? {
+        guard let entity = kind.entity, child.idle != nil else { return child.idle }
+        return storage == nil ? nil : entity.idle
+    }
+
+    func refusal(toWake order: StartOrder) -> StartFault? {
+        guard order.cause == .start, !order.isHidden, memory.refusesWakes else { return nil }
+        return StartFault(.overloaded, "\(calls.name) is short of memory")
     }
 
     func mayHaveState(_ kind: KindPlan) -> Bool {
@@ -235,8 +249,11 @@ extension Durability: CopyKeeper {
         guard let flow = instance.copies else { return }
         state.withLock { if !$0.isOver { $0.instances[flow.id] = instance } }
         let turns = instance.readGate { $0.version }
+        if storage != nil, flow.child.idle != nil, instance.kind.entity?.origin(of: instance.child) != nil {
+            instance.info.entity?.state.withLock { $0.mayBeBlank = true }
+        }
         driver.postSoon(.began(BegunInstance(flow.id, activating, turns: turns, fenced: fenced)))
-        if let time = flow.child.idle { idle.watch(instance, flow.id, time, turns: turns) }
+        if let time = idleTime(of: flow.child, instance.kind) { idle.watch(instance, flow.id, time, turns: turns) }
     }
 
     func took(_ result: Result<HandedState, SealFault>, of instance: Instance) {

@@ -50,6 +50,18 @@ final class IdleWatch: Sendable {
         return (earliest.map { HubClock.Instant(since1970: .nanoseconds($0.nanoseconds)) }, isAnyIdle)
     }
 
+    /// Puts the entities to sleep that have been idle longest.
+    func relieve(_ pressure: MemoryPressure) {
+        let awake = watched.withLock { all in
+            all.compactMap { $1.instance.kind.entity == nil ? nil : (since: $1.idleness.since.nanoseconds, flow: $0) }
+        }
+        var surplus = pressure.surplus(among: awake.count)
+        // Those that are still falling asleep come first and count, so a slow store is given no more.
+        for (_, flow) in awake.sorted(by: <) where surplus > 0 {
+            if look(at: flow, isUrgent: true)?.0 == .sleeps { surplus -= 1 }
+        }
+    }
+
     private func look(at flow: FlowID, on instant: Instant) {
         _ = instances.calls.deadlines.add(.action { [weak self] in self?.isDue(flow) }, at: instant)
     }
@@ -58,7 +70,7 @@ final class IdleWatch: Sendable {
         if let (finding, next) = look(at: flow), finding != .sleeps { look(at: flow, on: next) }
     }
 
-    private func look(at flow: FlowID) -> (Idleness.Finding, next: Instant)? {
+    private func look(at flow: FlowID, isUrgent: Bool = false) -> (Idleness.Finding, next: Instant)? {
         guard case (let instance, var idleness)? = watched.withLock({ $0[flow] }) else { return nil }
         let (turns, isInTurn) = instance.readGate { ($0.version, $0.runningCount > 0) }
         let (isStored, wall) = (hasStore && instance.copies?.hasState == true, instances.calls.wall)
@@ -66,7 +78,7 @@ final class IdleWatch: Sendable {
         let changed = instance.copies?.changed ?? 0
         let finding = idleness.look(
             turns: turns, isBusy: isInTurn || maySleep == false,
-            isSaved: driver.look { $0.isSaved(flow, changed: changed) }, at: now)
+            isSaved: driver.look { $0.isSaved(flow, changed: changed) }, isUrgent: isUrgent, at: now)
         if finding == .sleeps { instance.post(.idled) } else { watched.withLock { $0[flow]?.idleness = idleness } }
         return (finding, idleness.next)
     }

@@ -14,6 +14,9 @@ extension DurabilitySettings {
         formerMembersTime = configuration.formerMembersTime
         restarts = configuration.restarts
         neverGuesses = configuration.waitsForMissingMembers
+        let hasEntities = kinds.contains { $0.entity != nil }
+        sleepsAboveMemory = hasEntities ? configuration.sleepsAboveMemory : nil
+        memoryLimit = min(configuration.memoryLimit.map(UInt64.init) ?? .max, MachineMemory.available)
         for kind in kinds {
             // Replicas and the store get the same states, at the faster of the two paces.
             let paces = [kind.replication, store == .none ? nil : kind.handover?.saving].compactMap(\.self)
@@ -23,6 +26,7 @@ extension DurabilitySettings {
             policy.isSynchronous = paces.contains(where: \.isSynchronous)
             (policy.isRestless, policy.isConcurrent) = (!kind.hasNoBody, kind.isConcurrent)
             policy.hasReplicaReads = kind.replication?.reads.isEmpty == false
+            policy.mayBeBlank = kind.entity != nil
             self.kinds[kind.kind] = policy
         }
     }

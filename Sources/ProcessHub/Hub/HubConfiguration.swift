@@ -49,6 +49,13 @@ public struct HubConfiguration: Sendable {
     ///
     /// It must be longer than any partition in which both sides start children. See <doc:NetworkPartitions>.
     public var stopRetention: Duration = Limits.tombstoneLifetime
+    /// The share of ``memoryLimit`` above which the longest idle entities sleep early; 0.8 by default. Above 0.95, wakes
+    /// of entities fail with ``HubError/Code/overloaded``. `nil` turns both off.
+    public var sleepsAboveMemory: Double? = 0.8
+
+    /// The bytes of resident memory that the whole program may use, if that is less than its machine or container has.
+    public var memoryLimit: Int?
+
     /// Hooks for the hub's events on this node. The strategies' hooks are registered before these.
     public var hooks: [Hook] = []
 
@@ -60,8 +67,16 @@ public struct HubConfiguration: Sendable {
 
     init() {}
 
+    private func validateMemory() throws(HubError) {
+        guard sleepsAboveMemory.map({ $0 > 0 && $0 < Limits.fullMemory }) ?? true, memoryLimit ?? 1 > 0 else {
+            let why = "sleepsAboveMemory must be between 0 and \(Limits.fullMemory), and memoryLimit positive"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+    }
+
     func validate() throws(HubError) {
         try dependencies.check(for: processes)
+        try validateMemory()
         for type in processes where type.startDeadline <= .zero {
             throw HubError(.invalidConfiguration, "\(type).startDeadline must be positive", outcome: .notExecuted)
         }

@@ -29,8 +29,6 @@ final class HubEffectHandler: Sendable {
     let shutDown = Mutex<Set<ChildID>>([])
     /// The drain in progress on a node that keeps running.
     private let emptying = Mutex<Emptying?>(nil)
-    /// The kinds whose loss of state in sleep has been logged.
-    private let warnedKinds = Mutex<Set<ProcessKind>>([])
     private let hooks: HubHooks
     let searches = OpenSearches()
     let spans: HubSpans?
@@ -101,7 +99,7 @@ final class HubEffectHandler: Sendable {
             }
             sender.send(message, to: peer)
         case .startInstances(let orders):
-            if storage == nil { warnOfSleepers(in: orders) }
+            warnOfSleepers(in: orders)
             instances.start(orders, for: owner)
         case .openInstances, .handOver, .sealInstances, .unsealInstances, .renewInstances, .suspendInstances,
             .resumeInstances:
@@ -153,13 +151,15 @@ final class HubEffectHandler: Sendable {
 
     private func warnOfSleepers(in orders: [StartOrder]) {
         for place in orders.indices where orders[place].child.idle != nil {
-            let kind = orders[place].child.kind
-            guard calls.kinds.plan(of: kind)?.handover != nil, warnedKinds.withLock({ $0.insert(kind).inserted }) else {
-                continue
-            }
-            logger.warning(
-                "a kind with an idle time loses its state at every sleep, because the hub has no store",
-                metadata: ["kind": "\(kind)"])
+            guard let plan = owner.plan(of: orders[place].child.kind), plan.entity == nil,
+                (plan.handover == nil) != (storage == nil)
+            else { continue }
+            let (why, mend) =
+                storage == nil
+                ? ("the hub has no store", "set the hub's store") : ("it gives none", "conform it to Handover")
+            plan.warn(
+                .wakesEmpty, logger, "a kind with an idle time loses its state at every sleep, because \(why)",
+                mend: mend)
         }
     }
 

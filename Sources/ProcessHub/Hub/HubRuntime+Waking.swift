@@ -50,6 +50,12 @@ extension HubRuntime {
         }
         if isDeclaring(child) { return .underWay }
         guard !isOver else { return .unknown }
+        // Making a reference to an entity checks nothing.
+        do { try origin?.id.validate() } catch { return .failed(error) }
+        // Each member pays for a start, even for one that its host refuses.
+        if durability.memory.refusesWakes, let origin, calls.kinds.plan(of: origin.kind)?.entity != nil {
+            return .failed(HubError(.overloaded, "\(calls.name) is short of memory", outcome: .notExecuted))
+        }
         switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil, calledAt: calledAt) }) {
         case .unknown?: return .unknown
         case .unsure(let doubt)?: return .unsure(doubt)

@@ -193,6 +193,8 @@ extension HubRuntime {
             return state.early
         }
         setup.start()
+        describeKinds()
+        durability.memory.start()
         let recalled = recall?.hubBegins { [driver] in driver.post($0) }
         durability.driver.start()
         driver.start(with: recalled.map { [$0] } ?? [])

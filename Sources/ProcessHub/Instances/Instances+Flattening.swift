@@ -9,25 +9,27 @@ internal import Synchronization
 
 extension Instances {
 
-    /// A state whose journal is applied to it. Any other state is returned as it is.
+    /// A state whose journal is applied to it, or an entity's in the form of this release. Any other is left as it is.
     ///
     /// The kind's initializer runs as it would for a standby. Nothing else of the actor does, and it gets no calls.
     func flattened(_ state: HandedState, of child: Child, in hub: HubID) async throws -> HandedState {
-        guard state.isRecord, let plan = calls.kinds.plan(of: child.kind), let handover = plan.handover,
-            let type = plan.type as? any Journaled.Type, try !RecordContents(state).changes.isEmpty
+        guard let plan = calls.kinds.plan(of: child.kind), let handover = plan.handover,
+            let type = plan.type as? any HubProcess.Type,
+            try plan.entity != nil || (plan.record.isJournaled && !RecordContents(state).changes.isEmpty)
         else { return state }
-        let info = InstanceInfo(calls.home?.environment(of: hub))
+        let info = InstanceInfo(calls.home?.environment(of: hub), of: plan)
         info.update { ($0.role, $0.metadata, $0.tags) = (.passive, child.metadata, child.tags) }
         let actor = try await make(type, from: child, as: ProcessID(ProcessID(hub: hub, child: child.id), info: info))
+        await plan.entity?.made(actor)
         try await handover.give(state, actor, calls.stateCodec)
         info.record?.state.withLock { $0.writer.forgetJournal() }
         return try await handover.take(actor, calls.stateCodec).taken(with: state.gate)
     }
 
-    private func make<P: Journaled>(_ type: P.Type, from child: Child, as id: ProcessID) async throws
+    private func make<P: HubProcess>(_ type: P.Type, from child: Child, as id: ProcessID) async throws
         -> any DistributedActor
     {
-        let arguments = try calls.codec.decode(P.Arguments.self, from: child.arguments)
+        let arguments = try NoArguments() as? P.Arguments ?? calls.codec.decode(P.Arguments.self, from: child.arguments)
         return try await Placement.$current.withValue(Placement(id: id, type: type, of: nil)) {
             try await P(arguments, actorSystem: self.actorSystem)
         }

@@ -107,6 +107,7 @@ extension Instances {
         -> InstanceEvent
     {
         let (plan, owner, code) = (instance.kind, instance.owner, code(.initializer, of: instance))
+        if plan.entity != nil, let fault = owner.copies?.refusal(toWake: order) { return .startFailed(fault) }
         let arguments: P.Arguments
         do {
             arguments = try ProcessCode.$current.withValue(code) {
@@ -127,7 +128,8 @@ extension Instances {
         let turn = order.isHidden ? nil : calls.mintTurn()
         var process = standby?.actor as? P
         let info =
-            process?.id.info ?? InstanceInfo(plan.kind.isClerk ? nil : calls.home?.environment(of: owner.shownHub))
+            process?.id.info
+            ?? InstanceInfo(plan.kind.isClerk ? nil : calls.home?.environment(of: owner.shownHub), of: plan)
         info.belong(to: instance, order, as: child, start?.activation ?? order.activation)
         if process == nil {
             do {
@@ -139,6 +141,7 @@ extension Instances {
                 info.release(instance)
                 return .startFailed(.initializerThrew(Self.text(of: error)))
             }
+            if let entity = plan.entity, let process { await entity.made(process) }
         }
         instance.embody(process, info)
         if plan.record.isJournaled || plan.record.events != nil { _ = calls.server.record(of: info, plan) }

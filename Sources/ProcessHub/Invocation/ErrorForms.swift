@@ -39,6 +39,8 @@ struct ErrorForms: Sendable {
             decode: { bytes, codec in try codec.decode(E.self, from: bytes) })
     }
 
+    var isEmpty: Bool { encoders.isEmpty }
+
     /// Whether the error's type is registered.
     func contains(_ error: any Error) -> Bool {
         encoders[ObjectIdentifier(type(of: error))] != nil

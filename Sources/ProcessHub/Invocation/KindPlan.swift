@@ -2,6 +2,7 @@
 
 internal import Distributed
 internal import HubCore
+internal import Logging
 internal import Synchronization
 
 /// A registered process type: its wire name, methods and registered error types.
@@ -18,6 +19,11 @@ final class KindPlan: Sendable {
     /// How state is replicated; `nil` if the kind is not replicated.
     let replication: CopyPlan?
     let record: RecordPlan
+    let entity: EntityPlan?
+    /// Whether the state is compared before and after each read.
+    let checksReads: Bool
+    /// The warnings that were logged, or that the kind ignores.
+    private let silenced: Mutex<Set<KindWarning>>
     /// Whether `run` and `terminate` are the default no-ops. Each flag is set when the default is first called.
     private let bodyIsUsual = Atomic(false)
     private let endIsUsual = Atomic(false)
@@ -32,6 +38,7 @@ final class KindPlan: Sendable {
     init<P: DistributedActor>(
         _ type: P.Type, kind: ProcessKind, isConcurrent: Bool, idempotent: Set<MethodName>, errors: ErrorForms,
         handover: HandoverPlan? = nil, replication: CopyPlan? = nil, record: RecordPlan = RecordPlan(),
+        entity: EntityPlan? = nil, ignoredWarnings: Set<KindWarning> = [],
         fallback: @escaping TargetExecutor
     ) throws(HubError) {
         try kind.validate()
@@ -66,7 +73,34 @@ final class KindPlan: Sendable {
         self.handover = handover
         self.replication = replication
         self.record = record
+        self.entity = entity
+        silenced = Mutex(ignoredWarnings)
+        #if DEBUG
+            checksReads =
+                handover?.saving.reads.isEmpty == false && !isConcurrent && !record.isJournaled
+                && !ignoredWarnings.contains(.changingRead)
+        #else
+            checksReads = false
+        #endif
         methods = Dictionary(uniqueKeysWithValues: plans.map { ($0.name, $0) })
+    }
+
+    /// Logs a likely mistake, once.
+    func warn(_ warning: KindWarning, _ logger: Logger, _ text: @autoclosure () -> String, mend: String) {
+        guard silenced.withLock({ $0.insert(warning).inserted }) else { return }
+        logger.warning(
+            "\(text())", metadata: ["kind": "\(kind)", "mend": "\(mend); or add .\(warning.name) to ignoredWarnings"])
+    }
+
+    /// The error that a caller gets for one that is not registered.
+    func described(_ error: any Error, _ logger: Logger) -> RemoteError {
+        if errors.isEmpty, error is any Codable, !(error is HubError) {
+            warn(
+                .unregisteredError, logger,
+                "callers get \(Swift.type(of: error)) as a RemoteError, because the kind registers no errors",
+                mend: "list it in `static var errors: [any (Error & Codable & Sendable).Type]`, with exactly this type")
+        }
+        return RemoteError(describing: error)
     }
 }
 
@@ -87,6 +121,8 @@ struct HandoverPlan: Sendable {
     /// The result has no gate yet.
     let take: @Sendable (any DistributedActor, Codec) async throws -> HandedState
     let give: @Sendable (HandedState, any DistributedActor, Codec) async throws -> Void
+    /// Bytes that are equal for equal states; `nil` if the process gives none.
+    let comparable: @Sendable (any DistributedActor, Codec) async -> [UInt8]?
     /// Whether the kind merges states, as tried with this one.
     let merges: @Sendable (HandedState, Codec) throws -> Bool
     /// Merges states that fork from the first into it; returns `nil` if the kind does not merge states.

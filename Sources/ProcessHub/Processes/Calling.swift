@@ -53,7 +53,10 @@ extension HubProcess {
         let process = unsafeDowncast(turn.process, to: Self.self)  // `enterAtOnce` or `enter` checked the type.
         let result: T?
         do {
-            result = try await CallFrame.slot.withValue(turn.frame) { try await process.whenLocal(body) }
+            result = try await CallFrame.slot.withValue(turn.frame) {
+                guard turn.isOfEntity else { return try await process.whenLocal(body) }
+                return try await calls.supervise(turn) { try await process.whenLocal(body) }
+            }
         } catch {
             try calls.leave(turn)
             if turn.isSynchronous { try await calls.untilHeld(turn) }

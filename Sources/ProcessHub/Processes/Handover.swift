@@ -127,12 +127,23 @@ public struct EncodedState: Sendable {
 
 extension Handover {
     static var handoverPlan: HandoverPlan {
-        HandoverPlan(
+        let entity = self as? any Entity.Type
+        return HandoverPlan(
             version: stateVersion,
             saving: CopyPlan(interval: saving.interval, isSynchronous: saving.isSynchronous, reads: reads),
-            take: { try await takeState(of: $0, with: $1) },
-            give: { try await giveState($0, to: $1, with: $2) }, merges: { try merges($0, with: $1) },
+            take: { process, codec in
+                guard let entity else { return try await takeState(of: process, with: codec) }
+                return try await entity.takeState(ofEntity: process, with: codec)
+            }, give: { try await giveState($0, to: $1, with: $2) },
+            comparable: { await comparableState(of: $0, with: $1) }, merges: { try merges($0, with: $1) },
             resolve: { try resolve($0, $1, with: $2) })
+    }
+
+    private static func comparableState(of process: any DistributedActor, with codec: Codec) async -> [UInt8]? {
+        guard let process = process as? Self,
+            let state = try? await process.whenLocal({ try await $0.prepareHandoverState() })
+        else { return nil }
+        return codec.comparable(state)
     }
 
     private static func takeState(of process: any DistributedActor, with codec: Codec) async throws -> HandedState {
@@ -143,7 +154,7 @@ extension Handover {
     }
 
     /// Takes the process's state and its record without a suspension between the two.
-    private func snapshot(with codec: Codec) async throws -> HandedState {
+    func snapshot(with codec: Codec) async throws -> HandedState {
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
         while true {
             if let record = id.info?.record {
@@ -161,7 +172,9 @@ extension Handover {
                 }
             }
             let kept = id.info?.record?.state.withLock { $0.keptCalls } ?? 0
-            let own = (version: UInt64(Self.stateVersion), bytes: try codec.encode(try await prepareHandoverState()))
+            let unknown = id.info?.entity?.state.withLock { $0.unknown } ?? []
+            let bytes = try codec.encode(try await prepareHandoverState(), keeping: unknown)
+            let own = (version: UInt64(Self.stateVersion), bytes: bytes)
             guard let record = id.info?.record else {
                 return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
             }
@@ -179,14 +192,17 @@ extension Handover {
     ) async throws {
         guard let process = process as? Self, let info = process.id.info else { return }
         let contents = try RecordContents(handed, after: info.record?.state.withLock { $0.writer.position })
-        let state = try contents.state.map { try decode($0, with: codec) }
+        let grown = info.entity == nil ? nil : try contents.state.map { try process.readAsEntity($0, with: codec) }
+        let state = try grown?.value ?? contents.state.map { try decode($0, with: codec) }
         guard contents.changes.isEmpty || process is any Journaled else {
             let why = "the state has a journal, but \(kind) is not Journaled"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
         info.record?.state.withLock { $0.writer.forgetJournal() }
         try await process.whenLocal { process in
-            if let state { try await process.alterHandoverState(state) }
+            guard let state else { return }
+            try await process.alterHandoverState(state)
+            process.settle(state)
         }
         if !contents.changes.isEmpty, let process = process as? any Journaled {
             try await process.replay(contents.changes, with: codec)
@@ -196,7 +212,7 @@ extension Handover {
         let record = system.calls.server.record(of: info, system.plan(of: Self.self))
         record.adopt(handed, contents)
         let changeVersion = (Self.self as? any Journaled.Type)?.changeVersion ?? 0
-        if contents.state.map({ $0.version != stateVersion }) == true
+        if contents.state.map({ $0.version != stateVersion }) == true || grown?.isFilled == true
             || contents.changes.contains(where: { $0.version != changeVersion })
         {
             record.state.withLock { $0.writer.isOutdated = true }
@@ -231,7 +247,12 @@ extension Handover {
         guard let state = contents.state, contents.changes.isEmpty else {
             throw HubError(.invalidConfiguration, "the state of \(kind) has a journal", outcome: .notExecuted)
         }
-        return try decode(state, with: codec)
+        guard self is any Entity.Type else { return try decode(state, with: codec) }
+        let grown = try grow(state, to: nil, with: codec)
+        guard grown.unknown.isEmpty else {
+            throw HubError(.invalidConfiguration, "the state has properties that \(kind) lacks", outcome: .notExecuted)
+        }
+        return grown.value
     }
 
     private static func decode(_ state: RecordContents.Encoded, with codec: Codec) throws -> State {

@@ -45,6 +45,9 @@ public protocol HubProcess: DistributedActor where ActorSystem == HubActorSystem
     /// How long each process remembers the answers to idempotency keys. See <doc:ExactlyOnce>.
     static var keyRetention: KeyRetention { get }
 
+    /// The likely mistakes that the kind makes on purpose, and that are not logged.
+    static var ignoredWarnings: Set<KindWarning> { get }
+
     /// Makes an instance. It may be slow or throw without blocking other processes.
     ///
     /// Acquire external resources in ``run()``: in a move, the new instance is created before the old one ends.
@@ -76,6 +79,8 @@ extension HubProcess {
     public static var dependencies: [any Any.Type] { [] }
     /// By default, answers are kept for a day, and for at most 1,000 keys.
     public static var keyRetention: KeyRetention { KeyRetention() }
+    /// By default empty.
+    public static var ignoredWarnings: Set<KindWarning> { [] }
 
     /// By default, it returns at once, and the process only serves calls.
     public func run() async throws { actorSystem.plan(of: Self.self)?.noteUsualBody() }

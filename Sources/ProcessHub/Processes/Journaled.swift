@@ -66,20 +66,29 @@ extension Journaled {
         } catch {
             throw HubError(.unencodableArguments, "\(id): a change: \(error)", outcome: .notExecuted, cause: error)
         }
-        try changeAgenda { agenda throws(HubError) in
-            agenda.record(.change(version: UInt64(Self.changeVersion), bytes))
+        if let info = id.info, info.entity != nil, info.inOpenCall({ $0.hasRecorded = true }) == nil,
+            Placement.current?.initializing !== info
+        {
+            throw HubError(.invalidConfiguration, "\(id): an entity changes only in its calls", outcome: .notExecuted)
         }
+        let recorded = RecordChange.change(version: UInt64(Self.changeVersion), bytes)
+        try changeAgenda(onlyAppends: true) { agenda throws(HubError) in agenda.record(recorded) }
         // A snapshot is taken on the actor, and so cannot come between the two.
         apply(change)
     }
 
     nonisolated func replay(_ changes: [RecordContents.Encoded], with codec: Codec) async throws {
+        try await whenLocal { try $0.replayOnActor(changes, with: codec) }
+    }
+
+    /// For code on the actor that does not know its type to be journaled.
+    nonisolated func replayOnActor(_ changes: [RecordContents.Encoded], with codec: Codec) throws {
         let decoded = try changes.map { version, bytes in
             version == Self.changeVersion
                 ? try codec.decode(Change.self, from: bytes)
                 : try Self.migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
         }
-        await whenLocal { process in
+        assumeIsolated { process in
             Replay.$isUnderWay.withValue(true) { for change in decoded { process.apply(change) } }
         }
     }

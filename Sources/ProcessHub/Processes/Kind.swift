@@ -17,7 +17,9 @@ extension Kinds {
                 replication: (type as? any Replicated.Type)?.copyPlan,
                 record: RecordPlan(
                     keys: P.keyRetention, events: (type as? any Publishing.Type)?.eventRetention,
-                    changeVersion: (type as? any Journaled.Type)?.changeVersion), fallback: Self.execute))
+                    changeVersion: (type as? any Journaled.Type)?.changeVersion),
+                entity: (type as? any Entity.Type)?.entityPlan(), ignoredWarnings: P.ignoredWarnings,
+                fallback: Self.execute))
     }
 
     /// A registry that registers process types on first use.

@@ -42,6 +42,7 @@ public struct ProcessContext: Sendable {
     ///
     /// If the process has saved sends, it ends after the last of them, even if its node leaves or crashes first.
     public func stop() {
+        if info.inOpenCall({ $0.stops = true }) != nil { return }
         if info.requestStop(always: CallFrame.current.turn?.isCall == true) { return }
         guard actorSystem.calls.table[id] != nil else { return }  // The child is stopped anyway.
         actorSystem.calls.logger.notice(
@@ -54,7 +55,7 @@ public struct ProcessContext: Sendable {
     /// Like ``stop()``, but it also holds during a move, a restart, a suspension or a node's shutdown, so no later
     /// instance repeats the work. Do not call it merely because `run()` was cancelled: every move would stop the
     /// process.
-    public func finish() { info.requestStop(always: true) }
+    public func finish() { if info.inOpenCall({ $0.stops = true }) == nil { info.requestStop(always: true) } }
 }
 
 extension HubProcess {

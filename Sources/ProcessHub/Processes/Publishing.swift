@@ -52,7 +52,7 @@ extension Publishing {
             logUnpublished(error)
         }
         do {
-            try changeAgenda { [bytes] agenda throws(HubError) in agenda.publish(bytes) }
+            try changeAgenda(onlyAppends: true) { [bytes] agenda throws(HubError) in agenda.publish(bytes) }
             if let turn = CallFrame.current.turn, turn.process === id.info { turn.published.add(1, ordering: .relaxed) }
         } catch {
             logUnpublished(error)

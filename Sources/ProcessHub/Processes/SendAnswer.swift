@@ -80,10 +80,7 @@ extension HubProcess {
         let (placeholder, record) = (Placeholder(), ownRecord)
         record.hold()
         defer { record.release(1) }
-        var kept = KeptCall("", [])
-        try await keep({ try await then($0, .thrown(placeholder)) }, to: self) { call, _, _ throws(HubError) in
-            kept = call
-        }
+        var kept = try await capture({ try await then($0, .thrown(placeholder)) }, to: self).call
         let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.mark))
         guard places.count == 1 else {
             let why = "the closure `then` runs before the answer exists: it must pass it on, once and unchanged"

@@ -33,6 +33,7 @@ extension HubProcess {
         let id = receiver.id
         try id.hub.validate()
         try id.child.validate()
+        let start = actorSystem.calls.kinds.origin(of: id, try actorSystem.calls.kinds.register(Other.self).kind)
         try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
             if agenda.settings.hasCopies, self.id.info?.isStopAsked == true {
                 let why = "\(self.id) has stopped, so a crash would lose the send: send before context.stop()"
@@ -41,7 +42,7 @@ extension HubProcess {
             if agenda.isOutboxClosed, self.id.info?.instance?.isEnding == false {
                 throw HubError(.processStopped, "\(self.id) is being stopped", outcome: .notExecuted)
             }
-            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: id.origin, then: then)
+            try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: start, then: then)
         }
     }
 }
@@ -69,7 +70,7 @@ public struct PendingSend: Hashable, Sendable {
 extension ProcessContext {
     /// The process's sends that are not confirmed yet, in their order for each receiver.
     public var pendingSends: [PendingSend] {
-        id.info?.record?.state.withLock { $0.agenda.state.allSends }.map(PendingSend.init) ?? []
+        id.info?.readRecord(\.allSends)?.map(PendingSend.init) ?? []
     }
 }
 

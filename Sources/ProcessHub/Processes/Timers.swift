@@ -80,11 +80,19 @@ extension HubProcess {
     /// together with what the caller changes just before and after.
     func keep<Other: HubProcess, T>(
         _ call: @Sendable (Other) async throws -> T, to process: Other,
-        _ body: (KeptCall, ProcessKind, inout Agenda) throws(HubError) -> Void
+        _ body: @escaping @Sendable (KeptCall, ProcessKind, inout Agenda) throws(HubError) -> Void
     ) async throws {
         let record = ownRecord
         record.state.withLock { ($0.holds, $0.keptCalls) = ($0.holds + 1, $0.keptCalls + 1) }
         defer { record.release(1) }
+        let (kept, kind) = try await capture(call, to: process)
+        try changeAgenda { agenda throws(HubError) in try body(kept, kind, &agenda) }
+    }
+
+    /// The call that a closure would make.
+    func capture<Other: HubProcess, T>(_ call: @Sendable (Other) async throws -> T, to process: Other) async throws
+        -> (call: KeptCall, kind: ProcessKind)
+    {
         let (target, purpose) = (try Other.resolve(id: process.id, using: actorSystem), CallPurpose(.keep(process.id)))
         var frame = CallFrame.current
         frame.purpose = purpose
@@ -95,14 +103,15 @@ extension HubProcess {
             throw HubError(
                 .invalidConfiguration, "the closure made no call to the process it was given", outcome: .notExecuted)
         }
-        try changeAgenda { agenda throws(HubError) in try body(kept, kind, &agenda) }
+        return (kept, kind)
     }
 
     nonisolated var ownRecord: ProcessRecord {
         actorSystem.calls.server.record(of: id.info ?? InstanceInfo(), actorSystem.plan(of: Self.self))
     }
 
-    nonisolated func changeAgenda(_ body: (inout Agenda) throws(HubError) -> Void) throws(HubError) {
+    /// In the call of an entity, `body` runs on a draft, and again when the call has succeeded.
+    nonisolated func changeAgenda(onlyAppends: Bool = false, _ body: @escaping AgendaDraft.Edit) throws(HubError) {
         if Replay.isUnderWay { return }
         // The last state is taken before `terminate`.
         let isTerminating = ProcessCode.current.map { $0.site == .termination && $0.child == id.child } ?? false
@@ -110,7 +119,10 @@ extension HubProcess {
             guard !state.isClosed, !isTerminating || CallFrame.current.turn?.isCall == true else {
                 throw HubError(.processStopped, "\(id): the instance has ended", outcome: .notExecuted)
             }
-            try body(&state.agenda)
+            let drafted: Void? = try id.info?.inOpenCall { call throws(HubError) in
+                try call.draft.add(body, onlyAppends: onlyAppends, over: state.agenda)
+            }
+            if drafted == nil { try body(&state.agenda) }
         }
     }
 }
@@ -148,7 +160,7 @@ public struct ScheduledTimer: Hashable, Sendable {
 extension ProcessContext {
     /// The process's timers, the next one first. One that is firing is listed until its method returns.
     public var timers: [ScheduledTimer] {
-        id.info?.record?.state.withLock { $0.agenda.state.allTimers }.map(ScheduledTimer.init) ?? []
+        id.info?.readRecord(\.allTimers)?.filter { $0.name != KeptTimer.expiryName }.map(ScheduledTimer.init) ?? []
     }
 
     /// In the method of a timer, a send or a call with an idempotency key: an id that stays the same if a crash makes

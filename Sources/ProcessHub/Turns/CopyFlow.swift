@@ -11,6 +11,9 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// Whether replicas or a store may have a state of the kind.
     func mayHaveState(_ kind: KindPlan) -> Bool
 
+    /// Why an entity may not wake on this node now.
+    func refusal(toWake order: StartOrder) -> StartFault?
+
     /// Asks which state an instance starts from.
     func recover(_ activating: Activating) async -> Recovery
 

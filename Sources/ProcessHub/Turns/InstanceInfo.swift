@@ -40,11 +40,16 @@ final class InstanceInfo: Sendable {
     private let state = Mutex(State())
     /// `nil` if no hub made the actor.
     let environment: HubEnvironment?
+    /// `nil` unless a hub has made the actor, and it is an entity.
+    let entity: EntityCell?
     private let recordSlot = AtomicLazyReference<ProcessRecord>()
     /// Spares each turn the slot's `load`, which looks up generic metadata.
     private let hasRecord = Atomic(false)
 
-    init(_ environment: HubEnvironment? = nil) { self.environment = environment }
+    init(_ environment: HubEnvironment? = nil, of kind: KindPlan? = nil) {
+        self.environment = environment
+        entity = kind.flatMap { $0.entity == nil ? nil : EntityCell($0) }
+    }
 
     /// `nil` until the process needs one.
     var record: ProcessRecord? { hasRecord.load(ordering: .acquiring) ? recordSlot.load() : nil }

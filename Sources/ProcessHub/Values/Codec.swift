@@ -28,6 +28,8 @@ package struct Codec: Sendable {
         try encoder.sorting.encode(value, into: &bytes)
     }
 
+    func comparable(_ value: some Encodable) -> [UInt8]? { try? encoder.sorting.encode(value) }
+
     func encode(_ value: some Encodable, into bytes: inout [UInt8]) throws {
         try encoder.encode(value, into: &bytes)
     }
@@ -42,6 +44,14 @@ package struct Codec: Sendable {
 
     func decode<T: Decodable>(_ type: T.Type, from bytes: UnsafeRawBufferPointer) throws -> T {
         try decoder.decode(type, from: bytes)
+    }
+
+    func decode<T: Codable>(_ bytes: [UInt8], growingTo fresh: T?) throws -> GrownValue<T> {
+        try decoder.decode(bytes, growingTo: fresh, encoder)
+    }
+
+    func encode(_ value: some Encodable, keeping unknown: [ValueTree.Entry]) throws -> [UInt8] {
+        try decoder.restoring(unknown, to: encoder.encode(value))
     }
 
     func decodePrefix<T: Decodable>(_ type: T.Type, from bytes: [UInt8], at offset: inout Int) throws -> T {

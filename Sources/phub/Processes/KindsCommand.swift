@@ -20,6 +20,7 @@ struct KindsCommand: AsyncParsableCommand {
         for kind in try AdminClient.decode(KindsAnswer.self, from: data).kinds {
             let errors = kind.errors.isEmpty ? "" : ", with the errors \(kind.errors.joined(separator: ", "))"
             print("\(kind.name) in hub \(kind.hub)\(errors)".escaped)
+            if let cost = kind.crashCost { print("  A crash loses \(cost).".escaped) }
             for method in kind.methods {
                 let parameters = method.parameters.map { "\($0.label): \($0.type)" }.joined(separator: ", ")
                 let result = method.result.map { " -> \($0)" } ?? ""

@@ -32,6 +32,7 @@ extension Combination {
 
     func configure(_ hub: inout HubConfiguration, directory: URL, shared: SharedStore) {
         hub.processes = [process]
+        if hasEntities { hub.processes.append(StoryEntity.self) }
         if interceptors == .intercepted { hub.interceptors = [.metrics] }
         switch distribution {
         case .hashing: hub.distribution = .consistentHashing

@@ -54,7 +54,8 @@ final class Story {
         let steps: [(String, () async throws -> Void)] = [
             ("start", begin), ("join", join), ("move", move), ("sleep", sleep), ("failure", fail), ("restart", restart),
             ("leave", leave),
-            ("return", comeBack), ("kill", kill), ("stop", stop),
+            ("return", comeBack), ("entities", useEntities), ("kill", kill), ("entities after the kill", countEntities),
+            ("stop", stop),
         ]
         for (name, step) in steps {
             do {

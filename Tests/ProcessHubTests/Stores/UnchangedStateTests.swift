@@ -13,6 +13,7 @@ import Testing
 distributed actor Dial: Handover {
     static var saving: CopyPace { .synchronous }
     static var reads: Set<MethodName> { ["snapshots()"] }
+    static var ignoredWarnings: Set<KindWarning> { [.changingRead] }
     private var value = 0
     private var taken = 0
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }

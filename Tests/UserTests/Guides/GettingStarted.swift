@@ -8,15 +8,11 @@ import Testing
 
 enum GettingStartedGuide {
     // Doc: GettingStarted.md
-    distributed actor Cart: Handover {
-        private var items: [String] = []
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed actor Cart: Entity {
+        var state: [String] = []
 
-        distributed func add(_ item: String) -> Int { items.append(item); return items.count }
-        distributed var contents: [String] { items }
-
-        func prepareHandoverState() -> [String] { items }
-        func alterHandoverState(_ received: [String]) { items = received }
+        distributed func add(_ item: String) -> Int { state.append(item); return state.count }
+        distributed var contents: [String] { state }
     }
     // Doc: end
 
@@ -30,7 +26,7 @@ enum GettingStartedGuide {
         let hub = try Hub("shop", on: node) { $0.processes = [Cart.self] }
 
         try await node.run {
-            let cart = try await hub.start(Cart.self, id: "ada", options: .init(existing: .keep))
+            let cart = hub[Cart.self, "ada"]
             while true {
                 print("the cart holds", try await cart.add("tea"))
                 try await Task.sleep(for: .seconds(1))
@@ -82,9 +78,9 @@ struct GettingStartedTests {
     // Doc: GettingStarted.md
     @Test func keepsItemsInADeploy() async throws {
         try await withTestCluster(nodes: 2, configure: { $0.processes = [Cart.self] }) { cluster in
-            let cart = try await cluster.hub.start(Cart.self, id: "ada")
+            let cart = cluster.hub[Cart.self, "ada"]
             _ = try await cart.add("tea")
-            try await cluster.leave(cluster.host(of: "ada"))
+            try await cluster.leave(cluster.host(of: cart.id.child))
             #expect(try await cart.contents == ["tea"])
         }
     }

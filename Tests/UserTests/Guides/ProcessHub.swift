@@ -5,13 +5,9 @@ import ProcessHub
 
 enum ProcessHubGuide {
     // Doc: ProcessHub.md
-    distributed actor Counter: Handover {
-        private var count = 0
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func increment() -> Int { count += 1; return count }
-
-        func prepareHandoverState() -> Int { count }
-        func alterHandoverState(_ received: Int) { count = received }
+    distributed actor Counter: Entity {
+        var state = 0
+        distributed func increment() -> Int { state += 1; return state }
     }
     // Doc: end
 
@@ -21,8 +17,7 @@ enum ProcessHubGuide {
         let hub = try Hub("counters", on: node) { $0.processes = [Counter.self] }
 
         try await node.run {
-            let counter = try await hub.start(Counter.self, id: "visits")
-            print(try await counter.increment())
+            print(try await hub[Counter.self, "visits"].increment())
         }
         // Doc: end
     }

@@ -30,6 +30,16 @@ distributed actor Tally: Replicated {
     func alterHandoverState(_ received: State) { state = received }
 }
 
+/// ``Tally`` as an entity.
+distributed actor EntityTally: Entity {
+    var state = Tally.State(ballast: "")
+
+    distributed func add() -> Int {
+        state.count += 1
+        return state.count
+    }
+}
+
 /// A node in its own OS process, whose hub keeps states in one way.
 struct Keeper: Sendable {
     enum Way: String {
@@ -44,7 +54,7 @@ struct Keeper: Sendable {
             name: NodeName(words[0]), discovery: .seeds(words[1] == "-" ? [] : [words[1]]),
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
-            $0.processes = [Tally.self, Cart.self, Book.self, Bell.self, Radio.self]
+            $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self]
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
         }
@@ -72,11 +82,10 @@ struct Keeper: Sendable {
             }
         case "call":
             let tallies = try (0..<numbers[0]).map { try hub.process(id($0), as: Tally.self) }
-            let next = Atomic(0)
-            let sample = try await Callers(numbers[1], timesEach: true).run(for: .milliseconds(numbers[2])) { _ in
-                _ = try await tallies[next.add(1, ordering: .relaxed).oldValue % tallies.count].add()
-            }
-            return [sample[.rate] ?? 0, sample[.p50] ?? 0, sample[.p99] ?? 0]
+            return try await measure(numbers) { _ = try await tallies[$0].add() }
+        case "entities":
+            let tallies = (0..<numbers[0]).map { hub[EntityTally.self, "\($0)"] }
+            return try await measure(numbers) { _ = try await tallies[$0].add() }
         case "wake": try await wake(numbers[0], callers: numbers[1])
         case "asleep": while !hub.children().isEmpty { try await Task.sleep(for: .milliseconds(200)) }
         case "outlive":
@@ -86,6 +95,17 @@ struct Keeper: Sendable {
         default: throw UsageError(argument: request.joined(separator: " "))
         }
         return [Double(Clocks.elapsed() - start)]
+    }
+
+    /// - Parameter numbers: the processes, the callers and the milliseconds.
+    private func measure(_ numbers: [Int], _ call: @escaping @Sendable (Int) async throws -> Void) async throws
+        -> [Double]
+    {
+        let next = Atomic(0)
+        let sample = try await Callers(numbers[1], timesEach: true).run(for: .milliseconds(numbers[2])) { _ in
+            try await call(next.add(1, ordering: .relaxed).oldValue % numbers[0])
+        }
+        return [sample[.rate] ?? 0, sample[.p50] ?? 0, sample[.p99] ?? 0]
     }
 
     /// Calls each of some on-demand processes once.

@@ -58,6 +58,7 @@ enum StateCases {
             calls("stored 1", .stored, callers: 1), calls("stored 64", .stored),
             calls("stored 64, 10 kB", .stored, bytes: 10_000),
             calls("stored 64, 1 MB", .stored, processes: 20, bytes: 1_000_000),
+            entities(.replicated), entities(.stored),
             starts(.plain), starts(.replicated), starts(.stored),
             Case("replicated, silent host", isOnce: true) { _ in
                 let keepers = try Keepers(.replicated)
@@ -69,6 +70,8 @@ enum StateCases {
 
     static func bars(_ options: Options) -> [Bar] {
         var bars = [
+            Bar("state: replicated 64, entities", .rate, .atLeast(0.9), of: "state: replicated 64"),
+            Bar("state: stored 64, entities", .rate, .atLeast(0.9), of: "state: stored 64"),
             Bar("state: wake 64", .rate, .atLeast(0.25), of: "state: start 100000 plain"),
             Bar("state: wake 1", .p50, .atMost(1_000_000)),
             Bar("state: start 100000 replicated", .rate, .atLeast(0.5), of: "state: start 100000 plain"),
@@ -96,6 +99,14 @@ enum StateCases {
             let figures = try keepers.ask("call \(processes) \(callers) \(milliseconds)")
             let each = (keepers.cpu - cpu) / (figures[0] * Double(milliseconds) / 1_000)
             return callers == 1 ? [.p50: figures[1], .p99: figures[2], .cpu: each] : [.rate: figures[0], .cpu: each]
+        }
+    }
+
+    private static func entities(_ way: Keeper.Way) -> Case {
+        Case("\(way.rawValue) 64, entities") { time in
+            let keepers = try Keepers(way)
+            _ = try keepers.ask("entities 1000 64 2000")
+            return [.rate: try keepers.ask("entities 1000 64 \(Int(time / .milliseconds(1)))")[0]]
         }
     }
 

@@ -3,13 +3,9 @@
 import Distributed
 import ProcessHub
 
-distributed actor Counter: Handover {
-    private var count = 0
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    distributed func increment() -> Int { count += 1; return count }
-
-    func prepareHandoverState() -> Int { count }  // the state that moves with it
-    func alterHandoverState(_ received: Int) { count = received }
+distributed actor Counter: Entity {
+    var state = 0
+    distributed func increment() -> String { state += 1; return "\(state) on node \(context.hub.node.name)" }
 }
 
 let isFirst = CommandLine.arguments.count == 1
@@ -19,9 +15,8 @@ let node = Node(
 let hub = try Hub("visits", on: node) { $0.processes = [Counter.self] }
 
 try await node.run {
-    let counter = try await hub.start(Counter.self, id: "visits", options: .init(existing: .keep))
     while true {
-        print(try await counter.increment(), "on node", hub.lookup("visits")?.host?.node ?? "?")
+        print(try await hub[Counter.self, "visits"].increment())
         try await Task.sleep(for: .seconds(1))
     }
 }

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Decides what a node does about the memory that it uses.
+package struct MemoryPressure: Equatable, Sendable {
+    private let share: Double
+    private let threshold: Double
+
+    /// - Parameter threshold: the share of the limit above which entities sleep early.
+    package init(used: UInt64, of limit: UInt64, threshold: Double) {
+        share = Double(used) / Double(max(1, limit))
+        self.threshold = threshold
+    }
+
+    package var isHigh: Bool { share >= threshold }
+    package var refusesWakes: Bool { share >= Limits.fullMemory }
+
+    /// How many entities should sleep now. Resident memory falls late, so they go in batches.
+    package func surplus(among awake: Int) -> Int { isHigh ? min((awake + 7) / 8, Limits.earlySleeps) : 0 }
+
+    /// When to measure again.
+    package var pause: Duration { share < threshold / 2 ? Limits.memoryLook * 10 : Limits.memoryLook }
+}

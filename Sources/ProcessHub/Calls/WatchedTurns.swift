@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+extension KindPlan {
+    /// Whether its methods run inside ``CallServer/supervise(_:of:isCall:_:discard:)``.
+    @inline(__always)
+    var watchesTurns: Bool { entity != nil || checksReads }
+}
+
+extension InstanceInfo {
+    /// Changes the call of an entity that the current code is part of.
+    ///
+    /// - Returns: `nil` for any other code.
+    func inOpenCall<Value: Sendable, Failure>(_ body: (EntityCell.OpenCall) throws(Failure) -> Value) throws(Failure)
+        -> Value?
+    {
+        guard let entity, CallFrame.current.turn?.process === self else { return nil }
+        return try entity.state.withLock { state throws(Failure) in
+            guard let call = state.call else { return nil }
+            return try body(call)
+        }
+    }
+
+    /// Reads the record as the current code has left it.
+    func readRecord<Value: Sendable>(_ body: (LibraryState) -> Value) -> Value? {
+        record?.state.withLock { state in body((inOpenCall { $0.draft.preview?.state } ?? nil) ?? state.agenda.state) }
+    }
+}
+
+extension CallServer {
+    /// Runs a method with its interceptors. That of an entity is all or nothing.
+    ///
+    /// - Parameters:
+    ///   - isCall: `false` for a timer, which does not put off an expiry.
+    ///   - discard: destroys the result, if the call fails after `body` has returned.
+    func supervise(
+        _ method: MethodPlan?, of instance: Instance, isCall: Bool = true, _ body: () async throws -> Void,
+        discard: () -> Void = {}
+    ) async throws {
+        // A standby only reads, and takes new states meanwhile.
+        guard instance.role == .active else { return try await body() }
+        guard let entity = instance.kind.entity else { return try await check(method, of: instance, body) }
+        guard await entity.beginCall(instance.actor) else {
+            defer { instance.info.entity?.callBackEnded() }
+            return try await body()
+        }
+        if isCall, let expiry = entity.expiry, case let wall = wall {
+            record(of: instance.info, instance.kind).state.withLock { $0.agenda.renew(expiry: expiry, at: wall) }
+        }
+        do {
+            if instance.kind.checksReads { try await check(method, of: instance, body) } else { try await body() }
+        } catch {
+            // The caller of a method whose result cannot be encoded is told that it was executed.
+            try await entity.concludeCall(instance.actor, !(error is ResultFault))
+            throw error
+        }
+        do {
+            try await entity.concludeCall(instance.actor, false)
+        } catch {
+            discard()
+            throw error
+        }
+    }
+
+    /// Runs a closure of `withLocal` as a call of an entity.
+    @usableFromInline
+    func supervise<Value>(_ turn: LocalTurn, _ body: () async throws -> Value?) async throws -> Value? {
+        var value: Value?
+        try await supervise(nil, of: turn.instance) { value = try await body() }
+        return value
+    }
+
+    /// The turn of the timer that ends an entity.
+    func expire(entity instance: Instance) {
+        let (expiry, wall) = (instance.kind.entity?.expiry, wall)
+        let hasExpired = instance.info.record?.state.withLock { $0.agenda.hasExpired(after: expiry, at: wall) }
+        if hasExpired == true { instance.info.requestStop(always: true) }
+    }
+
+    /// Warns if a read changes the state.
+    private func check(_ method: MethodPlan?, of instance: Instance, _ body: () async throws -> Void) async throws {
+        let kind = instance.kind
+        guard kind.checksReads, kind.hasNoBody, let handover = kind.handover, let name = method?.name,
+            handover.saving.reads.contains(name), instance.readGate({ $0.runningCount == 1 })
+        else { return try await body() }
+        let (turns, before) = (instance.readGate { $0.version }, await handover.comparable(instance.actor, stateCodec))
+        try await body()
+        // A call-back may have made the change.
+        guard await handover.comparable(instance.actor, stateCodec) != before,
+            instance.readGate({ $0.version == turns && $0.runningCount == 1 })
+        else { return }
+        kind.warn(
+            .changingRead, logger,
+            "\(name) is listed in reads but has changed the state, so a crash may lose the change",
+            mend: "take it out of reads")
+    }
+}
+
+extension CallSender {
+    /// The closure of a timer or a send ends at its call, so a second one shows only if it ignores errors. That of an
+    /// entity goes on if the method has no result to make up.
+    func checkIsFirst(_ method: MethodPlan, of purpose: CallPurpose, _ frame: CallFrame) throws(HubError) {
+        guard let first = purpose.result.withLock({ $0.kept?.method }) else { return }
+        let text = "the closure of a timer or a send calls \(method.name) after \(first), but only one call is kept"
+        let kind = (frame.turn?.process?.instance ?? Placement.current?.process)?.kind
+        kind?.warn(.secondCall, logger, text, mend: "give each call a timer or a send of its own")
+        if kind?.entity != nil { throw HubError(.invalidConfiguration, text, outcome: .notExecuted) }
+    }
+}

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import CSwiftRuntime
+internal import HubCore
+internal import HubTransport
+internal import Logging
+internal import Synchronization
+
+/// Measures the program's memory for a hub with entities, and does what ``MemoryPressure`` says.
+final class MemoryWatch: Sendable {
+    private let limit: UInt64
+    private let threshold: Double?
+    private let idle: IdleWatch
+    private let logger: Logger
+    private let isFull = Atomic(false)
+    private let isOver = Atomic(false)
+    private let next = Mutex((trim: Instant.zero, warning: Instant.zero))
+
+    init(_ settings: DurabilitySettings, _ idle: IdleWatch, _ logger: Logger) {
+        (limit, threshold, self.idle, self.logger) = (settings.memoryLimit, settings.sleepsAboveMemory, idle, logger)
+    }
+
+    var refusesWakes: Bool { isFull.load(ordering: .relaxed) }
+
+    func start() { look() }
+    func end() { isOver.store(true, ordering: .relaxed) }
+
+    private func look() {
+        guard let threshold, !isOver.load(ordering: .relaxed) else { return }
+        let used = MachineMemory.used
+        let pressure = MemoryPressure(used: used, of: limit, threshold: threshold)
+        isFull.store(pressure.refusesWakes, ordering: .relaxed)
+        if pressure.isHigh { relieve(pressure, used: used) }
+        // Not in a task, which would wait behind the very calls that fill the memory.
+        LoopTimer.after(pressure.pause) { [weak self] in LoopTimer.soon { [weak self] in self?.look() } }
+    }
+
+    private func relieve(_ pressure: MemoryPressure, used: UInt64) {
+        idle.relieve(pressure)
+        let (now, due) = (Clock.elapsed(), next.withLock { $0 })
+        if due.trim <= now {
+            hub_memory_trim()
+            // Other threads cannot allocate meanwhile, so it gets a twentieth of the time.
+            next.withLock { $0.trim = now.advanced(by: now.duration(to: Clock.elapsed()) * 20) }
+        }
+        guard due.warning <= now else { return }
+        next.withLock { $0.warning = now.advanced(by: Limits.memoryWarning) }
+        logger.warning(
+            "memory is short: entities that have a store sleep early, and at last none wakes",
+            metadata: ["used": "\(used >> 20) MiB", "limit": "\(limit >> 20) MiB"])
+    }
+}

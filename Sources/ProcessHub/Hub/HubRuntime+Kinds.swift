@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Logging
+
+extension HubRuntime {
+    /// Logs what a crash may cost each kind, and warns of those that seem to count on more.
+    func describeKinds() {
+        let settings = durability.settings
+        for plan in kinds.sorted().compactMap(calls.kinds.plan(of:)) where !plan.kind.isClerk {
+            logger.info("in a crash, \(plan.kind) loses \(settings.crashCost(of: plan.kind))")
+            guard storage == nil, plan.entity == nil, let handover = plan.handover else { continue }
+            // `saving` follows `replication` by default.
+            let isCopiedAtOnce = settings.hasSpareInstances && plan.replication?.isSynchronous == true
+            if handover.saving.isSynchronous, !isCopiedAtOnce {
+                plan.warn(
+                    .noStore, logger, "a kind saves synchronously, but the hub has no store, so nothing is saved",
+                    mend: "set the hub's store")
+            }
+            if settings.hasSpareInstances, !mayHaveSeveralActive, plan.replication == nil {
+                plan.warn(
+                    .notReplicated, logger, "the replicas of a kind get no state, so a crash empties it",
+                    mend: "conform it to Replicated")
+            }
+        }
+    }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+
+/// What a kind of entity adds to an ordinary kind.
+struct EntityPlan: Sendable {
+    /// An empty map in CBOR.
+    private static let noArguments: [UInt8] = [0xA0]
+
+    let idle: Duration?
+    let expiry: Duration?
+    let kind: ProcessKind
+    /// Notes the state that the initializer has made.
+    let made: @Sendable (any DistributedActor) async -> Void
+    /// Returns whether the call is the outermost one. Only that is concluded.
+    let beginCall: @Sendable (any DistributedActor) async -> Bool
+    let concludeCall: @Sendable (any DistributedActor, _ hasFailed: Bool) async throws -> Void
+
+    /// What a call starts; `nil` unless the id is that of an entity of this kind.
+    func origin(of id: ChildID) -> Child? {
+        guard id.entityName?.kind == kind else { return nil }
+        var origin = Child(id: id, kind: kind, arguments: Self.noArguments)
+        // With any idle time, a store keeps no specification apart from the state. The host goes by the kind's own.
+        origin.idle = idle ?? Limits.entityIdle
+        return origin
+    }
+}
+
+extension ChildID {
+    init(entity key: String, of kind: ProcessKind) { self.init("\(kind.rawValue):\(key)") }
+
+    /// Its parts, if it has the form of an entity's id. It is split by bytes, since a key may begin with an accent.
+    var entityName: (kind: ProcessKind, key: String)? {
+        let bytes = rawValue.utf8
+        guard let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else { return nil }
+        let kind = ProcessKind(String(decoding: bytes[..<colon], as: UTF8.self))
+        return (kind, String(decoding: bytes[colon...].dropFirst(), as: UTF8.self))
+    }
+}
+
+extension Kinds {
+    /// What a call starts if the process does not exist. Any reference to an entity starts it.
+    func origin(of id: ProcessID, _ kind: ProcessKind) -> Child? {
+        id.origin ?? plan(of: kind)?.entity?.origin(of: id.child)
+    }
+}

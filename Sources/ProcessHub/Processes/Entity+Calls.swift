@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+// A call changes `state` in place and everything else in a draft. No snapshot is taken until its turn has ended.
+extension Entity {
+    func noteFresh() {
+        id.info?.entity?.state.withLock { [state] in $0.fresh = state }
+        settle(state)
+    }
+
+    /// - Returns: `false` for a call-back.
+    func beginCall() -> Bool {
+        guard let info = id.info, let cell = info.entity else { return false }
+        let isCallBack = cell.state.withLock { cell in
+            cell.call?.callBacks += 1
+            return cell.call != nil
+        }
+        if isCallBack { return false }
+        undoChangeOutsideCalls()
+        // To keep the state would make the call's first change copy it.
+        let journal = info.record?.state.withLock { record -> EntityCell.OpenCall.Before? in
+            guard cell.kind.record.isJournaled, let journal = record.writer.journal else { return nil }
+            return record.agenda.changes.map { .journal(journal, $0) }
+        }
+        let call = EntityCell.OpenCall(journal ?? .state(state))
+        cell.state.withLock { $0.call = call }
+        return true
+    }
+
+    /// - Throws: ``HubError`` if the record has refused what the call added. The call is undone then.
+    func concludeCall(hasFailed: Bool) async throws {
+        guard let info = id.info, let cell = info.entity else { return }
+        // One that the method has not awaited would go on from half of its own changes.
+        while let callBacks = cell.callBacksUnderWay() { await callBacks.wait() }
+        guard let call = cell.state.withLock({ $0.call.take() }) else { return }
+        defer { settle(state) }
+        if hasFailed { return undo(call) }
+        do {
+            if !call.draft.isEmpty { try info.record?.change { try call.commit(to: &$0) } }
+        } catch {
+            undo(call)
+            throw error
+        }
+        if call.hasRecorded { cell.state.withLock { $0.isUntouched = false } }
+        if call.stops { info.requestStop(always: true) }
+    }
+
+    private func undo(_ call: EntityCell.OpenCall) {
+        switch call.before {
+        case .state(let before): if let before = before as? State { state = before }
+        case .journal(let journal, let since):
+            do {
+                if call.hasRecorded { try rebuild(from: journal, since) }
+            } catch {
+                id.info?.instance?.post(.lost(.internalFault, "its journal cannot be read to undo a call: \(error)"))
+            }
+        }
+    }
+
+    private func rebuild(from journal: HandedState, _ since: [RecordChange]) throws {
+        let (contents, codec) = (try RecordContents(journal), actorSystem.calls.stateCodec)
+        var changes = contents.changes
+        for case .change(let version, let bytes) in since { changes.append((version, bytes)) }
+        if let base = contents.state { state = try Self.grow(base, to: freshState, with: codec).value }
+        try (self as? any Journaled)?.replayOnActor(changes, with: codec)
+    }
+
+    /// Refuses what `run()` has done to `state`, which the failure of any call might undo by chance.
+    func undoChangeOutsideCalls() {
+        let calls = actorSystem.calls
+        guard let cell = id.info?.entity, cell.watchesBody, let kept = cell.state.withLock({ $0.settled }),
+            let settled = kept as? State, calls.stateCodec.comparable(settled) != calls.stateCodec.comparable(state)
+        else { return }
+        state = settled
+        guard calls.server.overdueLog.admits(at: Clock.elapsed()) else { return }
+        calls.logger.error(
+            "refused a change that run() made to the state of an entity: only a call is all or nothing, so use a timer",
+            metadata: ["process": "\(Escaped("\(id)"))"])
+    }
+}

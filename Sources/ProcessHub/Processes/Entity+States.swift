@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// Thrown by the default `migrate` of an entity.
+struct NoMigration: Error {}
+
+extension Entity {
+    static func takeState(ofEntity actor: any DistributedActor, with codec: Codec) async throws -> HandedState {
+        if let state = try await (actor as? Self)?.whenLocal({ try await $0.takeState(with: codec) }) { return state }
+        throw HubError(.internalFault, "\(kind) has no instance", outcome: .notExecuted)
+    }
+
+    private func takeState(with codec: Codec) async throws -> HandedState {
+        undoChangeOutsideCalls()
+        guard try isBlank(codec) else { return try await snapshot(with: codec) }
+        let gate = GateCopy(epoch: .none, version: 0, since: .none)
+        return HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
+    }
+
+    /// Whether nothing would be lost by forgetting the entity.
+    private func isBlank(_ codec: Codec) throws -> Bool {
+        guard let info = id.info, let cell = info.entity, cell.state.withLock({ $0.isUntouched && $0.mayBeBlank }),
+            let fresh = freshState
+        else { return false }
+        let isBlank =
+            try info.record?.state.withLock { $0.agenda.isBlank } != false && codec.encode(state) == codec.encode(fresh)
+        cell.state.withLock { $0.isUntouched = isBlank }
+        return isBlank
+    }
+}
+
+// These are for entities only, but the code that gives a state knows no more than `Handover`.
+extension Handover {
+    nonisolated var freshState: State? { id.info?.entity?.state.withLock { $0.fresh }.flatMap { $0 as? State } }
+
+    /// Notes a state that `run()` had no part in.
+    nonisolated func settle(_ state: State) {
+        if let cell = id.info?.entity, cell.watchesBody { cell.state.withLock { $0.settled = state } }
+    }
+
+    /// Decodes a state that the entity is about to take, and keeps the properties that its type lacks.
+    nonisolated func readAsEntity(_ state: RecordContents.Encoded, with codec: Codec) throws -> GrownValue<State> {
+        let (grown, cell) = (try Self.grow(state, to: freshState, with: codec), id.info?.entity)
+        let (unknown, isBlank) = (grown.unknown, state.bytes == HandedState.blankBytes)
+        cell?.state.withLock { ($0.unknown, $0.isUntouched) = (unknown, isBlank) }
+        if case .text(let name)? = unknown.first?.key {
+            cell?.kind.warn(
+                .unknownProperty, actorSystem.calls.logger,
+                "a stored state has the property \(Escaped(name)), which this release lacks; it is kept",
+                mend: "to rename or drop it, raise stateVersion and implement migrate(_:)")
+        }
+        return grown
+    }
+
+    static func grow(_ state: RecordContents.Encoded, to fresh: State?, with codec: Codec) throws -> GrownValue<State> {
+        if let fresh, state.bytes == HandedState.blankBytes { return GrownValue(value: fresh) }
+        let old = EncodedState(version: Int(clamping: state.version), bytes: state.bytes, codec: codec)
+        do {
+            if old.version != stateVersion { return GrownValue(value: try migrate(old)) }
+        } catch is NoMigration {
+            guard old.version < stateVersion else {
+                let why = "the state has version \(old.version), and \(kind) has no migrate(_:) to \(stateVersion)"
+                throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+            }
+        }
+        do {
+            return try codec.decode(state.bytes, growingTo: fresh)
+        } catch {
+            let why = "\(kind) needs a new stateVersion and migrate(_:) for its stored state: \(error)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted, cause: error)
+        }
+    }
+}

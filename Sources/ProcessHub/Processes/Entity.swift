@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Distributed
+internal import HubCore
+
+/// A process that always exists, keeps its `state` safe, and runs each call completely or not at all.
+///
+/// ```swift
+/// distributed actor Cart: Entity {
+///     var state: [String] = []
+///     distributed func add(_ item: String) -> Int { state.append(item); return state.count }
+/// }
+///
+/// let count = try await hub[Cart.self, "ada"].add("tea")
+/// ```
+///
+/// See <doc:Entities>.
+public protocol Entity: Replicated where Arguments == NoArguments {
+    /// The type of ``state``, with value semantics.
+    associatedtype State
+
+    /// All that the entity keeps. Change it only in its calls: a change by ``HubProcess/run()`` is undone.
+    var state: State { get set }
+
+    /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.
+    static var idle: Duration? { get }
+
+    /// How long it is kept without a call, awake or asleep: at least a second, and by default `nil` for ever. It is
+    /// removed up to an eighth of this time late.
+    static var expiry: Duration? { get }
+
+    /// Makes a fresh entity. Swift synthesizes it if all properties have initial values.
+    init(actorSystem: HubActorSystem)
+}
+
+extension Entity {
+    /// By default two minutes.
+    public static var idle: Duration? { Limits.entityIdle }
+    /// By default, an entity never expires.
+    public static var expiry: Duration? { nil }
+    /// By default, a call is answered when the store and the replicas have its changes.
+    public static var replication: CopyPace { .synchronous }
+
+    /// Makes a fresh entity.
+    public init(_: NoArguments, actorSystem: HubActorSystem) { self.init(actorSystem: actorSystem) }
+
+    /// Its name among the entities of its kind. Its child id is the kind, a colon and the key.
+    public nonisolated var key: String {
+        id.child.entityName.flatMap { $0.kind == Self.kind ? $0.key : nil } ?? id.child.rawValue
+    }
+
+    /// Returns ``state``.
+    public func prepareHandoverState() -> State { state }
+    /// Replaces ``state``.
+    public func alterHandoverState(_ received: State) { state = received }
+
+    /// By default, an earlier version is read by the rules for added and removed properties, and a later one refused.
+    public static func migrate(_ old: EncodedState) throws -> State { throw NoMigration() }
+}
+
+extension Entity {
+    /// - Throws: ``HubError`` that says why the kind cannot be an entity.
+    static func entityPlan() throws(HubError) -> EntityPlan {
+        func check(_ isValid: Bool, _ rule: String) throws(HubError) {
+            if !isValid { throw HubError(.invalidConfiguration, "\(kind): \(rule)", outcome: .notExecuted) }
+        }
+        try check(turns == .one, "an entity cannot have concurrent turns: undoing one call would undo the others")
+        try check(
+            !(State.self is AnyClass), "the state of an entity cannot be a class: its changes could not be undone")
+        try check(ChildID(kind.rawValue).entityName == nil, "the kind of an entity cannot have a colon, which ends it")
+        try check(idle.map { $0 > .zero } ?? true, "idle must be positive")
+        try check(expiry.map { $0 >= Limits.shortestExpiry } ?? true, "expiry must be at least a second")
+        return EntityPlan(
+            idle: idle, expiry: expiry, kind: kind, made: { await own($0).whenLocal { $0.noteFresh() } },
+            beginCall: { await own($0).whenLocal { $0.beginCall() } == true },
+            concludeCall: { actor, hasFailed in
+                try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }
+            })
+    }
+
+    /// A plan is given only the actors of its own kind, and a checked cast would be paid by each call.
+    private static func own(_ actor: any DistributedActor) -> Self { unsafeDowncast(actor as AnyObject, to: Self.self) }
+}

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// What the library keeps beside an entity's actor. Its lock may be taken under that of the record.
+final class EntityCell: Sendable {
+    /// The outermost call, with its call-backs.
+    final class OpenCall: @unchecked Sendable {  // Used under the cell's lock, until the cell has given it up.
+        enum Before {
+            case state(any Sendable)
+            /// The last snapshot of a journal, and the changes since.
+            case journal(HandedState, [RecordChange])
+        }
+
+        var before: Before
+        var draft = AgendaDraft()
+        var hasRecorded = false
+        var stops = false
+        var callBacks = 0
+        /// Opens when the call-backs have ended.
+        var quiet: Latch?
+
+        init(_ before: Before) { self.before = before }
+
+        func commit(to record: inout ProcessRecord.State) throws(HubError) {
+            if record.isClosed { throw HubError(.processStopped, "the instance has ended", outcome: .notExecuted) }
+            guard case .journal = before, let journal = record.writer.journal else {
+                return try draft.apply(to: &record.agenda)
+            }
+            // To hold on to the changes would make the agenda copy them.
+            before = .journal(journal, [])
+            do throws(HubError) {
+                try draft.apply(to: &record.agenda)
+            } catch {
+                before = .journal(journal, record.agenda.changes ?? [])
+                throw error
+            }
+        }
+    }
+
+    struct State {
+        /// The state that the initializer made.
+        var fresh: (any Sendable)?
+        /// The state after the last call, if the kind may have a `run()`.
+        var settled: (any Sendable)?
+        /// The stored properties that this release lacks.
+        var unknown: [ValueTree.Entry] = []
+        /// No snapshot has found a change, in the whole life of the entity.
+        var isUntouched = true
+        /// Its hub has a store, and its id is enough to start it.
+        var mayBeBlank = false
+        var call: OpenCall?
+    }
+
+    let state = Mutex(State())
+    let kind: KindPlan
+
+    init(_ kind: KindPlan) { self.kind = kind }
+
+    /// Whether `run()` may change the state. A journaled entity refuses that when the change is recorded.
+    var watchesBody: Bool { !kind.hasNoBody && !kind.record.isJournaled }
+
+    func callBackEnded() {
+        state.withLock { state -> Latch? in
+            guard let call = state.call else { return nil }
+            call.callBacks -= 1
+            return call.callBacks == 0 ? call.quiet.take() : nil
+        }?.open()
+    }
+
+    /// What to wait for until no call-back runs; `nil` if none does.
+    func callBacksUnderWay() -> Latch? {
+        state.withLock { state in
+            guard let call = state.call, call.callBacks > 0 else { return nil }
+            call.quiet = Latch()
+            return call.quiet
+        }
+    }
+}

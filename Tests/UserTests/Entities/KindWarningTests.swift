@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import ProcessHub
+import TestSupport
+import Testing
+
+private distributed actor Careless: Handover {
+    static let errors = [Declined.self]
+    static var saving: CopyPace { .synchronous }
+    static var reads: Set<MethodName> { ["next()"] }
+    private var count = 0
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+    distributed func next() { count += 1 }
+
+    distributed func blunder() async throws {
+        try await schedule("t", after: .seconds(600)) {
+            try? await $0.next()
+            try? await $0.next()
+        }
+        throw Declined()
+    }
+
+    func prepareHandoverState() -> Int { count }
+    func alterHandoverState(_ received: Int) { count = received }
+}
+
+private distributed actor Forgetful: HubProcess {
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func ping() {}
+}
+
+private distributed actor Cache: HubProcess {
+    static var ignoredWarnings: Set<KindWarning> { [.wakesEmpty] }
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    distributed func ping() {}
+}
+
+private distributed actor Crowded: Entity {
+    static var turns: Turns { .concurrent }
+    var state = 0
+}
+
+private distributed actor Restless: Entity {
+    var state = 0
+    distributed var count: Int { state }
+
+    func run() async throws {
+        let log = try context.dependency(Logbook.self)
+        while !log.lines.contains("go") { try await Task.sleep(for: .milliseconds(5)) }
+        state += 1
+        log.add("done")
+    }
+}
+
+@Suite("Warnings of kinds", .live, .timeLimit(.minutes(1)))
+struct KindWarningTests {
+    private let log = Logbook()
+
+    private func run(
+        _ configure: (inout HubConfiguration) -> Void, body: @escaping @Sendable (Hub) async throws -> Void
+    ) async throws {
+        let node = Node(name: "a", logger: log.logger)
+        let hub = try Hub("h", on: node, configure)
+        try await node.run { try await body(hub) }
+    }
+
+    private func count(_ words: String...) -> Int { log.lines.count { line in words.allSatisfy { line.contains($0) } } }
+
+    @Test("each mistake is logged once, with its kind")
+    func mistakes() async throws {
+        try await run {
+            ($0.processes, $0.redundancy) = ([Careless.self, Jar.self, Notebook.self], .replicated(2))
+        } body: { hub in
+            let careless = try await hub.start(Careless.self, id: "c")
+            for _ in 1...2 { try? await careless.blunder() }
+            #if DEBUG
+                // Reads are checked once the kind has turned out to have no `run()`.
+                while count(".changingRead", "next()") == 0 { try await careless.next() }
+            #endif
+        }
+        for name in ["noStore", "notReplicated", "secondCall", "unregisteredError"] {
+            #expect([count(name), count(name, "Careless")] == [1, 1], "\(name)")
+        }
+        #expect(count("Careless loses all its state") == 1)
+        #expect(count("Jar loses no answered call, while a replica lives") == 1)
+    }
+
+    @Test("a sleeper without a state is warned of, unless it means that")
+    func sleepers() async throws {
+        try await run {
+            ($0.processes, $0.store) = ([Forgetful.self, Cache.self], MemoryStore())
+        } body: { hub in
+            try await hub.process("f", as: Forgetful.self, orStart: .init(), idle: .seconds(60)).ping()
+            try await hub.process("c", as: Cache.self, orStart: .init(), idle: .seconds(60)).ping()
+        }
+        #expect([count("wakesEmpty"), count("wakesEmpty", "Forgetful", "Handover")] == [1, 1])
+    }
+
+    @Test("an entity may have neither concurrent turns nor a run() that changes its state")
+    func refusals() async throws {
+        let error = #expect(throws: HubError.self) {
+            try Hub("h", on: Node(name: "a")) { $0.processes = [Crowded.self] }
+        }
+        #expect(error?.message.contains("concurrent") == true)
+        try await run {
+            ($0.processes, $0.dependencies[Logbook.self]) = ([Restless.self], log)
+        } body: { hub in
+            _ = try await hub[Restless.self, "a"].count
+            log.add("go")
+            while !log.lines.contains("done") { try await Task.sleep(for: .milliseconds(5)) }
+            #expect(try await hub[Restless.self, "a"].count == 0)
+        }
+        #expect(count("refused a change that run() made") == 1)
+    }
+}
