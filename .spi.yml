@@ -1,4 +1,4 @@
 version: 1
 builder:
   configs:
-    - documentation_targets: [ProcessHub, HubTesting, Handoff]
+    - documentation_targets: [ProcessHub, HubTesting, Handoff, HubClient, HubGateway]

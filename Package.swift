@@ -18,13 +18,15 @@ let etcd = TargetDependencyCondition.when(traits: ["Etcd"])
 
 let package = Package(
     name: "swift-process-hub",
-    platforms: [.macOS(.v15)],
+    platforms: [.macOS(.v15), .iOS(.v17)],  // Only HubClient is written for iOS.
     products: [
         .library(name: "ProcessHub", targets: ["ProcessHub"]),
         .library(name: "Handoff", targets: ["Handoff"]),
         .library(name: "HubAdmin", targets: ["HubAdmin"]),
+        .library(name: "HubClient", targets: ["HubClient"]),
         .library(name: "HubCommand", targets: ["HubCommand"]),
         .library(name: "HubEtcd", targets: ["HubEtcd"]),
+        .library(name: "HubGateway", targets: ["HubGateway"]),
         .library(name: "HubMetrics", targets: ["HubMetrics"]),
         .library(name: "HubPostgres", targets: ["HubPostgres"]),
         .library(name: "HubStores", targets: ["HubStores"]),
@@ -36,7 +38,7 @@ let package = Package(
     ],
     traits: [
         .default(enabledTraits: usual),
-        .trait(name: "Admin", description: "HubAdmin, HubCommand and phub: the HTTP API and the command line."),
+        .trait(name: "Admin", description: "HubAdmin, HubGateway, HubCommand and phub: HTTP and the command line."),
         .trait(name: "Etcd", description: "HubEtcd, a store and an authority in etcd."),
         .trait(name: "SQLite", description: "HubSQLite. Needs the system's SQLite.", enabledTraits: usual),
         .trait(
@@ -164,10 +166,27 @@ let package = Package(
             name: "phub-demo",
             dependencies: ["phubDemo", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
+        // Apps compile this alone.
+        .target(name: "HubClient", swiftSettings: settings),
+        .target(
+            name: "HubHTTP",
+            dependencies: ["HubCore", .product(name: "HTTPTypes", package: "swift-http-types", condition: admin)],
+            swiftSettings: settings),
+        .target(
+            name: "HubGateway",
+            dependencies: [
+                "ProcessHub", "HubClient", "HubHTTP",
+                .product(name: "Hummingbird", package: "hummingbird", condition: admin),
+                .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            resources: [.embedInCode("client.js")], swiftSettings: settings),
         .target(
             name: "HubAdmin",
             dependencies: [
-                "ProcessHub",
+                "ProcessHub", "HubHTTP",
                 .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "HummingbirdCore", package: "hummingbird", condition: admin),
                 .product(name: "HummingbirdTLS", package: "hummingbird", condition: admin),
@@ -300,7 +319,19 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             swiftSettings: settings),
-        .testTarget(name: "HubAdminTests", dependencies: ["HubAdmin", "ProcessHub"], swiftSettings: settings),
+        .testTarget(
+            name: "HubAdminTests", dependencies: ["HubAdmin", "HubHTTP", "ProcessHub"], swiftSettings: settings),
+        .testTarget(
+            name: "HubGatewayTests",
+            dependencies: [
+                "HubClient", "HubGateway", "HubTesting", "ProcessHub", "TestSupport",
+                .product(name: "Hummingbird", package: "hummingbird", condition: admin),
+                .product(name: "HTTPTypes", package: "swift-http-types", condition: admin),
+                .product(name: "Logging", package: "swift-log"),
+                .product(name: "NIOCore", package: "swift-nio"),
+                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            ],
+            exclude: ["cases.json", "cases.mjs"], swiftSettings: settings),
         .testTarget(
             name: "HubMetricsTests",
             dependencies: [
@@ -329,8 +360,8 @@ let package = Package(
             name: "UserTests",
             dependencies: [
                 "Handoff", "ProcessHub", "HubAdmin", "HubCommand", "HubEtcd", "HubMetrics", "HubPostgres", "HubTesting",
-                "TestEtcd",
-                "TestPostgres", "TestSupport",
+                "HubClient", "HubGateway", "TestEtcd", "TestPostgres", "TestSupport",
+                .product(name: "Hummingbird", package: "hummingbird", condition: admin),
                 .product(name: "CoreMetrics", package: "swift-metrics"),
                 .product(name: "Logging", package: "swift-log"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),

@@ -22,6 +22,7 @@ let package = Package(
         .executable(name: "EnvelopeFuzz", targets: ["EnvelopeFuzz"]),
         .executable(name: "PeerFuzz", targets: ["PeerFuzz"]),
         .executable(name: "RecordFuzz", targets: ["RecordFuzz"]),
+        .executable(name: "ClientFuzz", targets: ["ClientFuzz"]),
         .executable(name: "StoreFuzz", targets: ["StoreFuzz"]),
     ],
     dependencies: [
@@ -45,6 +46,8 @@ let package = Package(
             name: "EnvelopeFuzz", dependencies: ["FuzzSupport", "HubCore", "HubWire"], swiftSettings: settings),
         .executableTarget(name: "PeerFuzz", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
         .executableTarget(name: "RecordFuzz", dependencies: ["HubCore", "HubWire"], swiftSettings: settings),
+        .target(name: "HubClient", swiftSettings: settings),
+        .executableTarget(name: "ClientFuzz", dependencies: ["HubClient"], swiftSettings: settings),
         .target(name: "HubStores", dependencies: ["HubCore"], swiftSettings: settings),
         .executableTarget(name: "StoreFuzz", dependencies: ["HubCore", "HubStores"], swiftSettings: settings),
     ]

@@ -8,8 +8,8 @@ cd "$(dirname "$0")/../Fuzz"
 
 seconds=${1:-30}
 declare -A corpora=([ValueFuzz]=Values [FrameFuzz]=Frames [EnvelopeFuzz]=Envelopes [PeerFuzz]=Peers [StoreFuzz]=Stores
-    [RecordFuzz]=Records)
-targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz)
+    [RecordFuzz]=Records [ClientFuzz]=Clients)
+targets=(ValueFuzz FrameFuzz EnvelopeFuzz PeerFuzz StoreFuzz RecordFuzz ClientFuzz)
 if [[ -n ${2:-} ]]; then targets=("$2"); fi
 
 # The backtracer can hang for minutes after a crash.

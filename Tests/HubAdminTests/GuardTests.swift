@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import HubHTTP
 import Foundation
 import ProcessHub
 import Testing

@@ -88,7 +88,7 @@ struct RepositoryTests {
                 [
                     "ProcessHub", "CoreMetrics", "Distributed", "Foundation", "HTTPTypes", "Hummingbird",
                     "HummingbirdCore", "HummingbirdTLS", "Logging", "NIOCore", "NIOFoundationCompat", "NIOHTTPTypes",
-                    "Instrumentation", "NIOPosix", "NIOSSL", "Synchronization",
+                    "HubHTTP", "Instrumentation", "NIOPosix", "NIOSSL", "Synchronization",
                 ]
             ),
             (
@@ -96,6 +96,15 @@ struct RepositoryTests {
                 [
                     "HubAdmin", "HubMetrics", "ProcessHub", "ArgumentParser", "Configuration", "CoreMetrics",
                     "Foundation", "HubPostgres", "Logging",
+                ]
+            ),
+            ("HubClient", ["Foundation", "Observation"]),
+            ("HubHTTP", ["HubCore", "Foundation", "HTTPTypes", "Synchronization"]),
+            (
+                "HubGateway",
+                [
+                    "ProcessHub", "HubClient", "HubHTTP", "Distributed", "Foundation", "HTTPTypes", "Hummingbird",
+                    "HummingbirdCore", "Logging", "NIOCore", "ServiceLifecycle", "Synchronization",
                 ]
             ),
             ("DemoProcesses", ["ProcessHub", "Distributed", "Foundation"]),
@@ -152,6 +161,11 @@ struct RepositoryTests {
         let targets = try Repository.text(of: "Package.swift").split(separator: #/\.\w*[tT]arget\(/#).dropFirst()
         let users = targets.filter { $0.contains(#/package: "swift-(certificates|crypto|asn1)"/#) }
         #expect(users.map { $0.split(separator: "\"")[1] } == ["phub"])
+    }
+
+    @Test("the client for apps depends on no target and no package")
+    func clientAlone() throws {
+        #expect(try Repository.text(of: "Package.swift").contains(#".target(name: "HubClient", swiftSettings:"#))
     }
 
     @Test("each limit is used")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubHTTP
 internal import Foundation
 
 /// A request body with a fixed set of allowed keys.
@@ -10,7 +11,7 @@ protocol AdminBody: Decodable, Sendable {
 extension AdminBody {
     /// Decodes JSON, and rejects unknown keys.
     static func decode(_ data: Data) throws -> Self {
-        guard depth(of: data) <= AdminLimits.bodyDepth else {
+        guard nestingDepth(of: data) <= AdminLimits.bodyDepth else {
             throw AdminFault.bad("the JSON is nested deeper than \(AdminLimits.bodyDepth)")
         }
         let decoder = JSONDecoder.admin
@@ -19,23 +20,6 @@ extension AdminBody {
             throw AdminFault.bad("unknown key \"\(stranger.prefix(64))\"; \(validKeys(keys))")
         }
         return try decoder.decode(Self.self, from: data)
-    }
-
-    private static func depth(of json: Data) -> Int {
-        var (depth, deepest, isInText, isEscaped) = (0, 0, false, false)
-        for byte in json {
-            switch Unicode.Scalar(byte) {
-            case _ where isEscaped: isEscaped = false
-            case "\\": isEscaped = true
-            case "\"": isInText.toggle()
-            case _ where isInText: break
-            case "[", "{": depth += 1
-            case "]", "}": depth -= 1
-            default: break
-            }
-            deepest = max(deepest, depth)
-        }
-        return deepest
     }
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubHTTP
 internal import Foundation
 internal import HTTPTypes
 internal import Hummingbird
@@ -94,24 +95,6 @@ extension AdminFault {
 
 extension Outcome {
     package var word: String { "\(self)" }
-}
-
-extension HubError.Code {
-    fileprivate var status: HTTPResponse.Status {
-        switch self {
-        case .unknownProcess: .notFound
-        case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock: .conflict
-        case .tooLarge: .contentTooLarge
-        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused:
-            .unprocessableContent
-        case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
-            .notStored, .trapped, .quarantined:
-            .serviceUnavailable
-        case .deadlineExceeded: .gatewayTimeout
-        case .internalFault: .internalServerError
-        default: .badRequest
-        }
-    }
 }
 
 extension DecodingError {

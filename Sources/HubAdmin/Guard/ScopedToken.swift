@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubHTTP
 internal import Foundation
 internal import Logging
 package import ProcessHub

@@ -3,20 +3,20 @@
 internal import Synchronization
 
 /// A rate limiter that allows `rate` requests per second, in bursts of up to `burst`.
-struct TokenBucket: Hashable, Sendable {
+package struct TokenBucket: Hashable, Sendable {
     let rate: Double
     let burst: Double
     private var left: Double
     private var last: ContinuousClock.Instant?
 
-    init(rate: Double, burst: Double) {
+    package init(rate: Double, burst: Double) {
         self.rate = rate
         self.burst = burst
         left = burst
     }
 
     /// Takes a token, and returns whether one was available.
-    mutating func admits(at now: ContinuousClock.Instant) -> Bool {
+    package mutating func admits(at now: ContinuousClock.Instant) -> Bool {
         if let last { left = min(burst, left + max(0, last.duration(to: now) / .seconds(1)) * rate) }
         last = now
         guard left >= 1 else { return false }
@@ -26,10 +26,10 @@ struct TokenBucket: Hashable, Sendable {
 }
 
 /// A thread-safe token bucket.
-final class Throttle: Sendable {
+package final class Throttle: Sendable {
     private let bucket: Mutex<TokenBucket>
 
-    init(rate: Double, burst: Double) { bucket = Mutex(TokenBucket(rate: rate, burst: burst)) }
+    package init(rate: Double, burst: Double) { bucket = Mutex(TokenBucket(rate: rate, burst: burst)) }
 
-    func admits() -> Bool { bucket.withLock { $0.admits(at: .now) } }
+    package func admits() -> Bool { bucket.withLock { $0.admits(at: .now) } }
 }

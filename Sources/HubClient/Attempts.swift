@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Foundation
+
+/// What became of one attempt of a call, or of all.
+package struct Reply: Codable, Sendable {
+    /// `nil` if the body has a result.
+    var fault: Wire.Fault?
+    var body = Data()
+
+    static let unsent = Reply(Wire.Fault("unreachable", retry: true))
+    /// Even a refused connection counts: HTTP stacks resend by themselves when a reused connection breaks.
+    static let lost = Reply(Wire.Fault("unreachable", .unknown, retry: true))
+
+    init(_ fault: Wire.Fault) { self.fault = fault }
+
+    /// Reads a response, which may be that of a proxy or a captive portal.
+    package init(status: Int, body: Data) {
+        if status == 401 {
+            fault = Wire.Fault("unauthorized")
+        } else if status == 200, (try? Wire.decode(Wire.Outcome.self, at: "outcome", in: body)) == .executed {
+            self.body = body
+        } else if let fault = try? Wire.decode(Wire.Fault.self, at: "error", in: body) {
+            (self.fault, self.body) = (fault, body)
+        } else {
+            self = .lost
+        }
+    }
+
+    package func result<Output: Decodable, Refusal: Decodable>(or _: Refusal.Type) -> Result<Output, CallError<Refusal>>
+    {
+        guard let fault else {
+            return Result { try Wire.decode(Output.self, at: "result", in: body) }
+                .mapError { _ in .answerLost(code: "undecodableResult") }
+        }
+        switch fault.outcome {
+        case .notExecuted: return .failure(.notExecuted(code: fault.code))
+        case .unknown: return .failure(.unknown(code: fault.code))
+        case .executed:
+            let refusal = try? Wire.decode(Refusal.self, at: "error", "value", in: body)
+            return .failure(refusal.map { .refused($0) } ?? .answerLost(code: fault.code))
+        }
+    }
+}
+
+/// Decides whether a call is repeated, and what its caller is told.
+struct Attempts {
+    /// A queued command waits for its user to sign in again.
+    let isQueued: Bool
+    /// An attempt may have run, which no later rejection disproves.
+    private var isInDoubt: Bool
+    private var last = Reply.unsent
+    private var failures = 0
+
+    init(isQueued: Bool = false, isInDoubt: Bool = false) {
+        self.isQueued = isQueued
+        self.isInDoubt = isInDoubt
+    }
+
+    /// The end of the call, if no attempt follows.
+    var verdict: Reply {
+        var reply = last
+        if isInDoubt, reply.fault?.outcome == .notExecuted { reply.fault?.outcome = .unknown }
+        return reply
+    }
+
+    /// - Returns: the pause before the next attempt; `nil` if there is none.
+    mutating func ended(with reply: Reply, timeLeft: Duration, chance: Double) -> Duration? {
+        let hadFreshToken = last.fault?.code == "unauthorized"
+        last = reply
+        guard let fault = reply.fault, fault.outcome != .executed else { return nil }
+        if fault.outcome == .unknown { isInDoubt = true }
+        let repeats = fault.code == "unauthorized" ? isQueued || !hadFreshToken : fault.retry
+        let pause = ClientLimits.pause(after: failures, chance: chance)
+        failures += 1
+        return repeats && pause < timeLeft ? pause : nil
+    }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// The limits of a client. `client.js` has the same.
+package enum ClientLimits {
+    /// One request, or one renewal of the token.
+    static let attemptTime = Duration.seconds(15)
+    /// Three heartbeats.
+    static let silenceSeconds = 30.0
+    /// How long a reading of the gateway's clock is trusted.
+    static let clockTime = Duration.seconds(600)
+    /// Feeds that are added or removed within this time reopen their stream once.
+    static let gatherTime = Duration.milliseconds(20)
+    /// The JSON of one answer, snapshot or event.
+    package static let answerBytes = 8 << 20
+    package static let feedsInStream = 64
+    /// A response that is further ahead of its reader is cut.
+    static let unreadChunks = 2_048
+    static let queuedCommands = 1_000
+    static let unreadResults = 1_000
+    /// How many ids an outbox sends to at once.
+    static let lanes = 16
+
+    /// Doubles from 0.1 to 5 seconds. `chance`, from 0 to 1, takes up to half of it off.
+    static func pause(after failures: Int, chance: Double) -> Duration {
+        min(.milliseconds(100 << min(failures, 6)), .seconds(5)) * (1 - chance / 2)
+    }
+}

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+
+/// What a client's calls and streams share: the way to the gateway, the token and the gateway's clock.
+actor Connection {
+    struct Token: Sendable {
+        let id = UUID()
+        let text: String?
+    }
+
+    let user: String
+    private let transport: Transport
+    private let freshToken: @Sendable () async throws -> String?
+    private var current: Token?
+    private var isRenewing = false
+    private let renewal = Waiters()
+    private var clock: (milliseconds: Int64, readAt: ContinuousClock.Instant)?
+
+    init(user: String, transport: @escaping Transport, token: @escaping @Sendable () async throws -> String?) {
+        self.user = user
+        self.transport = transport
+        freshToken = token
+    }
+
+    /// Only one task renews at a time, because a refresh token may be good for one use.
+    func token() async throws -> Token {
+        while isRenewing, !Task.isCancelled { await renewal.wait() }
+        try Task.checkCancellation()
+        if let current { return current }
+        isRenewing = true
+        defer {
+            isRenewing = false
+            renewal.wake()
+        }
+        let token = Token(text: try await withTimeLimit(ClientLimits.attemptTime, freshToken))
+        current = token
+        return token
+    }
+
+    func rejected(_ token: Token) { if current?.id == token.id { current = nil } }
+
+    /// Repeats a call until it has a verdict, its time is up or the task is cancelled.
+    ///
+    /// - Parameter leaving: gets the birth of a command before its first attempt, which it can prevent by throwing.
+    func perform(
+        _ call: Wire.Call, input: Data, _ attempts: Attempts = Attempts(), within time: Duration,
+        leaving: @Sendable (Int64) async throws -> Void = { _ in }
+    ) async -> Reply {
+        let start = ContinuousClock.now
+        var (call, attempts) = (call, attempts)
+        call.user = user
+        var timeLeft: Duration { time - start.duration(to: .now) }
+        repeat {
+            // Asking the time shows that we are online. A command that is born offline ages, and is in doubt.
+            if attempts.isQueued, call.born == nil { clock = nil }
+            let reply = (try? await attempt(&call, input, leaving)) ?? .unsent
+            if reply.fault?.outcome == .unknown || reply.fault?.code == "tooEarly" { clock = nil }
+            guard let pause = attempts.ended(with: reply, timeLeft: timeLeft, chance: .random(in: 0...1)),
+                (try? await Task.sleep(for: pause)) != nil
+            else { break }
+        } while timeLeft > .zero  // The app may have been suspended during the pause.
+        return attempts.verdict
+    }
+
+    /// Throws only if nothing was sent.
+    private func attempt(
+        _ call: inout Wire.Call, _ input: Data, _ leaving: @Sendable (Int64) async throws -> Void
+    ) async throws -> Reply {
+        let token = try await token()
+        if call.key != nil, call.born == nil {
+            guard let born = try await now(token) else { return Reply(status: 401, body: Data()) }
+            try await leaving(born)
+            call.born = born
+        }
+        #if canImport(FoundationNetworking)
+            // The connection is probably new, and its first request must be a short one: see `Streams.read`.
+            if clock == nil { _ = try await now(token) }
+        #endif
+        let body = try call.body(input: input)
+        return (try? await exchange("call", body, token)).map(Reply.init) ?? .lost
+    }
+
+    /// The gateway's time, or a little before; `nil` if the token was rejected.
+    private func now(_ token: Token) async throws -> Int64? {
+        if let clock, case let age = clock.readAt.duration(to: .now), age < ClientLimits.clockTime {
+            return clock.milliseconds &+ Int64(age / .milliseconds(1))
+        }
+        let (status, body) = try await exchange("time", nil, token)
+        if status == 401 { return nil }
+        let now = try Wire.decode(Int64.self, at: "now", in: body)
+        clock = (now, .now)
+        return now
+    }
+
+    private func exchange(_ path: String, _ body: Data?, _ token: Token) async throws -> (status: Int, body: Data) {
+        let (status, answer) = try await withTimeLimit(ClientLimits.attemptTime) { [transport] in
+            var (status, answer) = (0, Data())
+            for try await part in transport(path, body, token.text) {
+                switch part {
+                case .status(let code): status = code
+                case .data(let data): answer.append(data)
+                }
+                if answer.count > ClientLimits.answerBytes { return (status, Data()) }
+            }
+            return (status, answer)
+        }
+        if status == 401 { rejected(token) }
+        return (status, answer)
+    }
+}

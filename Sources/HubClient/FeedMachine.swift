@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+
+/// What a client knows of a ``Live`` value.
+public struct LiveState<Value: Sendable>: Sendable {
+    /// The latest value, which stays while the client is offline; `nil` before the first snapshot.
+    public internal(set) var value: Value?
+    /// The code of what keeps events from arriving, such as `unreachable` or `forbidden`. The client keeps trying.
+    public internal(set) var failure: String?
+
+    /// Whether there is a value, and a gateway is passing on its events.
+    public var isLive: Bool { value != nil && failure == nil }
+}
+
+/// Keeps a live value and the cursor of the events that it includes.
+package struct FeedMachine<Value: Codable & Sendable, Event: Codable & Sendable>: Sendable {
+    private let live: Live<Value, Event>
+    /// What to ask for when the stream is opened. Without a cursor, only a snapshot helps.
+    private(set) var request: Wire.Feed
+    var state = LiveState<Value>()
+
+    package init(_ live: Live<Value, Event>, of id: String) {
+        self.live = live
+        request = Wire.Feed(name: live.name, id: id)
+    }
+
+    /// - Returns: `false` if the stream must be reopened for a snapshot.
+    package mutating func take(_ message: EventParser.Message) -> Bool {
+        do {
+            try apply(message.name, message.data)
+            return true
+        } catch {
+            (request.after, state.failure) = (nil, "undecodableResult")
+            // Another snapshot would be no better, and asking for it interrupts the other feeds.
+            return message.name == "snapshot"
+        }
+    }
+
+    private mutating func apply(_ name: String, _ json: Data) throws {
+        switch name {
+        case "snapshot":
+            let snapshot = try Wire.decode(Placed<Value>.self, in: json)
+            (request.after, state) = (snapshot.cursor, LiveState(value: snapshot.value))
+        case "event" where request.after != nil:
+            let event = try Wire.decode(Placed<Event>.self, in: json)
+            guard var value = state.value.take() else { return }
+            live.apply(&value, event.value)
+            (request.after, state) = (event.cursor, LiveState(value: value))
+        case "resumed" where request.after != nil: state.failure = nil
+        case "end": (request.after, state.failure) = (nil, "processStopped")
+        case "error": state.failure = try Wire.decode(String.self, at: "code", in: json)
+        default: break
+        }
+    }
+
+    private struct Placed<Content: Decodable>: Decodable {
+        let cursor: String
+        let value: Content
+    }
+}

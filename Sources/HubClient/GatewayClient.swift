@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import Foundation
+
+#if canImport(FoundationNetworking)
+    public import FoundationNetworking
+#endif
+
+/// Calls and follows processes through a gateway, for one user. Make one when the user signs in, and share it.
+public struct GatewayClient: Sendable {
+    let connection: Connection
+    private let streams: Streams
+
+    /// Creates a client. It connects when it is first used.
+    ///
+    /// - Parameters:
+    ///   - url: where the gateway is, such as `https://example.com/hub`.
+    ///   - user: the id that the server gives this user. A token of anybody else is rejected.
+    ///   - session: the settings for HTTP; by default, ephemeral ones.
+    ///   - token: returns a bearer token, or `nil` to send none. It is called before the first request and after the
+    ///     last token was rejected, never twice at once.
+    public init(
+        _ url: URL, user: String, session: URLSessionConfiguration? = nil,
+        token: @escaping @Sendable () async throws -> String?
+    ) {
+        let settings = session ?? .ephemeral
+        connection = Connection(user: user, transport: SessionTransport(url, settings).send, token: token)
+        // Calls and streams must not take each other's connections, of which a session has few.
+        streams = Streams(connection, over: SessionTransport(url, settings).send)
+    }
+
+    init(user: String, transport: @escaping Transport, token: @escaping @Sendable () async throws -> String?) {
+        connection = Connection(user: user, transport: transport, token: token)
+        streams = Streams(connection, over: transport)
+    }
+
+    /// Runs a command at most once, and repeats its request until the outcome is known.
+    ///
+    /// - Parameters:
+    ///   - command: what to run.
+    ///   - id: names the process.
+    ///   - input: the command's input.
+    ///   - time: no attempt begins after this, or after the task is cancelled. One may take 15 seconds.
+    @discardableResult
+    public func call<Input, Output, Refusal>(
+        _ command: Command<Input, Output, Refusal>, _ id: String, _ input: Input, within time: Duration = .seconds(30)
+    ) async throws(CallError<Refusal>) -> Output {
+        try await perform(Wire.Call(name: command.name, id: id, key: UUID().uuidString), input, time).result(
+            or: Refusal.self
+        ).get()
+    }
+
+    /// Runs a command that has no input.
+    @discardableResult
+    public func call<Output, Refusal>(
+        _ command: Command<Nothing, Output, Refusal>, _ id: String, within time: Duration = .seconds(30)
+    ) async throws(CallError<Refusal>) -> Output {
+        try await call(command, id, Nothing(), within: time)
+    }
+
+    /// Asks a process, and repeats the request as for a command.
+    public func read<Input, Output>(
+        _ lookup: Lookup<Input, Output>, _ id: String, _ input: Input, within time: Duration = .seconds(30)
+    ) async throws(CallError<Never>) -> Output {
+        try await perform(Wire.Call(name: lookup.name, id: id), input, time).result(or: Never.self).get()
+    }
+
+    /// Asks a process without an input.
+    public func read<Output>(
+        _ read: Read<Output>, _ id: String, within time: Duration = .seconds(30)
+    ) async throws(CallError<Never>) -> Output {
+        try await self.read(read, id, Nothing(), within: time)
+    }
+
+    /// The states of a live value, until the task is cancelled or nothing holds the sequence.
+    ///
+    /// A slow reader skips to the newest state, which includes every event. For a view, use ``Following``.
+    public func follow<Value, Event>(_ live: Live<Value, Event>, of id: String) async -> AsyncStream<LiveState<Value>> {
+        await streams.follow(live, of: id)
+    }
+
+    private func perform(_ call: Wire.Call, _ input: some Encodable, _ time: Duration) async -> Reply {
+        guard let json = try? Wire.encode(input) else { return Reply(Wire.Fault("unencodableArguments")) }
+        return await connection.perform(call, input: json, within: time)
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+
+/// Carries a client's feeds over as few streams as hold them, and reopens each for as long as it has a feed.
+actor Streams {
+    private final class Stream {
+        var feeds: [any Follower] = []
+        var task: Task<Void, Never>?
+    }
+
+    private let connection: Connection
+    private let transport: Transport
+    private var streams: [UUID: Stream] = [:]
+
+    init(_ connection: Connection, over transport: @escaping Transport) {
+        self.connection = connection
+        self.transport = transport
+    }
+
+    func follow<Value, Event>(_ live: Live<Value, Event>, of id: String) -> AsyncStream<LiveState<Value>> {
+        let (states, source) = AsyncStream.makeStream(of: LiveState<Value>.self, bufferingPolicy: .bufferingNewest(1))
+        let name = streams.first { $0.value.feeds.count < ClientLimits.feedsInStream }?.key ?? UUID()
+        let feed = TypedFollower(FeedMachine(live, of: id), source)
+        source.onTermination = { [feed = ObjectIdentifier(feed)] _ in Task { await self.remove(feed, from: name) } }
+        change(name) { $0.append(feed) }
+        return states
+    }
+
+    private func remove(_ feed: ObjectIdentifier, from name: UUID) {
+        change(name) { $0.removeAll { ObjectIdentifier($0) == feed } }
+    }
+
+    private func change(_ name: UUID, _ change: (inout [any Follower]) -> Void) {
+        let stream = streams[name] ?? Stream()
+        stream.task?.cancel()
+        change(&stream.feeds)
+        streams[name] = stream.feeds.isEmpty ? nil : stream
+        if !stream.feeds.isEmpty { stream.task = Task { await run(name) } }
+    }
+
+    private func run(_ name: UUID) async {
+        var (pause, failures) = (ClientLimits.gatherTime, 0)
+        while (try? await Task.sleep(for: pause)) != nil, let feeds = streams[name]?.feeds {
+            var (failure, hasWorked): (String?, Bool) = ("unreachable", false)
+            do { failure = try await read(name, feeds, &hasWorked) } catch {}
+            if Task.isCancelled { return }
+            failures = hasWorked ? 0 : failures + 1
+            // A token that has merely expired is not worth showing.
+            if let failure, failure != "unauthorized" || failures > 1 { for feed in feeds { feed.fail(failure) } }
+            pause = ClientLimits.pause(after: failures, chance: .random(in: 0...1))
+        }
+    }
+
+    /// - Returns: the code of a failure; `nil` if the stream has ended in good order.
+    private func read(_ name: UUID, _ feeds: [any Follower], _ hasWorked: inout Bool) async throws -> String? {
+        let token = try await connection.token()
+        #if canImport(FoundationNetworking)
+            // This `URLSession` keeps a core busy throughout the first request of a connection, so make that a short one.
+            for try await _ in transport("time", nil, token.text) {}
+        #endif
+        try Task.checkCancellation()
+        let request = Wire.Stream(follow: feeds.map(\.request), user: connection.user, stream: name.uuidString)
+        var (status, parser) = (0, EventParser())
+        for try await part in transport("stream", try Wire.encode(request), token.text) {
+            // Once the feeds have changed, their cursors belong to the next stream.
+            try Task.checkCancellation()
+            switch part {
+            case .status(401):
+                await connection.rejected(token)
+                return "unauthorized"
+            case .status(let code): status = code
+            case .data(let data) where status != 200: return Reply(status: status, body: data).fault?.code
+            case .data(let data):
+                guard let messages = parser.take(data) else { return "tooLarge" }
+                for message in messages {
+                    let index = try Wire.decode(Int.self, at: "index", in: message.data)
+                    guard feeds.indices.contains(index) else { continue }
+                    guard feeds[index].take(message) else { return nil }
+                    hasWorked = true
+                }
+            }
+        }
+        return hasWorked ? nil : "unreachable"
+    }
+}
+
+/// A ``FeedMachine`` of any type, with its reader.
+private protocol Follower: AnyObject {
+    var request: Wire.Feed { get }
+    func take(_ message: EventParser.Message) -> Bool
+    func fail(_ code: String)
+}
+
+private final class TypedFollower<Value: Codable & Sendable, Event: Codable & Sendable>: Follower {
+    private var machine: FeedMachine<Value, Event> { didSet { source.yield(machine.state) } }
+    private let source: AsyncStream<LiveState<Value>>.Continuation
+
+    init(_ machine: FeedMachine<Value, Event>, _ source: AsyncStream<LiveState<Value>>.Continuation) {
+        self.machine = machine
+        self.source = source
+    }
+
+    var request: Wire.Feed { machine.request }
+    func take(_ message: EventParser.Message) -> Bool { machine.take(message) }
+    func fail(_ code: String) { if machine.state.failure != code { machine.state.failure = code } }
+}

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import Foundation
+internal import HTTPTypes
+public import HubClient
+public import ProcessHub
+internal import Synchronization
+
+extension Gateway {
+    /// The entities of a kind. A client's id is the entity's key.
+    public subscript<Kind: Entity>(kind: Kind.Type) -> Processes<Kind> {
+        Processes(gateway: self, find: { [hub] in hub[Kind.self, $0] }, idsNameKind: true)
+    }
+
+    /// Processes that are no entities.
+    ///
+    /// - Parameter find: turns a client's id into a reference, after `allow` has agreed. Give the id a prefix, so that
+    ///   clients cannot take the ids of other kinds.
+    public func processes<Kind: HubProcess>(_ find: @escaping @Sendable (String) throws -> Kind) -> Processes<Kind> {
+        Processes(gateway: self, find: find, idsNameKind: false)
+    }
+
+    /// The processes of one kind, on which you expose commands, reads and live values.
+    ///
+    /// Each `expose` throws `HubError` if the name is invalid or already exposed.
+    public struct Processes<Kind: HubProcess>: Sendable {
+        /// Decides whether a user may reach the process with an id. It runs for every attempt, before anything starts.
+        public typealias Rule = @Sendable (_ user: User, _ id: String) async throws -> Bool
+
+        let gateway: Gateway
+        let find: @Sendable (String) throws -> Kind
+        let idsNameKind: Bool
+    }
+}
+
+extension Gateway.Processes {
+    /// Lets clients run a command. The kind must list the command's refusal in its `errors`.
+    ///
+    /// `run` is called for every attempt. It must make one call to the process, with the same arguments each time.
+    public func expose<Input, Output, Refusal>(
+        _ command: Command<Input, Output, Refusal>, allow: @escaping Rule,
+        run: @escaping @Sendable (Kind, Input, User) async throws -> Output
+    ) throws(HubError) {
+        guard Refusal.self == Never.self || Self.lists(Refusal.self) else {
+            throw Self.mistake("\(command.name): add \(Refusal.self) to the `errors` of \(Kind.kind)")
+        }
+        try add(
+            command.name,
+            .call { call, json, caller in
+                let (key, born) = try Self.key(of: call, from: caller)
+                return try await answer(call, json, caller, allow) { process, input in
+                    do {
+                        return try await withIdempotencyKey(key, born: born) {
+                            try await run(process, input, caller.user)
+                        }
+                    } catch let refusal as Refusal {
+                        var fault = GatewayFault.thrown
+                        fault.value = refusal
+                        throw fault
+                    }
+                }
+            })
+    }
+
+    /// Lets clients run a command that has no output.
+    public func expose<Input, Refusal>(
+        _ command: Command<Input, Nothing, Refusal>, allow: @escaping Rule,
+        run: @escaping @Sendable (Kind, Input, User) async throws -> Void
+    ) throws(HubError) {
+        try expose(command, allow: allow) { process, input, user -> Nothing in
+            try await run(process, input, user)
+            return Nothing()
+        }
+    }
+
+    /// Lets clients ask a process. `run` must change nothing, because a repeated request runs again.
+    public func expose<Input, Output>(
+        _ lookup: Lookup<Input, Output>, allow: @escaping Rule,
+        run: @escaping @Sendable (Kind, Input, User) async throws -> Output
+    ) throws(HubError) {
+        try add(
+            lookup.name,
+            .call { call, json, caller in
+                try await answer(call, json, caller, allow) { try await run($0, $1, caller.user) }
+            })
+    }
+
+    /// Lets clients ask a process for something that is the same for every user.
+    public func expose<Output>(
+        _ read: Read<Output>, allow: @escaping Rule, run: @escaping @Sendable (Kind) async throws -> Output
+    ) throws(HubError) {
+        try expose(read, allow: allow) { process, _, _ in try await run(process) }
+    }
+
+    /// Lets clients follow a process. Whoever `allow` admits can read every event that the process still keeps.
+    ///
+    /// `snapshot` makes one call to the process. It does not run for a client that resumes.
+    public func expose<Value>(
+        _ live: Live<Value, Kind.Event>, allow: @escaping Rule,
+        snapshot: @escaping @Sendable (Kind) async throws -> Value
+    ) throws(HubError) where Kind: Publishing {
+        try add(
+            live.name,
+            .live { feed, caller in
+                let process = try await reach(feed.id, for: caller, allow)
+                let events: EventStream<Kind.Event>
+                if let cursor = feed.cursor.take(), try await isOfKind(process) {
+                    events = process.events(after: cursor)
+                    try await feed.write("resumed")
+                } else {
+                    let first = try await withCallDeadline(GatewayLimits.requestTime) {
+                        try await process.subscribe(snapshot)
+                    }
+                    events = first.events
+                    try await feed.write("snapshot", ["cursor": events.start, "value": first.value])
+                }
+                for try await event in events {
+                    try await feed.write("event", ["cursor": event.cursor, "value": event.value])
+                }
+            })
+    }
+
+    /// A call checks the kind of its process, but a subscription does not.
+    private func isOfKind(_ process: Kind) async throws -> Bool {
+        if idsNameKind { return true }
+        guard process.id.hub == gateway.hub.id else { return false }
+        return try await gateway.hub.kind(of: process.id.child) == Kind.kind
+    }
+
+    private func add(_ name: String, _ endpoint: Gateway.Endpoint) throws(HubError) {
+        guard name.isWord(atMost: GatewayLimits.nameBytes) else {
+            throw Self.mistake("\"\(name)\" must be 1 to \(GatewayLimits.nameBytes) ASCII characters without spaces")
+        }
+        try gateway.endpoints.withLock { endpoints throws(HubError) in
+            guard endpoints[name] == nil else { throw Self.mistake("\(name) is exposed twice") }
+            endpoints[name] = endpoint
+        }
+    }
+
+    /// The only way from a client's id to a process.
+    private func reach(_ id: String, for caller: Gateway.Caller, _ allow: Rule) async throws(GatewayFault) -> Kind {
+        do {
+            guard id.utf8.count <= gateway.limits.idBytes else { throw GatewayFault(.badRequest, "invalidName") }
+            try ChildID(id).validate()
+            guard try await allow(caller.user, id) else { throw GatewayFault.forbidden }
+            let process = try find(id)
+            try gateway.quotas.withLock { try $0.admitID(process.id.hashValue, of: caller.account, at: .now) }
+            return process
+        } catch {
+            throw GatewayFault(preparing: error)
+        }
+    }
+
+    private func answer<Input: Decodable, Output: Encodable>(
+        _ call: Wire.Call, _ json: Data, _ caller: Gateway.Caller, _ allow: Rule,
+        run: (Kind, Input) async throws -> Output
+    ) async throws -> Data {
+        let process = try await reach(call.id, for: caller, allow)
+        // The decoder has no actor system, so an input cannot name a process.
+        guard let input = try? Wire.decode(Input.self, at: "input", in: json) else {
+            throw GatewayFault(.badRequest, "undecodableArguments")
+        }
+        do {
+            let output = try await withCallDeadline(GatewayLimits.requestTime) { try await run(process, input) }
+            return try JSONObject(["outcome": Wire.Outcome.executed, "result": output]).encoded()
+        } catch let error where Self.lists(type(of: error)) {
+            throw RemoteError(describing: error)
+        }
+    }
+
+    /// The key that the process sees. None of its parts has a space, so no two users can make the same one.
+    private static func key(of call: Wire.Call, from caller: Gateway.Caller) throws(GatewayFault) -> (String, Date) {
+        guard let key = call.key, key.isWord(atMost: GatewayLimits.keyBytes), let birth = call.born, birth >= 0 else {
+            throw .bad
+        }
+        let born = Date(timeIntervalSince1970: Double(birth) / 1_000)
+        // Once the process had dropped a key from the future, everybody's keys would count as expired.
+        guard born.timeIntervalSinceNow <= GatewayLimits.skewSeconds else {
+            throw GatewayFault(.badRequest, "tooEarly", retry: true)
+        }
+        return ("app \(caller.account) \(call.name) \(key)", born)
+    }
+
+    private static func lists(_ error: any Error.Type) -> Bool {
+        Kind.errors.contains { ObjectIdentifier($0) == ObjectIdentifier(error) }
+    }
+
+    private static func mistake(_ why: String) -> HubError {
+        HubError(.invalidConfiguration, why, outcome: .notExecuted)
+    }
+}

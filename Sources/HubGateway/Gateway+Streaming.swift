@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import HubClient
+internal import Hummingbird
+internal import NIOCore
+internal import ProcessHub
+internal import Synchronization
+
+extension Gateway {
+    func stream(_ request: Request, from caller: Caller) async throws -> Response {
+        let json = try await body(of: request)
+        guard let wanted = try? Wire.decode(Wire.Stream.self, in: json),
+            (1...ClientLimits.feedsInStream).contains(wanted.follow.count),
+            case let name = wanted.stream ?? UUID().uuidString, name.isWord(atMost: GatewayLimits.keyBytes)
+        else { throw GatewayFault.bad }
+        try check(wanted.user, is: caller)
+        let stream = OpenStream(limits)
+        do {
+            try quotas.withLock { try $0.open(stream, named: name, of: caller.account) }?.end()
+        } catch {
+            // Those of pages that were closed make room for the next attempt.
+            for other in quotas.withLock({ $0.streams(of: caller.account) }) { other.probe() }
+            throw error
+        }
+        let place = Place { self.quotas.withLock { $0.close(stream, named: name, of: caller.account) } }
+        let body = ResponseBody { writer in
+            defer { place.leave() }
+            try await stream.run(on: writer, feeds: wanted.follow.count) { index in
+                await self.serve(FeedWriter(wanted.follow[index], at: index, of: stream), to: caller)
+            }
+        }
+        var response = Response(type: "text/event-stream", body: body)
+        if let nginx = HTTPField.Name("X-Accel-Buffering") { response.headers[nginx] = "no" }
+        return response
+    }
+
+    /// Begins again with a snapshot after any failure, so that one feed never interrupts the others.
+    private func serve(_ feed: FeedWriter, to caller: Caller) async {
+        var (feed, pause) = (feed, Duration.zero)
+        repeat {
+            let start = ContinuousClock.now
+            do {
+                guard case .live(let run) = endpoints.withLock({ $0[feed.name] }) else {
+                    throw GatewayFault.unknownName
+                }
+                try await run(&feed, caller)
+                try await feed.write("end")
+            } catch let error as HubError where error.code == .nodeStopped {
+                return feed.stream.end()
+            } catch let error as HubError where [.fellBehind, .rewound].contains(error.code) {
+                pause = .zero
+            } catch {
+                if Task.isCancelled { return }
+                let fault = report(GatewayFault(calling: error), of: feed.name, to: caller.logger)
+                try? await feed.write("error", ["code": fault.wire.code])
+            }
+            let pauses = GatewayLimits.feedPause
+            if start.duration(to: .now) > pauses.upperBound { pause = .zero }
+            pause = min(max(pause * 2, pauses.lowerBound), pauses.upperBound)
+        } while (try? await Task.sleep(for: pause * Double.random(in: 0.5...1))) != nil
+    }
+}
+
+/// A stream's share of the quotas. It is also given back if the response is dropped before its body is written.
+private final class Place: Sendable {
+    let leave: @Sendable () -> Void
+
+    init(leave: @escaping @Sendable () -> Void) { self.leave = leave }
+    deinit { leave() }
+}
+
+/// Writes the events of one feed into a stream.
+struct FeedWriter: Sendable {
+    let name: String
+    let id: String
+    /// Where the client wants to resume, until that has been tried.
+    var cursor: EventCursor?
+    let stream: OpenStream
+    private let index: Int
+
+    init(_ feed: Wire.Feed, at index: Int, of stream: OpenStream) {
+        (name, id, cursor) = (feed.name, feed.id, feed.after.flatMap { EventCursor($0) })
+        (self.index, self.stream) = (index, stream)
+    }
+
+    func write(_ event: String, _ fields: [String: any Encodable] = [:]) async throws {
+        var buffer = ByteBuffer(string: "event: \(event)\ndata: ")
+        buffer.writeBytes(try JSONObject(fields.merging(["index": index]) { $1 }).encoded())
+        buffer.writeString("\n\n")
+        await stream.write(buffer)
+    }
+}

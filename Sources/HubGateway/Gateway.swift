@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import HubClient
+internal import HubHTTP
+public import Hummingbird
+internal import Logging
+internal import NIOCore
+public import ProcessHub
+internal import Synchronization
+
+/// Lets apps and web pages call and follow processes, through routes on your Hummingbird router.
+///
+/// It serves only what you expose. Any node's gateway can serve any request. The text of a user's `id` must never
+/// change or pass to another user. It may have 140 bytes, of which those outside printable ASCII count thrice.
+public final class Gateway<User: Identifiable & Sendable>: Sendable where User.ID: CustomStringConvertible {
+    struct Caller: Sendable {
+        let user: User
+        /// The user's id in printable ASCII, without spaces.
+        let account: String
+        let logger: Logger
+    }
+
+    enum Endpoint: Sendable {
+        /// Takes the request's body, and returns the response's.
+        case call(@Sendable (Wire.Call, Data, Caller) async throws -> Data)
+        /// Passes on events until the process stops.
+        case live(@Sendable (inout FeedWriter, Caller) async throws -> Void)
+    }
+
+    let hub: Hub
+    let limits: GatewayLimits
+    let endpoints = Mutex<[String: Endpoint]>([:])
+    let quotas: Mutex<Quotas<OpenStream>>
+    private let logRate = Throttle(rate: GatewayLimits.logLinesPerSecond, burst: GatewayLimits.logLinesPerSecond)
+
+    /// Adds the gateway's routes to a router or a group.
+    ///
+    /// - Parameters:
+    ///   - hub: has the processes.
+    ///   - router: its middleware applies to these routes as to any other.
+    ///   - path: the clients' URL ends with this.
+    ///   - limits: for this node.
+    ///   - authenticate: runs for each request, before its body is read. Return `nil` for a missing, invalid or
+    ///     expired token, and the client gets a fresh one. If it throws, the client tries again later.
+    public init<Context: RequestContext>(
+        _ hub: Hub, on router: some RouterMethods<Context>, at path: String = "hub",
+        limits: GatewayLimits = GatewayLimits(),
+        authenticate: @escaping @Sendable (Request, Context) async throws -> User?
+    ) {
+        self.hub = hub
+        self.limits = limits
+        quotas = Mutex(Quotas(limits))
+        let (routes, script) = (router.group(RouterPath("\(path)/v1")), ByteBuffer(bytes: PackageResources.client_js))
+        routes.get("client.js") { _, _ in Response(type: "text/javascript", body: ResponseBody(byteBuffer: script)) }
+        routes.get("time") { _, _ in
+            Response(json: try Wire.encode(["now": Int64(Date().timeIntervalSince1970 * 1_000)]))
+        }
+        for (name, serve) in [("call", call), ("stream", stream)] {
+            routes.post(RouterPath(name)) { request, context -> Response in
+                do {
+                    return try await serve(
+                        request, self.admit(try await authenticate(request, context), context.logger))
+                } catch {
+                    return self.report(GatewayFault(preparing: error), to: context.logger).response
+                }
+            }
+        }
+    }
+
+    /// How many streams are open on this node. One whose client has gone may count for 20 more seconds.
+    public var openStreams: Int { quotas.withLock { $0.streams } }
+
+    private func admit(_ user: User?, _ logger: Logger) throws -> Caller {
+        guard let user else { throw GatewayFault.unauthorized }
+        let account = Wire.escape(user.id.description) { $0.isVisible && $0 != UInt8(ascii: "%") }
+        guard account.isWord(atMost: GatewayLimits.userBytes) else {
+            var fault = GatewayFault.forbidden
+            fault.cause = HubError(.invalidName, "a user's id is empty or too long", outcome: .notExecuted)
+            throw fault
+        }
+        try quotas.withLock { try $0.admitRequest(of: account, at: .now) }
+        return Caller(user: user, account: account, logger: logger)
+    }
+
+    private func call(_ request: Request, from caller: Caller) async throws -> Response {
+        let json = try await body(of: request)
+        guard let call = try? Wire.decode(Wire.Call.self, in: json) else { throw GatewayFault.bad }
+        try check(call.user, is: caller)
+        guard case .call(let run) = endpoints.withLock({ $0[call.name] }) else { throw GatewayFault.unknownName }
+        do {
+            return Response(json: try await run(call, json, caller))
+        } catch {
+            return report(GatewayFault(calling: error), of: call.name, to: caller.logger).response
+        }
+    }
+
+    func check(_ claimed: String?, is caller: Caller) throws(GatewayFault) {
+        if let claimed, !claimed.utf8.elementsEqual(caller.user.id.description.utf8) { throw .unauthorized }
+    }
+
+    func body(of request: Request) async throws(GatewayFault) -> Data {
+        // A page of another origin cannot send this type without the browser asking first.
+        let type = request.headers[.contentType]?.prefix { $0 != ";" && $0 != " " }.lowercased()
+        guard type == "application/json" else { throw GatewayFault(.unsupportedMediaType, "badRequest") }
+        let (most, tooLarge) = (max(0, limits.bodyBytes), GatewayFault(.contentTooLarge, "tooLarge"))
+        guard request.headers[.contentLength].flatMap({ Int($0) }) ?? 0 <= most else { throw tooLarge }
+        let json: Data
+        do {
+            json = try await withTimeLimit(GatewayLimits.requestTime) {
+                Data(try await request.body.collect(upTo: most).readableBytesView)
+            }
+        } catch {
+            throw error is NIOTooManyBytesError ? tooLarge : GatewayFault(.requestTimeout, "badRequest", retry: true)
+        }
+        // Foundation would also take UTF-16, whose depth we cannot count.
+        guard !json.contains(0), nestingDepth(of: json) <= GatewayLimits.bodyDepth else { throw .bad }
+        return json
+    }
+
+    func report(_ fault: GatewayFault, of name: String? = nil, to logger: Logger) -> GatewayFault {
+        guard let cause = fault.cause, logRate.admits() else { return fault }
+        var metadata: Logger.Metadata = ["why": .string("\(cause)".capped(bytes: Limits.shownBytes).escaped)]
+        metadata["name"] = name.map { .string($0) }
+        logger.warning("a client's request failed", metadata: metadata)
+        return fault
+    }
+}
+
+extension UInt8 {
+    fileprivate var isVisible: Bool { (UInt8(ascii: "!")...UInt8(ascii: "~")).contains(self) }
+}
+
+extension String {
+    /// Whether it is printable ASCII without spaces, and not empty.
+    func isWord(atMost bytes: Int) -> Bool { (1...bytes).contains(utf8.count) && utf8.allSatisfy(\.isVisible) }
+}

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import HTTPTypes
+internal import HubClient
+internal import HubHTTP
+internal import Hummingbird
+internal import NIOCore
+internal import ProcessHub
+
+/// A failure as a client may see it: without a message or the name of a type.
+struct GatewayFault: Error {
+    var status: HTTPResponse.Status
+    var wire: Wire.Fault
+    /// The declared refusal.
+    var value: (any Error & Encodable)?
+    /// For the log.
+    var cause: (any Error)?
+
+    init(_ status: HTTPResponse.Status, _ code: String, _ outcome: Wire.Outcome = .notExecuted, retry: Bool = false) {
+        self.status = status
+        wire = Wire.Fault(code, outcome, retry: retry)
+    }
+
+    static let bad = Self(.badRequest, "badRequest")
+    static let unauthorized = Self(.unauthorized, "unauthorized")
+    static let forbidden = Self(.forbidden, "forbidden")
+    /// A deploy may be about to bring the name.
+    static let unknownName = Self(.badRequest, "unknownMethod", retry: true)
+    static let tooMany = Self(.tooManyRequests, "tooManyRequests", retry: true)
+    static let overloaded = Self(.serviceUnavailable, "overloaded", retry: true)
+    static let thrown = Self(.unprocessableContent, "thrown", .executed)
+
+    /// An error from before the call, as from authentication. A call that such code has made is not the command.
+    init(preparing error: any Error) {
+        switch error {
+        case let fault as Self: self = fault
+        case let error as any HTTPResponseError where error.status.kind == .clientError:
+            self = [.unauthorized, .tooMany].first { $0.status == error.status } ?? .forbidden
+        case let error as HubError where error.code == .invalidName || error.code == .wrongKind: self.init(error)
+        default:
+            self.init(.internalServerError, "internalFault", retry: true)
+            cause = error
+        }
+    }
+
+    /// An error of the closure that calls the process.
+    init(calling error: any Error) {
+        switch error {
+        case let fault as Self:
+            self = fault
+            return
+        case let error as HubError: self.init(error)
+        case is RemoteError: self = .thrown
+        case is CancellationError: self.init(.serviceUnavailable, "cancelled", .unknown, retry: true)
+        default: self.init(.internalServerError, "internalFault", .unknown)
+        }
+        cause = error
+    }
+
+    private init(_ error: HubError) {
+        // That a process of another kind has the id is not the client's business.
+        let code = error.code == .wrongKind ? .unknownProcess : error.code
+        self.init(code.status, "\(code)")
+        switch (code, error.outcome) {
+        case (_, .executed), (.keyReused, _): wire.outcome = .executed
+        case (.expired, _), (.trapped, .unknown): wire.outcome = .unknown
+        case (_, .unknown): (wire.outcome, wire.retry) = (.unknown, true)
+        case (.quarantined, _): break
+        case (.unknownMethod, _), (.unknownKind, _), (.stale, _), (.processStopped, _): wire.retry = true
+        default: wire.retry = status.kind == .serverError
+        }
+    }
+
+    var response: Response {
+        var fields: [String: any Encodable] = ["code": wire.code, "outcome": wire.outcome, "retry": wire.retry]
+        let plain = try? JSONObject(["error": JSONObject(fields)]).encoded()
+        fields["value"] = value
+        let json = value == nil ? plain : (try? JSONObject(["error": JSONObject(fields)]).encoded()) ?? plain
+        var response = Response(status, json: json ?? Data())
+        if status == .tooManyRequests { response.headers[.retryAfter] = "1" }
+        if status == .unauthorized { response.headers[.wwwAuthenticate] = "Bearer" }
+        return response
+    }
+}
+
+struct JSONObject: Encodable {
+    private let fields: [String: any Encodable]
+
+    init(_ fields: [String: any Encodable]) { self.fields = fields }
+
+    func encode(to encoder: any Encoder) throws {
+        var object = encoder.container(keyedBy: Wire.Key.self)
+        for (name, value) in fields { try object.encode(value, forKey: Wire.Key(stringValue: name)) }
+    }
+
+    /// One line, since JSON escapes the line breaks in texts.
+    func encoded() throws(HubError) -> Data {
+        guard let json = try? Wire.encode(self) else {
+            throw HubError(.unencodableResult, "the value has no JSON form", outcome: .executed)
+        }
+        guard json.count <= ClientLimits.answerBytes else {
+            throw HubError(.tooLarge, "the JSON has \(json.count) bytes", outcome: .executed)
+        }
+        return json
+    }
+}
+
+extension Response {
+    init(_ status: HTTPResponse.Status = .ok, type: String, body: ResponseBody) {
+        let headers: HTTPFields = [
+            .contentType: "\(type); charset=utf-8", .cacheControl: "no-store, no-transform",
+            .xContentTypeOptions: "nosniff",
+        ]
+        self.init(status: status, headers: headers, body: body)
+    }
+
+    init(_ status: HTTPResponse.Status = .ok, json: Data) {
+        self.init(status, type: "application/json", body: ResponseBody(byteBuffer: ByteBuffer(bytes: json)))
+    }
+}

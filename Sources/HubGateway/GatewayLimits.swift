@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What one node's gateway accepts. Requests beyond a limit are refused at once, and run nothing.
+public struct GatewayLimits: Sendable {
+    /// The size of a request's body.
+    public var bodyBytes = 64 << 10
+    /// The size of the id that names a process.
+    public var idBytes = 128
+    /// Calls and new streams of one user. Five seconds' worth may come at once.
+    public var requestsPerSecond = 20.0
+    /// Processes that a user names and has not named lately, each of which may start. 128 may come at once.
+    public var newIDsPerSecond = 1.0
+    /// The open streams of one user. Each carries up to 64 live values.
+    public var streamsPerUser = 8
+    /// The open streams of all users.
+    public var streams = 10_000
+    /// The users who have a stream, or made a request in the last few minutes.
+    public var users = 100_000
+    /// A stream ends within this time, so that its client's token and rights are checked again.
+    public var streamTime = Duration.seconds(600)
+
+    var heartbeat = Duration.seconds(10)
+
+    /// Creates the default limits.
+    public init() {}
+
+    static let burstSeconds = 5.0
+    static let newIDBurst = 128.0
+    static let recentIDs = 512
+    /// A user without streams is forgotten after this, and starts with full allowances.
+    static let userTime = Duration.seconds(180)
+    static let sweepTime = Duration.seconds(10)
+    static let bodyDepth = 32
+    /// For a body to arrive, and again for its call.
+    static let requestTime = Duration.seconds(10)
+    /// These three and their separators fit the 255 bytes of an idempotency key.
+    static let (userBytes, nameBytes, keyBytes) = (140, 64, 40)
+    /// How far the clocks of two gateways may differ without delaying a command.
+    static let skewSeconds = 1.0
+    /// A stream that takes nothing for so many heartbeats is cut.
+    static let stalledBeats = 3
+    /// For the last bytes of a stream that has ended.
+    static let closingTime = Duration.seconds(1)
+    static let feedPause = Duration.milliseconds(250)...Duration.seconds(15)
+    static let logLinesPerSecond = 10.0
+}

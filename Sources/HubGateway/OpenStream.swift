@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Hummingbird
+internal import NIOCore
+internal import ServiceLifecycle
+internal import Synchronization
+
+/// One response that many feeds write to. Each waits until its piece is taken, so a slow client makes nothing pile up.
+final class OpenStream: Identifiable, Sendable {
+    private struct Piece: Sendable {
+        let buffer: ByteBuffer
+        var written: AsyncStream<Never>.Continuation?
+    }
+
+    private struct Stalled: Error {}
+
+    private let limits: GatewayLimits
+    private let pieces = AsyncStream.makeStream(of: Piece.self)
+    private let ending = AsyncStream.makeStream(of: Never.self)
+    /// The heartbeats since the connection last took a piece.
+    private let idleBeats = Atomic(0)
+    private let isProbing = Atomic(false)
+
+    init(_ limits: GatewayLimits) { self.limits = limits }
+
+    func end() { ending.continuation.finish() }
+
+    /// Writes a comment, unless one is waiting. Only a write shows that the client has gone: Hummingbird's watch for
+    /// closed connections traps if a middleware has replaced the request's body.
+    func probe() {
+        if isProbing.exchange(true, ordering: .relaxed) { return }
+        pieces.continuation.yield(Piece(buffer: ByteBuffer(staticString: ":\n\n")))
+    }
+
+    /// Once the stream has ended, it waits for its task to be cancelled.
+    func write(_ buffer: ByteBuffer) async {
+        let (done, written) = AsyncStream.makeStream(of: Never.self)
+        pieces.continuation.yield(Piece(buffer: buffer, written: written))
+        for await _ in done {}
+    }
+
+    /// Writes the whole response. It throws if the client does not take it, which closes the connection.
+    func run(
+        on writer: any ResponseBodyWriter, feeds: Int, serve: @escaping @Sendable (Int) async -> Void
+    ) async throws {
+        nonisolated(unsafe) let writer = writer  // One child task uses it, while its owner waits here.
+        let drain: @Sendable () async throws -> Void = { try await self.drain(into: writer) }
+        try await withThrowingTaskGroup(of: Bool.self) { group in
+            defer { group.cancelAll() }
+            for work in [drain, beat, close] {
+                group.addTask {
+                    try await work()
+                    return true
+                }
+            }
+            for index in 0..<feeds {
+                group.addTask {
+                    await serve(index)
+                    return false
+                }
+            }
+            for try await isOver in group where isOver { return }
+        }
+    }
+
+    private func drain(into writer: any ResponseBodyWriter) async throws {
+        var writer = writer
+        for await piece in pieces.stream {
+            try await writer.write(piece.buffer)
+            idleBeats.store(0, ordering: .relaxed)
+            if let written = piece.written { written.finish() } else { isProbing.store(false, ordering: .relaxed) }
+        }
+        try await writer.finish(nil)
+    }
+
+    private func beat() async throws {
+        // Clients that connected together, as after a deploy, should not return together.
+        let (start, life) = (ContinuousClock.now, limits.streamTime * Double.random(in: 0.8...1))
+        while true {
+            let left = life - start.duration(to: .now)
+            if left <= .zero { end() }
+            let idle = idleBeats.add(1, ordering: .relaxed).oldValue
+            guard idle < GatewayLimits.stalledBeats else { throw Stalled() }
+            probe()
+            try await Task.sleep(for: left > .zero ? min(left, limits.heartbeat) : limits.heartbeat)
+        }
+    }
+
+    private func close() async throws {
+        await withGracefulShutdownHandler {
+            for await _ in ending.stream {}
+        } onGracefulShutdown: {
+            self.end()
+        }
+        pieces.continuation.finish()
+        try await Task.sleep(for: GatewayLimits.closingTime)
+        throw Stalled()
+    }
+}

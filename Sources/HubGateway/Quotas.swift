@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubHTTP
+
+/// Counts what each user takes of a node.
+struct Quotas<Stream: Identifiable> {
+    private struct Account {
+        var requests: TokenBucket
+        var newIDs: TokenBucket
+        /// Hashes, the most recent last.
+        var recentIDs: [Int] = []
+        var streams: [String: Stream] = [:]
+        var seen: ContinuousClock.Instant
+    }
+
+    private let limits: GatewayLimits
+    private var accounts: [String: Account] = [:]
+    private var swept: ContinuousClock.Instant?
+    private(set) var streams = 0
+
+    init(_ limits: GatewayLimits) { self.limits = limits }
+
+    mutating func admitRequest(of user: String, at now: ContinuousClock.Instant) throws(GatewayFault) {
+        if swept.map({ $0 + GatewayLimits.sweepTime <= now }) ?? true {
+            accounts = accounts.filter { !$1.streams.isEmpty || now < $1.seen + GatewayLimits.userTime }
+            swept = now
+        }
+        if accounts[user] == nil {
+            guard accounts.count < limits.users else { throw .overloaded }
+            let rate = limits.requestsPerSecond
+            accounts[user] = Account(
+                requests: TokenBucket(rate: rate, burst: max(1, rate * GatewayLimits.burstSeconds)),
+                newIDs: TokenBucket(rate: limits.newIDsPerSecond, burst: GatewayLimits.newIDBurst), seen: now)
+        }
+        accounts[user]?.seen = now
+        guard accounts[user]?.requests.admits(at: now) == true else { throw .tooMany }
+    }
+
+    mutating func admitID(_ hash: Int, of user: String, at now: ContinuousClock.Instant) throws(GatewayFault) {
+        guard var account = accounts.removeValue(forKey: user) else { throw .tooMany }
+        defer { accounts[user] = account }
+        if let index = account.recentIDs.lastIndex(of: hash) {
+            account.recentIDs.remove(at: index)
+        } else if !account.newIDs.admits(at: now) {
+            throw .tooMany
+        }
+        if account.recentIDs.count == GatewayLimits.recentIDs { account.recentIDs.removeFirst() }
+        account.recentIDs.append(hash)
+    }
+
+    /// - Returns: the stream that had this name, which the caller must end.
+    mutating func open(_ stream: Stream, named name: String, of user: String) throws(GatewayFault) -> Stream? {
+        guard let open = accounts[user]?.streams else { throw .tooMany }
+        if open[name] == nil {
+            guard open.count < limits.streamsPerUser else { throw .tooMany }
+            guard streams < limits.streams else { throw .overloaded }
+            streams += 1
+        }
+        accounts[user]?.streams[name] = stream
+        return open[name]
+    }
+
+    func streams(of user: String) -> [Stream] { accounts[user].map { Array($0.streams.values) } ?? [] }
+
+    mutating func close(_ stream: Stream, named name: String, of user: String) {
+        guard accounts[user]?.streams[name]?.id == stream.id else { return }
+        accounts[user]?.streams[name] = nil
+        streams -= 1
+    }
+}

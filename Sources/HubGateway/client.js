@@ -1,0 +1,383 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Calls and follows processes through a HubGateway. It needs fetch and ES2019, and no package.
+
+/** @typedef {"refused" | "notExecuted" | "unknown" | "answerLost"} Outcome */
+/** @typedef {{ code: string, outcome: string, retry: boolean, value?: unknown }} Fault */
+/** @typedef {{ error?: Fault, result?: unknown }} Reply */
+/** @typedef {{ name: string, id: string, input: unknown, user?: string, key?: string, born?: number }} Call */
+/** @typedef {{ text: string | null | undefined, isRejected?: boolean }} Token */
+/** @typedef {{ name: string, id: string, after?: string, failure?: string | null, on: Handlers<any, any> }} Feed */
+
+/**
+ * @typedef {object} Options
+ * @property {() => Token["text"] | Promise<Token["text"]>} [token] Returns a bearer token. It is called before the
+ *     first request, and after the last token was rejected. Leave it out if a cookie names the user.
+ * @property {string} [user] The id that the server gives this user. A token or cookie of anybody else is rejected.
+ * @property {typeof fetch} [fetch] Makes the requests, for instance with credentials for another origin.
+ */
+
+/**
+ * @typedef {object} CallOptions
+ * @property {number} [within] No attempt begins after so many milliseconds; 30 000 by default.
+ * @property {AbortSignal} [signal] Ends the call early.
+ */
+
+/**
+ * @template Value, Event
+ * @typedef {object} Handlers
+ * @property {(value: Value) => void} snapshot Replaces all that came before. It may come again at any time.
+ * @property {(event: Event) => void} event Gets each later event once, in order. If it throws, a snapshot follows.
+ * @property {(failure: string | null) => void} [status] Gets the code of what keeps events away, or null once live.
+ */
+
+const limits = { attempt: 15e3, silence: 30e3, clock: 600e3, gather: 20, feeds: 64, line: (8 << 20) + 7 };
+const unsent = { error: { code: "unreachable", outcome: "notExecuted", retry: true } };
+const lost = { error: { code: "unreachable", outcome: "unknown", retry: true } };
+const unauthorized = { error: { code: "unauthorized", outcome: "notExecuted", retry: false } };
+
+/** Why a call has no result. */
+export class CallError extends Error {
+    /** @param {Outcome} outcome @param {string} code @param {any} [value] */
+    constructor(outcome, code, value) {
+        super(`${code} (${outcome})`);
+        this.name = "CallError";
+        this.outcome = outcome;
+        this.code = code;
+        /** The declared error, if the outcome is "refused". */
+        this.value = value;
+    }
+}
+
+/**
+ * Makes a client for one user. It connects when it is first used.
+ * @param {string} url Where the gateway is, such as "/hub".
+ * @param {Options} [options]
+ */
+export function connect(url, options = {}) {
+    const connection = new Connection(url.replace(/\/$/, ""), options);
+    /** @type {Stream[]} */
+    const streams = [];
+    return {
+        /**
+         * Runs a command at most once, and repeats its request until the outcome is known. Rejects with a CallError.
+         * @param {string} name @param {string} id @param {unknown} [input] @param {CallOptions} [how]
+         */
+        call: (name, id, input = {}, how = {}) => connection.perform({ name, id, input, key: randomName() }, how),
+
+        /**
+         * Asks a process, and repeats the request as for a command.
+         * @param {string} name @param {string} id @param {unknown} [input] @param {CallOptions} [how]
+         */
+        read: (name, id, input = {}, how = {}) => connection.perform({ name, id, input }, how),
+
+        /**
+         * Follows a live value, and never gives up.
+         * @template Value, Event
+         * @param {string} name @param {string} id @param {Handlers<Value, Event>} on
+         * @returns {() => void} Stops following.
+         */
+        follow(name, id, on) {
+            const stream = streams.find(({ feeds }) => feeds.length < limits.feeds) || new Stream(connection);
+            if (!streams.includes(stream)) streams.push(stream);
+            const feed = { name, id: String(id), on };
+            stream.carry([...stream.feeds, feed]);
+            return () => stream.carry(stream.feeds.filter((other) => other !== feed));
+        },
+    };
+}
+
+/** Decides whether a call is repeated, and what its caller is told. */
+class Attempts {
+    constructor() {
+        /** @type {Fault} */
+        this.last = unsent.error;
+        /** An attempt may have run, which no later rejection disproves. */
+        this.isInDoubt = false;
+    }
+
+    /** @param {Fault} fault @returns {boolean} Whether to try again. */
+    failed(fault) {
+        const hadFreshToken = this.last.code === "unauthorized";
+        this.last = fault;
+        if (fault.outcome === "unknown") this.isInDoubt = true;
+        return fault.outcome !== "executed" && (fault.code === "unauthorized" ? !hadFreshToken : fault.retry);
+    }
+
+    get verdict() {
+        const { outcome, code, value } = this.last;
+        if (outcome === "executed") return new CallError(value === undefined ? "answerLost" : "refused", code, value);
+        return new CallError(this.isInDoubt ? "unknown" : "notExecuted", code);
+    }
+}
+
+/** What calls and streams share: the way to the gateway, the token and the gateway's clock. */
+class Connection {
+    /** @param {string} url @param {Options} options */
+    constructor(url, options) {
+        this.url = url;
+        this.options = options;
+        /** @type {Token} */
+        this.current = { text: null, isRejected: true };
+        /** @type {Promise<Token> | null} */
+        this.renewal = null;
+        this.clock = { now: 0, wall: -Infinity, steady: 0 };
+    }
+
+    /** Renews once for all who wait, because a refresh token may be good for one use. */
+    async token() {
+        if (!this.current.isRejected) return this.current;
+        this.renewal = this.renewal || limited(limits.attempt, undefined, async () => {
+            const { token } = this.options;
+            this.current = { text: token && await token() };
+            return this.current;
+        }).finally(() => { this.renewal = null; });
+        return this.renewal;
+    }
+
+    /** @param {string} path @param {object | undefined} body @param {Token} token @param {AbortSignal} signal */
+    async send(path, body, token, signal) {
+        /** @type {Record<string, string>} */
+        const headers = body ? { "Content-Type": "application/json" } : {};
+        if (token.text) headers.Authorization = `Bearer ${token.text}`;
+        const response = await (this.options.fetch || fetch)(`${this.url}/v1/${path}`, {
+            method: body ? "POST" : "GET", headers, signal, redirect: "error",
+            body: body && JSON.stringify({ ...body, user: this.options.user }),
+        });
+        if (response.status === 401) token.isRejected = true;
+        return response;
+    }
+
+    /** @param {Call} call @param {CallOptions} options @returns {Promise<any>} */
+    async perform(call, { within = 30e3, signal }) {
+        try {
+            // A copy, so that every attempt has the same input.
+            call.input = JSON.parse(JSON.stringify(call.input, withDatesAsNumbers));
+        } catch {
+            throw new CallError("notExecuted", "unencodableArguments");
+        }
+        const [attempts, end] = [new Attempts(), Date.now() + within];
+        for (let failures = 0; ; failures += 1) {
+            /** @type {Reply} */
+            const { error, result } = await this.attempt(call, signal).catch(() => unsent);
+            if (!error) return result;
+            // The next command asks the time first, so it is not in doubt if we are offline.
+            if (error.outcome === "unknown" || error.code === "tooEarly") this.clock.wall = -Infinity;
+            const time = pause(failures);
+            const repeats = attempts.failed(error) && Date.now() + time < end && await sleep(time, signal);
+            if (!repeats || Date.now() > end) throw attempts.verdict;
+        }
+    }
+
+    /**
+     * Rejects only if nothing was sent.
+     * @param {Call} call @param {AbortSignal} [outer]
+     */
+    async attempt(call, outer) {
+        const token = await limited(limits.attempt, outer, () => this.token());
+        if (call.key && call.born === undefined) {
+            const born = await limited(limits.attempt, outer, (signal) => this.now(token, signal));
+            if (born === null) return unauthorized;
+            call.born = born;
+        }
+        return limited(limits.attempt, outer, (signal) => this.send("call", call, token, signal).then(reply))
+            .catch(() => lost);
+    }
+
+    /**
+     * The gateway's time, or null if the token was rejected.
+     * @param {Token} token @param {AbortSignal} signal
+     */
+    async now(token, signal) {
+        const age = performance.now() - this.clock.steady;
+        // The steady clock may stop while the device sleeps, and the other may be set.
+        const isSound = Math.abs(Date.now() - this.clock.wall - age) < 1e3;
+        if (isSound && age < limits.clock) return Math.floor(this.clock.now + age);
+        const response = await this.send("time", undefined, token, signal);
+        if (response.status === 401) return null;
+        const { now } = await response.json();
+        if (!Number.isSafeInteger(now)) throw new Error("not a gateway");
+        this.clock = { now, wall: Date.now(), steady: performance.now() };
+        return this.clock.now;
+    }
+}
+
+/** Carries feeds over one request, and reopens it for as long as it has any. */
+class Stream {
+    /** @param {Connection} connection */
+    constructor(connection) {
+        this.connection = connection;
+        this.name = randomName();
+        /** @type {Feed[]} */
+        this.feeds = [];
+        this.running = new AbortController();
+        this.failures = 0;
+    }
+
+    /** @param {Feed[]} feeds */
+    carry(feeds) {
+        this.running.abort();
+        [this.feeds, this.running] = [feeds, new AbortController()];
+        if (feeds.length > 0) this.run(this.running.signal);
+    }
+
+    /** @param {AbortSignal} signal */
+    async run(signal) {
+        for (let time = limits.gather; await sleep(time, signal); time = pause(this.failures)) {
+            this.failures += 1;
+            const failure = await limited(limits.silence, signal, this.read.bind(this)).catch(() => "unreachable");
+            // A token that has merely expired is not worth showing.
+            if (!failure || (failure === "unauthorized" && this.failures === 1)) continue;
+            for (const feed of this.feeds) if (!signal.aborted) tell(feed, failure);
+        }
+    }
+
+    /**
+     * @param {AbortSignal} signal @param {() => void} heard
+     * @returns {Promise<string | null>} The code of a failure, or null if the stream has ended in good order.
+     */
+    async read(signal, heard) {
+        const token = await this.connection.token();
+        const follow = this.feeds.map(({ name, id, after }) => ({ name, id, after }));
+        const response = await this.connection.send("stream", { follow, stream: this.name }, token, signal);
+        if (response.status !== 200 || !response.body) return ((await reply(response)).error || lost.error).code;
+        for await (const [name, data] of messages(response.body, heard)) {
+            // Once the feeds have changed, their cursors belong to the next stream.
+            if (signal.aborted) return null;
+            const feed = this.feeds[data.index];
+            if (!feed) continue;
+            if (!take(feed, name, data)) return null;
+            this.failures = 0;
+        }
+        return this.failures === 0 ? null : "unreachable";
+    }
+}
+
+/**
+ * @param {Feed} feed @param {string} name @param {{ cursor: string, value: unknown, code: string }} data
+ * @returns {boolean} False if the stream must be reopened for a snapshot.
+ */
+function take(feed, name, { cursor, value, code }) {
+    if (name === "snapshot" || (name === "event" && feed.after)) {
+        const isTaken = succeeds(() => feed.on[name](value));
+        feed.after = isTaken ? cursor : undefined;
+        tell(feed, isTaken ? null : "undecodableResult");
+        // Another snapshot would be no better, and asking for it interrupts the other feeds.
+        return isTaken || name === "snapshot";
+    }
+    if (name === "resumed" && feed.after) tell(feed, null);
+    if (name === "error") tell(feed, code);
+    if (name === "end") {
+        feed.after = undefined;
+        tell(feed, "processStopped");
+    }
+    return true;
+}
+
+/** @param {Feed} feed @param {string | null} failure */
+function tell(feed, failure) {
+    if (feed.failure === failure) return;
+    feed.failure = failure;
+    succeeds(() => feed.on.status && feed.on.status(failure));
+}
+
+/**
+ * Keeps the error of one handler away from the other feeds.
+ * @param {() => void} handler
+ */
+function succeeds(handler) {
+    try {
+        handler();
+        return true;
+    } catch (error) {
+        console.error(error);
+        return false;
+    }
+}
+
+/**
+ * Cuts a gateway's stream into server-sent events, wherever its chunks end.
+ * @param {ReadableStream<Uint8Array>} body @param {() => void} heard
+ * @returns {AsyncGenerator<[string, any]>}
+ */
+async function* messages(body, heard) {
+    const [reader, decoder] = [body.getReader(), new TextDecoder()];
+    let [rest, name, data] = ["", "", ""];
+    for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+        heard();
+        const lines = decoder.decode(chunk.value, { stream: true }).split("\n");
+        lines[0] = rest + lines[0];
+        rest = lines.pop() || "";
+        if (rest.length > limits.line) throw new Error("not a gateway");
+        for (const line of lines.map((text) => text.replace(/\r$/, ""))) {
+            if (line.startsWith("event: ")) name = line.slice(7);
+            if (line.startsWith("data: ")) data = line.slice(6);
+            if (line) continue;
+            if (data) yield [name, JSON.parse(data)];
+            [name, data] = ["", ""];
+        }
+    }
+}
+
+/**
+ * Reads a response, which may be a proxy's.
+ * @param {Response} response @returns {Promise<Reply>}
+ */
+async function reply(response) {
+    if (response.status === 401) return unauthorized;
+    const { outcome, result, error } = await response.json();
+    if (response.status === 200 && outcome === "executed") return { result };
+    const isFault = error && typeof error.code === "string" && typeof error.retry === "boolean";
+    return isFault && ["notExecuted", "unknown", "executed"].includes(error.outcome) ? { error } : lost;
+}
+
+/**
+ * Aborts `work` and rejects when `outer` aborts, or when it has not called `heard` for a time.
+ * @template Value
+ * @param {number} time @param {AbortSignal | undefined} outer
+ * @param {(signal: AbortSignal, heard: () => void) => Promise<Value>} work
+ * @returns {Promise<Value>}
+ */
+function limited(time, outer, work) {
+    return new Promise((resolve, reject) => {
+        const inner = new AbortController();
+        const end = () => {
+            reject(new Error("aborted"));
+            clearTimeout(timer);
+            if (outer) outer.removeEventListener("abort", end);
+            inner.abort();
+        };
+        let timer = setTimeout(end, time);
+        const heard = () => {
+            clearTimeout(timer);
+            timer = setTimeout(end, time);
+        };
+        if (outer) outer.addEventListener("abort", end);
+        if (outer && outer.aborted) end();
+        else work(inner.signal, heard).then(resolve, reject).then(end);
+    });
+}
+
+/** @param {number} time @param {AbortSignal} [signal] @returns {Promise<boolean>} False if it was aborted. */
+function sleep(time, signal) {
+    return limited(time, signal, () => new Promise(() => {})).catch(() => !(signal && signal.aborted));
+}
+
+/**
+ * Doubles from 0.1 to 5 seconds, less a random part.
+ * @param {number} failures
+ */
+function pause(failures) {
+    return Math.min(100 * 2 ** failures, 5e3) * (1 - Math.random() / 2);
+}
+
+/** Pages without TLS lack `crypto.randomUUID`. */
+function randomName() {
+    return Array.from(crypto.getRandomValues(new Uint32Array(4)), (part) => part.toString(36)).join("-");
+}
+
+/** @this {Record<string, unknown>} @param {string} key @param {unknown} value */
+function withDatesAsNumbers(key, value) {
+    const original = this[key];
+    return original instanceof Date ? original.getTime() : value;
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import Foundation
+
+/// How deep the arrays and objects of JSON in UTF-8 are nested. Check it first: decoding recurses.
+package func nestingDepth(of json: Data) -> Int {
+    var (depth, deepest, isInText, isEscaped) = (0, 0, false, false)
+    for byte in json {
+        switch Unicode.Scalar(byte) {
+        case _ where isEscaped: isEscaped = false
+        case "\\": isEscaped = true
+        case "\"": isInText.toggle()
+        case _ where isInText: break
+        case "[", "{": depth += 1
+        case "]", "}": depth -= 1
+        default: break
+        }
+        deepest = max(deepest, depth)
+    }
+    return deepest
+}

@@ -1,0 +1,22 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HTTPTypes
+package import HubCore
+
+extension HubError.Code {
+    package var status: HTTPResponse.Status {
+        switch self {
+        case .unknownProcess: .notFound
+        case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock: .conflict
+        case .tooLarge: .contentTooLarge
+        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused:
+            .unprocessableContent
+        case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
+            .notStored, .trapped, .quarantined:
+            .serviceUnavailable
+        case .deadlineExceeded: .gatewayTimeout
+        case .internalFault: .internalServerError
+        default: .badRequest
+        }
+    }
+}

@@ -1,0 +1,206 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import HubTesting
+import Hummingbird
+import NIOCore
+import ProcessHub
+import TestSupport
+import Testing
+
+@testable import HubClient
+@testable import HubGateway
+
+#if canImport(FoundationNetworking)
+    import FoundationNetworking
+#endif
+
+@Suite("Gateway", .live)
+struct GatewayTests {
+    private let now = Int(Date().timeIntervalSince1970 * 1_000)
+
+    private func add(_ input: String = "'a'", to id: String = "pad", key: String = "k", ahead: Int = 0) -> String {
+        "{'name':'add','id':'\(id)','input':\(input),'key':'\(key)','born':\(now + ahead)}"
+    }
+
+    private func fault(_ status: Int, _ code: String, _ outcome: String = "notExecuted", retry: Bool = false) -> String
+    {
+        "\(status) {'error':{'code':'\(code)','outcome':'\(outcome)','retry':\(retry)}}"
+    }
+
+    @Test("a request that is refused starts nothing")
+    func refusals() async throws {
+        try await Site.run { site throws in
+            let (bad, long) = (fault(400, "badRequest"), String(repeating: "x", count: 141))
+            let deep = String(repeating: "[", count: 32) + String(repeating: "]", count: 32)
+            let bodies: [(String, String)] = [
+                ("", bad), (add(deep), bad), (add(key: "a b"), bad), (add(key: long), bad),
+                ("{'name':'add','id':'pad','input':'a'}", bad), (add("1"), fault(400, "undecodableArguments")),
+                (add(to: long), fault(400, "invalidName")), (add(to: #"a\n"#), fault(400, "invalidName")),
+                (add(to: ""), fault(400, "invalidName")), (add(ahead: 3_600_000), fault(400, "tooEarly", retry: true)),
+                (add(String(repeating: "1", count: 65_536)), fault(413, "tooLarge")),
+                (add("'a','user':'bob'"), fault(401, "unauthorized")),
+                ("{'name':'text','id':'pad'}", fault(400, "unknownMethod", retry: true)),
+            ]
+            for (body, answer) in bodies { #expect(try await site.post(body) == answer, "\(body.prefix(80))") }
+            site.banned.change { $0 = ["eve"] }
+            let users: [(String?, String)] = [
+                (nil, fault(401, "unauthorized")), ("eve", fault(403, "forbidden")), (long, fault(403, "forbidden")),
+                ("broken", fault(500, "internalFault", retry: true)),
+            ]
+            for (user, answer) in users { #expect(try await site.post(add(), as: user) == answer) }
+            let feeds = Array(repeating: "{'name':'text','id':'pad'}", count: 65).joined(separator: ",")
+            #expect(try await site.post("{'follow':[\(feeds)]}", to: "stream") == bad)
+            try await Watcher("pad", site.client("eve")).shows(" forbidden")
+
+            var form = URLRequest(url: site.url.appending(path: "v1/call"))
+            (form.httpMethod, form.httpBody) = ("POST", Data(add().replacing("'", with: "\"").utf8))
+            form.allHTTPHeaderFields = ["Authorization": "Bearer ada", "Content-Type": "text/plain"]
+            #expect(try await (URLSession.shared.data(for: form).1 as? HTTPURLResponse)?.statusCode == 415)
+            #expect(site.cluster.hub.lookup("pad") == nil)
+        }
+    }
+
+    @Test("an answer is repeated only to its user, while that user has the right and the key is known")
+    func keys() async throws {
+        try await Site.run { site throws in
+            for (user, count) in [("ada", 1), ("bob", 2), ("ada", 1), ("a b", 3), ("a%20b", 4)] {
+                #expect(try await site.post(add(), as: user) == "200 {'outcome':'executed','result':\(count)}")
+            }
+            #expect(try await site.post(add("'b'")) == fault(422, "keyReused", "executed"))
+            site.banned.change { $0 = ["bob"] }
+            #expect(try await site.post(add(), as: "bob") == fault(403, "forbidden"))
+            #expect(try await site.post(add()) == "200 {'outcome':'executed','result':1}")
+            try await site.cluster.advance(by: .seconds(2 * 86_400))
+            _ = try await site.post(add(key: "later", ahead: 1))
+            #expect(try await site.post(add()) == fault(422, "expired", "unknown"))
+        }
+    }
+
+    @Test("only the declared refusal tells a client more than a code")
+    func errors() async throws {
+        try await Site.run { site throws in
+            for text in ["secret", "listed"] {
+                #expect(try await site.post(add("'\(text)'", key: text)) == fault(422, "thrown", "executed"))
+            }
+            await #expect(throws: CallError.refused(Refused(why: "empty"))) {
+                try await site.client().call(API.add, "pad", "")
+            }
+            struct Unlisted: Error, Codable {}
+            let pads = site.gateway.processes { try site.cluster.hub.process(ChildID($0), as: Pad.self) }
+            #expect(throws: HubError.self) {
+                try pads.expose(Command<Int, Int, Unlisted>("new"), allow: { _, _ in true }) { _, _, _ in 0 }
+            }
+            for name in ["add", "", "a b"] {
+                #expect(throws: HubError.self) { try pads.expose(Read<Int>(name), allow: { _, _ in true }) { _ in 0 } }
+            }
+        }
+    }
+
+    @Test("commands count once and live values end equal, through cut answers, a crash and a deploy")
+    func faults() async throws {
+        try await Site.run(nodes: 3) { site in
+            let chunks = Shared<[String: Int]>([:])
+            let client = site.client { path in chunks.change { $0[path, default: 0] += 1 }[path, default: 0] % 4 == 0 }
+            let (watcher, text) = (Watcher("pad", client), "é\n\nevent: end\r<b>")
+            try await watcher.shows(" live")
+            async let counts = {
+                var counts: [Int] = []
+                for letter in text { counts.append(try await client.call(API.add, "pad", String(letter))) }
+                return counts
+            }()
+            try await site.cluster.crash(site.cluster.host(of: "pad"))
+            try await site.cluster.deploy { $0.processes = [Pad.self] }
+            #expect(try await counts == Array(1...text.count))
+            #expect(try await client.read(API.look, "pad") == text)
+            try await watcher.shows("\(text) live")
+        }
+    }
+
+    @Test("a feed that cannot resume gets a snapshot, also after its process has stopped")
+    func snapshots() async throws {
+        try await Site.run { site throws in
+            let client = site.client()
+            for letter in "abcdefg" { try await client.call(API.add, "pad", String(letter)) }
+            for cursor in ["0-0", "zz-7", "nonsense"] {
+                let text = try await site.post(
+                    "{'follow':[{'name':'text','id':'pad','after':'\(cursor)'}]}", to: "stream")
+                #expect(text.contains("'value':'abcdefg'") && !text.contains("event: event"))
+            }
+            let watcher = Watcher("pad", client)
+            try await watcher.shows("abcdefg live")
+            try await client.call(API.stop, "pad")
+            try await watcher.shows(" live")
+        }
+    }
+
+    @Test("a client's feeds share streams, which close with their last feed and when the server shuts down")
+    func streams() async throws {
+        var watchers: [Watcher] = []
+        try await Site.run(limits: { $0.heartbeat = .milliseconds(300) }) { site throws in
+            let client = site.client()
+            watchers = (0..<65).map { Watcher("pad-\($0 % 2)", client) }
+            try await client.call(API.add, "pad-1", "a")
+            for index in 0..<65 { try await watchers[index].shows(index % 2 == 0 ? " live" : "a live") }
+            try await eventually { site.gateway.openStreams == 2 }
+            watchers = []
+            try await eventually { site.gateway.openStreams == 0 }
+            watchers = [Watcher("pad-1", client)]
+            try await watchers[0].shows("a live")
+        }
+        try await watchers[0].shows("a unreachable")
+    }
+
+    @Test("the streams of clients that have gone make room without waiting for a heartbeat")
+    func room() async throws {
+        try await Site.run(limits: { ($0.streamsPerUser, $0.heartbeat) = (1, .seconds(3_600)) }) { site in
+            var first: Watcher? = Watcher("pad", site.client())
+            try await first?.shows(" live")
+            let second = Watcher("pad", site.client())
+            try await second.shows(" tooManyRequests")
+            first = nil
+            try await second.shows(" live")
+        }
+    }
+
+    @Test("a request may be abandoned just as it completes")
+    func abandoned() async throws {
+        try await Site.run { site in
+            let session = SessionTransport(site.url)
+            for _ in 0..<100 { _ = try await session.send("time", nil, nil).first { _ in true } }
+        }
+    }
+
+    @Test("a reader loses and regains its right while it follows")
+    func rights() async throws {
+        try await Site.run(limits: { $0.streamTime = .milliseconds(500) }) { site in
+            let watcher = Watcher("pad", site.client())
+            try await watcher.shows(" live")
+            site.banned.change { $0 = ["ada"] }
+            try await watcher.shows(" forbidden")
+            try await site.client("bob").call(API.add, "pad", "a")
+            site.banned.change { $0 = [] }
+            try await watcher.shows("a live")
+        }
+    }
+
+    @Test("a stream whose client takes nothing holds one piece of each feed, and is cut")
+    func stalled() async throws {
+        struct Stuck: ResponseBodyWriter {
+            func write(_ buffer: ByteBuffer) async throws { try await Task.sleep(for: .seconds(3_600)) }
+            func finish(_ trailingHeaders: HTTPFields?) {}
+        }
+        var limits = GatewayLimits()
+        limits.heartbeat = .milliseconds(10)
+        let (stream, pieces) = (OpenStream(limits), Shared(0))
+        await #expect(throws: (any Error).self) {
+            try await stream.run(on: Stuck(), feeds: 2) { _ in
+                while !Task.isCancelled {
+                    pieces.change { $0 += 1 }
+                    await stream.write(ByteBuffer(string: "x"))
+                }
+            }
+        }
+        #expect(pieces.value <= 2)
+    }
+}

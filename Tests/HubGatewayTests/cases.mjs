@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Runs the JavaScript client through cases.json, as ClientTests.swift does with the Swift one.
+
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+
+const file = (path) => readFileSync(new URL(path, import.meta.url));
+const { connect } = await import(`data:text/javascript;base64,${file("../../Sources/HubGateway/client.js").toString("base64")}`);
+const { pieces, calls, streams } = JSON.parse(file("cases.json"));
+console.error = () => {};
+
+/** A client whose gateway gives the answers byte by byte. The last stream stays open. */
+function scripted(answers) {
+    const seen = { requests: [], tokens: 0 };
+    const fetch = async (url, { body, headers }) => {
+        if (url.endsWith("time")) return new Response('{"now":1000}');
+        const answer = answers[seen.requests.push(JSON.parse(body)) - 1];
+        seen.token = headers.Authorization;
+        const [, status, text] = answer.split("+").map((name) => pieces[name]).join("").match(/(\d+) (.*)/s);
+        if (status === "0") throw new TypeError("no connection");
+        const start = (source) => {
+            for (const byte of Buffer.from(text.replaceAll("'", '"'))) source.enqueue(Uint8Array.of(byte));
+            if (url.endsWith("call") || seen.requests.length < answers.length) source.close();
+        };
+        return new Response(new ReadableStream({ start }), { status });
+    };
+    return [connect("/hub", { fetch, token: () => `${++seen.tokens}` }), seen];
+}
+
+async function call({ answers, end, within, tokens = 1 }) {
+    const [hub, seen] = scripted(answers);
+    const told = await hub.call("add", "a", { at: new Date(5) }, { within })
+        .catch((error) => `${error.outcome} ${error.value?.why ?? error.code}`);
+    assert.equal(`${told}`, end);
+    const first = { name: "add", id: "a", input: { at: 5 }, key: seen.requests[0].key, born: 1000 };
+    assert.deepEqual(seen, { requests: answers.map(() => first), tokens, token: `Bearer ${tokens}` });
+}
+
+async function stream({ answers, after, end, tokens = 1 }) {
+    const [hub, seen] = scripted(answers);
+    let [value, failure] = ["", undefined];
+    const stop = hub.follow("text", "a", {
+        snapshot: (text) => { value = text.normalize(); },
+        event: (text) => { value += text.normalize(); },
+        status: (code) => { failure = code ?? "live"; },
+    });
+    const isDone = () => seen.requests.length === answers.length && `${value} ${failure}` === end;
+    for (let tries = 0; tries < 2000 && !isDone(); tries += 1) await sleep(10);
+    stop();
+    assert.equal(`${value} ${failure}`, end);
+    assert.deepEqual(seen.requests.map(({ follow }) => follow[0].after ?? null), after);
+    assert.equal(seen.token, `Bearer ${tokens}`);
+}
+
+test("the table", { concurrency: true }, (all) => Promise.all([
+    ...calls.map((row) => all.test(`call: ${row.name}`, () => call(row))),
+    ...streams.map((row) => all.test(`stream: ${row.name}`, () => stream(row))),
+]));
