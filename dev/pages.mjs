@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Uses the pages of two examples in a real browser, while the nodes behind their gateways are replaced.
+// Uses the page of the chat example in a real browser, while the nodes behind its gateway are replaced.
 //   dev/examples.sh && node dev/pages.mjs Examples/.build/debug
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Browser } from "./browser.mjs";
 
-const folder = mkdtempSync(join(tmpdir(), "phub-pages-"));
 const browser = await Browser.open("127.0.0.1");
 const lines = () => [...document.querySelectorAll("li")].map((item) => item.textContent);
 const shows = (text) => browser.until(text, (text) => document.querySelector("ul").innerText.includes(text), text);
@@ -23,8 +20,8 @@ async function enter(text) {
 }
 
 /** Runs an example, and calls `act` with 1, 2, 3 and so on during a rolling deploy. */
-async function deploy(example, gateway, port, more, act, check) {
-    const start = (name) => spawn(join(process.argv[2], example), [name, ...more], { stdio: "ignore" });
+async function deploy(example, gateway, port, act, check) {
+    const start = (name) => spawn(join(process.argv[2], example), [name], { stdio: "ignore" });
     const nodes = Object.fromEntries(["a", "b", "c", gateway].map((name) => [name, start(name)]));
     const replace = async (name) => {
         nodes[name].kill();
@@ -48,21 +45,13 @@ async function deploy(example, gateway, port, more, act, check) {
 
 try {
     const say = async (number) => { await enter(`<b>${number}.`); await shows(`<b>${number}.`); };
-    await deploy("chat-rooms", "east", 8971, [], say, async (numbers, replace) => {
+    await deploy("chat-rooms", "east", 8971, say, async (numbers, replace) => {
         assert.deepEqual(browser.errors, []);
         // The browser resumes from its last event after its gateway was replaced.
         await replace("east");
         await say(0);
         assert.deepEqual(await browser.run(lines), [...numbers, 0].map((number) => `ada: <b>${number}.`));
     });
-    const bid = async (price) => { await enter(`${price}`); await shows(`ada bids ${price}`); };
-    await deploy("auctions", "gateway", 8981, [folder], bid, async (prices) => {
-        await shows("Sold");
-        const bids = prices.map((price) => `ada bids ${price}`);
-        const seen = (await browser.run(lines)).filter((line) => line !== "No bids yet");
-        assert.deepEqual(seen, [...bids, `Sold to ada for ${prices.length}`]);
-    });
 } finally {
     await browser.close();
-    rmSync(folder, { recursive: true, force: true });
 }

@@ -1,32 +1,31 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# A bid is sent twice and counts once. Then the three nodes that run auctions are killed and started again. Nobody calls
-# the auction, but it closes at its time, and a client that was connected all along sees that once.
+# Ada bids while no server runs, and her app is killed. Her bid counts when both are back, and Bob outbids her. Then all
+# nodes are killed and started again. Nobody calls the auction, but it closes at its time, and both apps see that.
 set -euo pipefail
 cd "$(dirname "$0")"
 swift build "$@"
-program=$(swift build --show-bin-path "$@")/auctions
+programs=$(swift build --show-bin-path "$@")
 logs=$(mktemp -d)
 trap 'kill $(jobs -p) 2>/dev/null || true; wait; rm -rf "$logs"' EXIT
 SECONDS=0
 pause() { ((SECONDS < 120)) || { echo "timed out"; tail "$logs"/*.log; exit 1; }; sleep 0.2; }
 
-start() { "$program" "$1" "$logs" >>"$logs/$1.log" 2>&1 & echo $! >"$logs/$1.pid"; }
-lamp=http://127.0.0.1:8981/auctions/lamp
-bid() { curl -sS --fail --max-time 10 -X POST -H "Idempotency-Key: $1" "$lamp?bidder=$2&price=$3"; }
+start() { "$programs/auctions" "$1" "$logs" >>"$logs/$1.log" 2>&1 & echo $! >"$logs/$1.pid"; }
+app() { "$programs/bidder" "http://127.0.0.1:$2/hub" "$1" lamp "$logs" <<<"$3" >>"$logs/$1.log" & echo $! >"$logs/$1.pid"; }
+sees() { until grep -qs "$2" "$logs/$1.log"; do pause; done; }
+crash() { kill -KILL "$(<"$logs/$1.pid")"; wait "$(<"$logs/$1.pid")" || true; } 2>/dev/null
 
-for name in a b c gateway; do start $name; done
-until bid first ada 10 >/dev/null 2>&1; do pause; done
-curl -sSN $lamp >"$logs/client.log" &
-until grep -q ada "$logs/client.log"; do pause; done
-[ "$(bid second bob 20)" = "$(bid second bob 20)" ]
+app ada 8981 10
+sees ada "10 is queued"
+crash ada
+for name in a b c; do start $name; done
+app ada 8981 ""
+sees ada "10 is accepted as bid 1"
+app bob 8982 20
+sees bob "20 is accepted as bid 2"
 
-for name in a b c; do kill -KILL "$(<"$logs/$name.pid")"; done
-for name in a b c; do wait "$(<"$logs/$name.pid")" 2>/dev/null || start $name; done
-until grep -q '"isClosed":true' "$logs/client.log"; do pause; done
-diff <(grep . "$logs/client.log") - <<'END'
-data: {"bids":1,"isClosed":false,"leader":"ada","price":10}
-data: {"bids":2,"isClosed":false,"leader":"bob","price":20}
-data: {"bids":2,"isClosed":true,"leader":"bob","price":20}
-END
+for name in a b c; do crash $name; done
+for name in a b c; do start $name; done
+for name in ada bob; do sees $name "sold to bob at 20 with bid 2"; done
 echo "the lamp was sold to bob for 20"

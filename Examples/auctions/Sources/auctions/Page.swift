@@ -13,29 +13,39 @@ let page = """
     </style>
     <h1></h1>
     <p>It closes ten seconds after the last bid.</p>
+    <p role="status">Connecting…</p>
     <ul aria-live="polite"></ul>
     <form>
       <input name="bidder" aria-label="Your name" value="ada" size="8" required>
       <input name="price" aria-label="Price" type="number" min="1" autofocus required>
       <button>Bid</button> <output></output>
     </form>
-    <script>
-      const [title, list, form, output] = ["h1", "ul", "form", "output"].map((name) => document.querySelector(name));
-      title.textContent = location.hash.slice(1) || "lamp";
-      const address = `/auctions/${encodeURIComponent(title.textContent)}`;
-      new EventSource(address).onmessage = ({ data }) => {
-        const { price, leader, isClosed } = JSON.parse(data);
+    <script type="module">
+      import { connect } from "/hub/v1/client.js";
+
+      const [title, status, list, form, output] =
+        ["h1", "[role=status]", "ul", "form", "output"].map((name) => document.querySelector(name));
+      const lot = title.textContent = location.hash.slice(1) || "lamp";
+      const signIn = (user) => connect("/hub", { user, token: () => `${Date.now() / 1000 + 5}:${encodeURIComponent(user)}` });
+
+      function draw({ price, leader, isClosed }) {
         const textContent = isClosed ? `Sold to ${leader} for ${price}` : leader ? `${leader} bids ${price}` : "No bids yet";
-        list.append(Object.assign(document.createElement("li"), { textContent }));
+        if (list.lastChild?.textContent !== textContent) list.append(Object.assign(document.createElement("li"), { textContent }));
         form.hidden = isClosed;
-      };
+      }
+      signIn("guest").follow("auction.standing", lot, {
+        snapshot: draw, event: draw, status: (failure) => { status.hidden = !failure; },
+      });
+
       form.onsubmit = async (event) => {
         event.preventDefault();
-        const request = { method: "POST", headers: { "Idempotency-Key": crypto.randomUUID() } };
-        const bid = () => fetch(`${address}?${new URLSearchParams(new FormData(form))}`, request);
-        const answer = await bid().catch(bid).catch(() => null);
-        output.value = answer?.ok ? "" : answer?.status === 409 ? (await answer.json()).error.message : "Try again";
-        if (answer?.ok) form.price.value = "";
+        output.value = "";
+        try {
+          await signIn(form.bidder.value).call("auction.bid", lot, form.price.valueAsNumber);
+          [output.value, form.price.value] = ["Accepted", ""];
+        } catch ({ outcome, value }) {
+          output.value = value?.why ?? (outcome === "notExecuted" ? "Try again" : "Your bid may have counted");
+        }
       };
     </script>
     """
