@@ -102,6 +102,6 @@ struct SettingsTests {
             _ = try await hub.process("b", as: Bench.self, orStart: .init(), idle: .seconds(60)).value
         }
         let warnings = journal.entries.filter { $0.contains("loses its state") }
-        #expect(warnings.count == (hasStore ? 0 : 1) && warnings.allSatisfy { $0.contains("Chronicle") })
+        #expect(warnings.count == 1 && warnings.allSatisfy { $0.contains("Chronicle") != hasStore })
     }
 }

@@ -39,7 +39,7 @@ struct EntityTests {
         try await withTestCluster(nodes: 2, store: store, configure: { $0.processes = [Jar.self] }) { cluster in
             let (jar, other) = (cluster.jar("a"), cluster.jar("b"))
             var events = jar.events(after: .start).makeAsyncIterator()
-            try await jar.perform([.add(1), .timer("kept", [.add(2)])] + (1...10).map { _ in .send(other, [.add(1)]) })
+            try await jar.perform([.add(1), .timer("kept", [.add(2)])] + [4, 6].map { .send(other, [.add($0)]) })
             let deeds: [Deed] = [
                 .add(100), .cancel("kept"), .timer("new", [.add(100)]), .send(other, [.add(100)]), .awaitSum(other, 10),
                 .call(other, [.call(jar, [.add(100), .send(other, [.add(100)])])]), .stop, .decline,
@@ -81,7 +81,7 @@ struct EntityTests {
     func stops(keeping: Keeping) async throws {
         try await keeping.run([Jar.self]) { cluster in
             let (jar, other) = (cluster.jar("a"), cluster.jar("b"))
-            try await jar.perform([.order(other, [.add(5), .decline]), .order(other, [.add(1)])])
+            try await jar.perform([.order(other, [.add(1)]), .order(other, [.add(5), .decline])])
             try? await jar.perform([.order(other, [.add(5)]), .awaitSum(other, 1), .decline])
             try await cluster.jar("waiter").perform([.awaitSum(jar, 11)])
             #expect(try await [jar.sum, other.sum] == [11, 1])
