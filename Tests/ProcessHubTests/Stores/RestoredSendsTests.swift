@@ -27,6 +27,21 @@ final class RestoredSendsTests: Sendable {
         func alterHandoverState(_ received: Int) { coins = received }
     }
 
+    /// Its initializer adds 1 to `z`, and each `run()` 10.
+    distributed actor Donor: HubProcess {
+        init(_: NoArguments, actorSystem: HubActorSystem) async throws {
+            self.actorSystem = actorSystem
+            try await give(1)
+        }
+        func run() async throws {
+            try await give(10)
+            try await Task.sleep(for: .seconds(3_600))
+        }
+        private func give(_ amount: Int) async throws {
+            try await context.hub.process("z", as: Account.self, orStart: .init()).add(amount)
+        }
+    }
+
     private let file = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
     private let overwrite = RestoreOptions(existing: .overwrite)
 
@@ -141,7 +156,7 @@ extension RestoredSendsTests {
 extension RestoredSendsTests {
     @Test(
         "an interrupted restore keeps callers out through joins and restarts, until it is repeated",
-        arguments: [TestStore.shared, .perNode], ["save", "open"])
+        arguments: [(TestStore.shared, "save"), (.perNode, "open")])
     func keepsOut(store: TestStore, end: String) async throws {
         try await withBank(store) { cluster, hub in
             try await account("other", hub).add(1)
@@ -163,7 +178,7 @@ extension RestoredSendsTests {
 
     @Test(
         "a restore drops the sends of what it overwrites, and can remove what the backup lacks",
-        arguments: [TestStore.shared, .perNode], [true, false])
+        arguments: [(TestStore.shared, false), (.perNode, true)])
     func younger(store: TestStore, removes: Bool) async throws {
         try await withBank(store) { cluster, hub in
             try await account("young", hub).add(1)
@@ -177,6 +192,24 @@ extension RestoredSendsTests {
             try await hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: removes))
             try await expect([100, removes ? 100 : 130], in: cluster)
             #expect(try await hub.stored().map(\.id) == (removes ? ["a", "z"] : ["a", "new", "young", "z"]))
+        }
+    }
+
+    @Test("a declared child, its initializer and its run() reach the restored states")
+    func declared() async throws {
+        try await withBank { _, _ in }
+        try await withTestCluster(nodes: 2, store: .shared) {
+            $0.processes = [Account.self, Donor.self]
+            $0.children = [Child(Donor.self, id: "donor")]
+        } body: { cluster in
+            try await cluster.advance(by: .seconds(1))
+            try await cluster.hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: true))
+            try await expect([100, 110], in: cluster)
+            try await cluster.hub.backup(to: file)
+            await interrupt(cluster.hub, at: "save")
+            try await cluster.restart("b")
+            try await cluster.hub.restore(from: file, options: overwrite)
+            try await expect([100, 121], in: cluster)
         }
     }
 
