@@ -37,7 +37,8 @@ extension Agenda {
             if ending.leavesKeys { ending.hasLeftMemory = false }
         case .send(let id, let wantsAnswer):
             guard !reply.isFailure || (wantsAnswer && fits) else { return }
-            if state.received[id.origin]?.number ?? 0 < id.number {
+            // A parcel that comes twice changes nothing, and a receipt would only prolong the heir's life.
+            if state.received[id.origin]?.number ?? 0 < id.number, !settings.isHeir {
                 record(.received(id, at: wall, answer: wantsAnswer && fits ? reply : nil))
             }
             (wantsCommit, ending.hasLeftMemory) = (true, false)

@@ -313,8 +313,10 @@ extension Agenda {
         courier.untried.remove(send.id)
         let quiet = wall.later(by: Limits.sendConfirmation + settings.callDeadline + Limits.sendMargin)
         let ended = EndedSend(send.id, to: send.receiver, method: send.call.method, due: quiet)
-        apply(.sendEnded(ended))
-        courier.watch(ended)
+        if send.receiver.kind != .heir {
+            apply(.sendEnded(ended))
+            courier.watch(ended)
+        }
         courier.lanes[send.receiver] = nil
         guard goesOn, let next = state.sends[send.receiver]?.first else { return }
         // The receiver keeps only its last answer.

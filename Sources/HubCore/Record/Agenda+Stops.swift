@@ -152,7 +152,8 @@ extension Agenda {
     ///   - sleeps: whether waiting costs it no memory.
     package func nextReview(since: WallTime, sleeps: Bool, at wall: WallTime) -> WallTime? {
         let soon = wall.later(by: max(Limits.heirReview, .nanoseconds(max(0, wall - since))))
-        guard case let end = state.memoryEnds, end > wall else { return state.sends.isEmpty ? nil : soon }
+        let sent = state.endedSends.values.lazy.map { $0.due.later(by: Limits.owedReceiptTime) }.max() ?? 0
+        guard case let end = max(state.memoryEnds, sent), end > wall else { return state.sends.isEmpty ? nil : soon }
         return sleeps ? end : min(end, soon)
     }
 }

@@ -170,7 +170,11 @@ extension HubRuntime {
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }
+            let confirmed = Clock.elapsed()
             try await self.secureDebts(of: debtors.filter { self.isKnown($0) || sleepers[$0] != nil }, by: end)
+            if needsMajority, confirmed.duration(to: Clock.elapsed()) > Limits.declaredLook {
+                try await self.confirmMajorityForStop(outcome: .unknown)
+            }
             return sleepers
         } then: { [accepted, options] sleepers, time in
             var options = options

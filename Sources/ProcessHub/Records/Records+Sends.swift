@@ -91,7 +91,7 @@ extension Records {
         }
         _ = await tell(Receiver(send.receiver.child.heir, of: send.receiver.hub, kind: .heir), Parcel.method)
         if let delivery = await tell(send.receiver, send.method) { return delivery }
-        if send.receiver.kind != .heir { state.withLock { $0.untold.add(send) } }
+        state.withLock { $0.untold.add(send) }
         return .committed
     }
 

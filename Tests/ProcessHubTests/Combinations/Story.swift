@@ -162,6 +162,16 @@ final class Story {
 
     private func stop() async throws {
         _ = await endCallers(of: ids)
+        // A keyed call that has stopped its process is answered again, by the heir.
+        if settings.records == .keysAndTimers, settings.kind != .plain, isCopied, !settings.isActiveActive,
+            ["p1", "p2"].allSatisfy({ expected[$0] != nil && !allowedNodes(of: $0).isEmpty })
+        {
+            let first = try await withIdempotencyKey("last") { try await settings.add(-2, to: "p1", in: hub) }
+            expected["p1"] = nil
+            try await until { self.traces(of: "p1") }
+            let again = try await withIdempotencyKey("last") { try await settings.add(-2, to: "p1", in: hub) }
+            try demand(again.count == first.count, "a repeat after the stop gets another answer")
+        }
         if !ids.isEmpty { try await nodes.hubs[1].stop(ids, options: .init(deadline: Self.patience)).result.get() }
         expected = [:]
     }
