@@ -46,6 +46,12 @@ extension Agenda {
         }
     }
 
+    /// The call with this key was undone, and may run again.
+    package mutating func revoke(_ once: Once, at wall: WallTime) {
+        guard case .key(let key, let fingerprint, let terms) = once else { return }
+        record(.key(state.name(of: key, terms, at: wall), KeptAnswer(.gone, to: fingerprint, expires: 0)))
+    }
+
     /// Drops what has expired, and what exceeds the retention: first answers, and then digests.
     mutating func forgetKeys(at wall: WallTime) {
         var (count, bytes, added, horizon) = (0, state.keyBytes, [KeyDigest](), state.digests.horizon)

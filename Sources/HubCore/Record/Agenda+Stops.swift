@@ -67,7 +67,7 @@ extension Agenda {
 
     private var owesMemory: Bool { ending.heir != nil && !ending.hasLeftMemory }
 
-    private mutating func saveStopRequest() {
+    package mutating func saveStopRequest() {
         if state.isStopAsked || isOrphan { return }
         for name in state.timerOrder { cancel(timer: name) }
         record(.stopAsked)

@@ -186,6 +186,10 @@ extension CallServer {
         case .busy:
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }
+        let outer: Void? = call.instance.info.inOpenCall {
+            ($0.keys, $0.callBacks) = ($0.keys + [once], $0.callBacks + 1)
+        }
+        defer { if outer != nil { call.instance.info.entity?.callBackEnded() } }
         var answer: Answer
         let current = OnceCall(id, in: call.instance.info)
         do {

@@ -16,7 +16,8 @@ extension InstanceInfo {
     func inOpenCall<Value: Sendable, Failure>(_ body: (EntityCell.OpenCall) throws(Failure) -> Value) throws(Failure)
         -> Value?
     {
-        guard let entity, CallFrame.current.turn?.process === self else { return nil }
+        // A task that the method has detached changes the same state.
+        guard let entity, entity.kind.hasNoBody || CallFrame.current.turn?.process === self else { return nil }
         return try entity.state.withLock { state throws(Failure) in
             guard let call = state.call else { return nil }
             return try body(call)

@@ -28,6 +28,9 @@ extension Entity {
             return record.agenda.changes.map { .journal(journal, $0) }
         }
         let call = EntityCell.OpenCall(journal ?? .state(state))
+        #if DEBUG
+            if journal != nil { call.compared = actorSystem.calls.stateCodec.comparable(state) }
+        #endif
         cell.state.withLock { $0.call = call }
         return true
     }
@@ -39,6 +42,12 @@ extension Entity {
         while let callBacks = cell.callBacksUnderWay() { await callBacks.wait() }
         guard let call = cell.state.withLock({ $0.call.take() }) else { return }
         defer { settle(state) }
+        if !call.hasRecorded, let before = call.compared, before != actorSystem.calls.stateCodec.comparable(state) {
+            call.hasRecorded = true
+            undo(call)
+            let why = "\(Self.kind) is Journaled, so it must change its state with record(_:)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         if hasFailed { return undo(call) }
         do {
             if !call.draft.isEmpty { try info.record?.change { try call.commit(to: &$0) } }
@@ -47,10 +56,15 @@ extension Entity {
             throw error
         }
         if call.hasRecorded { cell.state.withLock { $0.isUntouched = false } }
-        if call.stops { info.requestStop(always: true) }
+        guard call.stops else { return }
+        // The reply waits for the last state, and not for its erasure.
+        ownRecord.state.withLock { if $0.agenda.settings.hasCopies { $0.agenda.saveStopRequest() } }
+        info.requestStop(always: true)
     }
 
     private func undo(_ call: EntityCell.OpenCall) {
+        let wall = actorSystem.calls.wall
+        for key in call.keys { id.info?.record?.state.withLock { $0.agenda.revoke(key, at: wall) } }
         switch call.before {
         case .state(let before): if let before = before as? State { state = before }
         case .journal(let journal, let since):

@@ -33,6 +33,12 @@ extension HubProcess {
         let id = receiver.id
         try id.hub.validate()
         try id.child.validate()
+        if let info = self.id.info, info.entity != nil, info.inOpenCall({ _ in true }) == nil,
+            ProcessCode.current?.site == .body
+        {
+            let why = "\(self.id): the run() of an entity cannot send, because it cannot change the state: use a timer"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         let start = actorSystem.calls.kinds.origin(of: id, try actorSystem.calls.kinds.register(Other.self).kind)
         try await keep(call, to: receiver) { kept, kind, agenda throws(HubError) in
             if agenda.settings.hasCopies, self.id.info?.isStopAsked == true {

@@ -19,6 +19,10 @@ final class EntityCell: Sendable {
         var hasRecorded = false
         var stops = false
         var callBacks = 0
+        /// Those of its call-backs, whose answers are undone with them.
+        var keys: [Once] = []
+        /// In a debug build, the state that a journaled entity began with.
+        var compared: [UInt8]?
         /// Opens when the call-backs have ended.
         var quiet: Latch?
 

@@ -16,6 +16,8 @@ enum Deed: Codable, Sendable {
     case call(Jar, [Deed])
     case attempt(Jar, [Deed])
     case sendTwo(Jar)
+    case keyed(String, Jar, [Deed])
+    case detached([Deed])
     /// A send whose call-back adds 1 for a result, and 10 for an error.
     case order(Jar, [Deed])
     /// Waits until the entity has this sum.
@@ -59,6 +61,9 @@ distributed actor Jar: Entity, Publishing {
                 }
             case .awaitSum(let other, let sum):
                 while try await other.sum < sum { try await Task.sleep(for: .milliseconds(5)) }
+            case .keyed(let key, let other, let deeds):
+                try await withIdempotencyKey(key) { try await other.perform(deeds) }
+            case .detached(let deeds): try await Task.detached { try await self.perform(deeds) }.value
             case .stop: context.stop()
             case .decline: throw Declined()
             }
@@ -71,6 +76,7 @@ distributed actor Diary: Entity, Journaled {
     var state: [Int] = []
 
     distributed var entries: [Int] { state }
+    distributed func scribble() { state.append(0) }
 
     /// - Returns: whether the state stayed in its memory.
     @discardableResult

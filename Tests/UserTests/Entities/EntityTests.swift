@@ -61,6 +61,23 @@ struct EntityTests {
         }
     }
 
+    @Test("a call that throws also undoes the key of a call-back, and the send of a task that it has detached")
+    func innerWork() async throws {
+        try await withTestCluster(nodes: 1, configure: { $0.processes = [Jar.self, Diary.self] }) { cluster in
+            let (jar, other) = (cluster.jar("a"), cluster.jar("b"))
+            let deeds: [Deed] = [.call(other, [.keyed("k", jar, [.add(10)])]), .detached([.send(other, [.add(1)])])]
+            await #expect(throws: Declined.self) { try await jar.perform(deeds + [.decline]) }
+            try await jar.perform(deeds)
+            try await cluster.jar("waiter").perform([.awaitSum(other, 1)])
+            try await cluster.settle()
+            #expect(try await [jar.sum, other.sum] == [10, 1])
+            #if DEBUG
+                await #expect(throws: (any Error).self) { try await cluster.hub[Diary.self, "a"].scribble() }
+                #expect(try await cluster.hub[Diary.self, "a"].entries == [])
+            #endif
+        }
+    }
+
     @Test("a key's answer and the counts of failures outlast a call that throws")
     func failuresStay() async throws {
         try await Keeping.sharedStore.run([Jar.self]) { cluster in
