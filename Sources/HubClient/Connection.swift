@@ -25,17 +25,19 @@ actor Connection {
 
     /// Only one task renews at a time, because a refresh token may be good for one use.
     func token() async throws -> Token {
-        while isRenewing, !Task.isCancelled { await renewal.wait() }
         try Task.checkCancellation()
-        if let current { return current }
-        isRenewing = true
-        defer {
-            isRenewing = false
-            renewal.wake()
+        if current == nil, !isRenewing {
+            isRenewing = true
+            // A task of its own, so that a caller who gives up does not waste the refresh token.
+            Task {
+                current = try? await Token(text: withTimeLimit(ClientLimits.attemptTime, freshToken))
+                isRenewing = false
+                renewal.wake()
+            }
         }
-        let token = Token(text: try await withTimeLimit(ClientLimits.attemptTime, freshToken))
-        current = token
-        return token
+        while isRenewing, !Task.isCancelled { await renewal.wait() }
+        guard let current else { throw TimeIsUp() }
+        return current
     }
 
     func rejected(_ token: Token) { if current?.id == token.id { current = nil } }

@@ -117,7 +117,7 @@ public actor Outbox {
                 try await self.change(entry.ticket) { $0.born = born }
             }
         }
-        if Task.isCancelled { return }
+        if Task.isCancelled, let fault = verdict.fault, fault.outcome != .executed { return }
         do {
             try change(entry.ticket) { [verdict] in $0.verdict = verdict }
         } catch {

@@ -26,6 +26,7 @@ final class SessionTransport: Sendable {
         self.url = url
         let configuration = configuration.copy() as? URLSessionConfiguration ?? configuration
         configuration.urlCache = nil
+        configuration.httpMaximumConnectionsPerHost = max(16, configuration.httpMaximumConnectionsPerHost)
         session = URLSession(configuration: configuration, delegate: delegate, delegateQueue: nil)
     }
 

@@ -105,10 +105,14 @@ extension Gateway.Processes {
             .live { feed, caller in
                 let process = try await reach(feed.id, for: caller, allow)
                 let events: EventStream<Kind.Event>
-                if let cursor = feed.cursor.take(), try await isOfKind(process) {
+                // The first cursor also fits a process that was stopped and started anew.
+                if let cursor = feed.cursor.take(), cursor != .start, try await isOfKind(process) {
                     events = process.events(after: cursor)
                     try await feed.write("resumed")
                 } else {
+                    let turns = feed.stream.snapshots
+                    guard await turns.stream.first(where: { true }) != nil else { throw CancellationError() }
+                    defer { turns.continuation.yield() }
                     let first = try await withCallDeadline(GatewayLimits.requestTime) {
                         try await process.subscribe(snapshot)
                     }

@@ -54,8 +54,14 @@ public final class Gateway<User: Identifiable & Sendable>: Sendable where User.I
         quotas = Mutex(Quotas(limits))
         let (routes, script) = (router.group(RouterPath("\(path)/v1")), ByteBuffer(bytes: PackageResources.client_js))
         routes.get("client.js") { _, _ in Response(type: "text/javascript", body: ResponseBody(byteBuffer: script)) }
-        routes.get("time") { _, _ in
-            Response(json: try Wire.encode(["now": Int64(Date().timeIntervalSince1970 * 1_000)]))
+        routes.get("time") { request, context -> Response in
+            do {
+                // A command that is born while its user is signed out would age, and expire without having run.
+                guard try await authenticate(request, context) != nil else { throw GatewayFault.unauthorized }
+                return Response(json: try Wire.encode(["now": Int64(Date().timeIntervalSince1970 * 1_000)]))
+            } catch {
+                return self.report(GatewayFault(preparing: error), to: context.logger).response
+            }
         }
         for (name, serve) in [("call", call), ("stream", stream)] {
             routes.post(RouterPath(name)) { request, context -> Response in

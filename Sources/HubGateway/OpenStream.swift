@@ -21,7 +21,13 @@ final class OpenStream: Identifiable, Sendable {
     private let idleBeats = Atomic(0)
     private let isProbing = Atomic(false)
 
-    init(_ limits: GatewayLimits) { self.limits = limits }
+    /// One element for each snapshot that may be fetched, because a client that stalls keeps them all in memory.
+    let snapshots = AsyncStream.makeStream(of: Void.self)
+
+    init(_ limits: GatewayLimits) {
+        self.limits = limits
+        for _ in 1...4 { snapshots.continuation.yield() }
+    }
 
     func end() { ending.continuation.finish() }
 
@@ -66,8 +72,12 @@ final class OpenStream: Identifiable, Sendable {
     private func drain(into writer: any ResponseBodyWriter) async throws {
         var writer = writer
         for await piece in pieces.stream {
-            try await writer.write(piece.buffer)
-            idleBeats.store(0, ordering: .relaxed)
+            // In parts, so that a slow reader of a large snapshot does not count as stalled.
+            var rest = piece.buffer
+            while rest.readableBytes > 0, let part = rest.readSlice(length: min(rest.readableBytes, 32 << 10)) {
+                try await writer.write(part)
+                idleBeats.store(0, ordering: .relaxed)
+            }
             if let written = piece.written { written.finish() } else { isProbing.store(false, ordering: .relaxed) }
         }
         try await writer.finish(nil)

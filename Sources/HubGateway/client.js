@@ -14,6 +14,7 @@
  * @property {() => Token["text"] | Promise<Token["text"]>} [token] Returns a bearer token. It is called before the
  *     first request, and after the last token was rejected. Leave it out if a cookie names the user.
  * @property {string} [user] The id that the server gives this user. A token or cookie of anybody else is rejected.
+ *     Without it, a retry after another user has signed in runs again, as theirs.
  * @property {typeof fetch} [fetch] Makes the requests, for instance with credentials for another origin.
  */
 

@@ -11,6 +11,7 @@ const file = (path) => readFileSync(new URL(path, import.meta.url));
 const { connect } = await import(`data:text/javascript;base64,${file("../../Sources/HubGateway/client.js").toString("base64")}`);
 const { pieces, calls, streams } = JSON.parse(file("cases.json"));
 console.error = () => {};
+globalThis.crypto ??= (await import("node:crypto")).webcrypto;
 
 /** A client whose gateway gives the answers byte by byte. The last stream stays open. */
 function scripted(answers) {

@@ -33,7 +33,7 @@ let page = """
         if (list.lastChild?.textContent !== textContent) list.append(Object.assign(document.createElement("li"), { textContent }));
         form.hidden = isClosed;
       }
-      signIn("guest").follow("auction.standing", lot, {
+      signIn(`guest-${Math.random()}`).follow("auction.standing", lot, {
         snapshot: draw, event: draw, status: (failure) => { status.hidden = !failure; },
       });
 

@@ -26,7 +26,7 @@ router.get("/") { _, _ in
 }
 let gateway = Gateway(hub, on: router) { request, _ in Bidder(authorization: request.headers[.authorization]) }
 let lots = gateway[Auction.self]
-try lots.expose(Auctions.bid, allow: { user, _ in user.id != "guest" }) { try await $0.bid($1, by: $2.id) }
+try lots.expose(Auctions.bid, allow: { user, _ in !user.id.hasPrefix("guest") }) { try await $0.bid($1, by: $2.id) }
 try lots.expose(Auctions.look, allow: { _, _ in true }) { try await $0.look() }
 try lots.expose(Auctions.standing, allow: { _, _ in true }) { try await $0.look() }
 
