@@ -23,7 +23,7 @@ struct EntityRoutesTests {
         try await AdminCluster.run(["a"]) {
             $0.processes.append(Shelf.self)
             $0.store = MemoryStore()
-        } _: { cluster in
+        } _: { cluster async throws in
             #expect(try await cluster.phub("call", "Shelf:ada", "count").output == "1\n")
             #expect(try await cluster.send(.GET, "/v1/processes/Shelf:ada/state").text.contains("salt"))
             let body = #"{"method": "add", "arguments": ["tea"]}"#
