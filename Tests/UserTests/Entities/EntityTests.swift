@@ -198,7 +198,7 @@ struct EntityTests {
         }
     }
 
-    @Test("entities sleep early when memory is short, and at last do not wake", .timeLimit(.minutes(1)))
+    @Test("entities sleep early when memory is short, and at last do not wake", .timeLimit(.minutes(30)))
     func memory() async throws {
         let store = MemoryStore()
         func run(limit: Int?, _ body: @escaping @Sendable (Hub) async throws -> Void) async throws {

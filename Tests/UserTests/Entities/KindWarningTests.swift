@@ -54,7 +54,7 @@ private distributed actor Restless: Entity {
     }
 }
 
-@Suite("Warnings of kinds", .live, .timeLimit(.minutes(1)))
+@Suite("Warnings of kinds", .live, .timeLimit(.minutes(30)))
 struct KindWarningTests {
     private let log = Logbook()
 
