@@ -3,6 +3,7 @@
 //   node dev/bidders.mjs Examples/.build/debug faults [SECONDS]  fifty apps and a page in Chromium bid through deploys,
 //                                                                kills, dropped answers and expired tokens
 //   node dev/bidders.mjs Examples/.build/debug streams           a reader that stalls, and 10 000 idle streams
+// Both need an idle machine. On two cores, prefer a release build.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -99,13 +100,13 @@ async function faults() {
         await until("the page's bid", async () => bids.get(price).end = await browser.run(() => document.querySelector("output").value));
         count("bids of the page");
     };
-    const end = Date.now() + seconds * 1000;
+    const [end, signals] = [Date.now() + seconds * 1000, ["SIGKILL", "SIGTERM"]];
     const every = async (time, act) => { while (await sleep(time), Date.now() < end) await act(); };
     await Promise.all([
         every(150, (app = pick(apps)) => app.child.stdin.write(`${newBid(app.lot)}\n`)),
         every(1_000, bidInPage),
         every(1_000, async (app = pick(apps)) => { await stop(app.child, "SIGKILL"); open(app); count("killed apps"); }),
-        every(8_000, async (name = pick("abc"), signal = pick(["SIGTERM", "SIGKILL"])) => {
+        every(8_000, async (name = pick("abc"), signal = signals.reverse()[0]) => {
             await stop(nodes[name], signal);
             nodes[name] = startNode(name);
             count(`nodes ended by ${signal}`);
@@ -156,7 +157,10 @@ async function streams() {
 
     const [all, empty] = [[], memory()];
     await Promise.all(Array.from({ length: 20 }, async (_, lane) => {
-        for (let index = 0; index < 500; index += 1) all.push((await follow(`${lane}-${index}`, [`lot-${index % 100}`])).resume());
+        for (let index = 0; index < 500; index += 1) {
+            all.push((await follow(`${lane}-${index}`, [`lot-${index % 100}`])).resume());
+            if (all.length % 1_000 === 0) console.log(`${all.length} streams at ${Math.round(process.uptime())} s: ${memory()} MiB`);
+        }
     }));
     assert.equal((await follow("late", ["lamp"])).statusCode, 503);
     for (let round = 1; round <= 3; round += 1) {
