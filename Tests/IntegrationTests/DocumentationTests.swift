@@ -232,7 +232,7 @@ extension Documented {
     }
 
     static func bid(at auction: Auction, for request: (id: String, path: String)) async throws {
-        // Doc: Sends.swift
+        // Doc: IdempotencyKeys.swift
         try await withIdempotencyKey(request.id) { try await auction.bid(100) }
         // Doc: end
     }
@@ -369,5 +369,14 @@ struct DocumentationTests {
             }
         }
         return code
+    }
+}
+
+extension ExactlyOnceGuide.Order {
+    // swift-format-ignore
+    func charge(_ cents: Int, at bank: ExactlyOnceGuide.Account) async throws {
+        // Doc: SendAnswer.swift
+        try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
+        // Doc: end
     }
 }

@@ -18,18 +18,38 @@ enum ExactlyOnceGuide {
         return balance
     }
 
-    static func withdraw(from account: Account, key: String, firstTried: Date) async throws -> Int {
+    distributed actor Account: Handover {
+        static var errors: [any (Error & Codable & Sendable).Type] { [Overdrawn.self] }
         // Doc: ExactlyOnce.md
-        try await withIdempotencyKey(key, born: firstTried) { try await account.withdraw(100) }
+        static var keyRetention: KeyRetention { KeyRetention(time: .seconds(7 * 86_400), count: 10_000) }
         // Doc: end
-    }
+        private var balance = 500
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        distributed func withdraw(_ amount: Int) -> Int { balance -= amount; return balance }
 
-    static func retryAll(in hub: Hub) async throws {
-        // Doc: ExactlyOnce.md
-        for letter in try await hub.deadLetters() where !letter.needsForce {
-            try await hub.retry(deadLetter: letter.id)
+        static func withdraw(from account: Account, key: String, firstTried: Date) async throws -> Int {
+            // Doc: ExactlyOnce.md
+            try await withIdempotencyKey(key, born: firstTried) { try await account.withdraw(100) }
+            // Doc: end
         }
+
+        // Doc: ExactlyOnce.md
+        distributed func transfer(_ amount: Int, to other: Account) async throws {
+            guard amount <= balance else { throw Overdrawn() }
+            try await send(to: other) { try await $0.credit(amount) }
+            balance -= amount
+        }
+
+        distributed func credit(_ amount: Int) { balance += amount }
         // Doc: end
+
+        distributed func charge(_ amount: Int) throws -> Int {
+            guard amount <= balance else { throw Overdrawn() }
+            return withdraw(amount)
+        }
+
+        func prepareHandoverState() -> Int { balance }
+        func alterHandoverState(_ received: Int) { balance = received }
     }
 
     distributed actor Stock: HubProcess {
@@ -73,34 +93,6 @@ enum ExactlyOnceGuide {
         }
         // Doc: end
     }
-
-    distributed actor Account: Handover {
-        static var errors: [any (Error & Codable & Sendable).Type] { [Overdrawn.self] }
-        // Doc: ExactlyOnce.md
-        static var keyRetention: KeyRetention { KeyRetention(time: .seconds(7 * 86_400), count: 10_000) }
-        // Doc: end
-        private var balance = 500
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        distributed func withdraw(_ amount: Int) -> Int { balance -= amount; return balance }
-
-        // Doc: ExactlyOnce.md
-        distributed func transfer(_ amount: Int, to other: Account) async throws {
-            guard amount <= balance else { throw Overdrawn() }
-            try await send(to: other) { try await $0.credit(amount) }
-            balance -= amount
-        }
-
-        distributed func credit(_ amount: Int) { balance += amount }
-        // Doc: end
-
-        distributed func charge(_ amount: Int) throws -> Int {
-            guard amount <= balance else { throw Overdrawn() }
-            return withdraw(amount)
-        }
-
-        func prepareHandoverState() -> Int { balance }
-        func alterHandoverState(_ received: Int) { balance = received }
-    }
 }
 
 @Suite("Guide to exactly once", .live)
@@ -123,7 +115,7 @@ struct ExactlyOnceGuideTests {
             for _ in 0..<2 { #expect(try await ExactlyOnceGuide.withdraw(from: one, for: .init(id: "r")) == 400) }
             try await one.transfer(50, to: two)
             try await GuideCluster.until { try await two.withdraw(0) == 550 }
-            #expect(try await ExactlyOnceGuide.withdraw(from: two, key: "k", firstTried: Date()) == 450)
+            #expect(try await ExactlyOnceGuide.Account.withdraw(from: two, key: "k", firstTried: Date()) == 450)
 
             let stock = try await cluster.hub.start(ExactlyOnceGuide.Stock.self, id: "stock")
             let order = try await cluster.hub.start(ExactlyOnceGuide.Order.self, id: "order")
@@ -132,5 +124,15 @@ struct ExactlyOnceGuideTests {
             try await GuideCluster.until { try await stock.count() == 1 }
             try await ExactlyOnceGuide.retryAll(in: cluster.hub)
         }
+    }
+}
+
+extension ExactlyOnceGuide {
+    static func retryAll(in hub: Hub) async throws {
+        // Doc: ExactlyOnce.md
+        for letter in try await hub.deadLetters() where !letter.needsForce {
+            try await hub.retry(deadLetter: letter.id)
+        }
+        // Doc: end
     }
 }
