@@ -50,7 +50,17 @@ extension Agenda {
     /// As an heir.
     package mutating func take(_ parcel: Parcel, at wall: WallTime) throws {
         if parcel.keys.count >= 2 { (settings.keys.count, settings.keys.digests) = (parcel.keys[0], parcel.keys[1]) }
-        inherit(try Parcel.changes(in: parcel.bytes), at: wall)
+        var (earlier, later) = ([RecordChange](), [RecordChange]())
+        for debt in try Parcel.changes(in: parcel.bytes) {
+            // A saved outbox may have parcels for this heir. Their sends were made before those that are still beside them.
+            if case .send(let send) = debt, send.receiver.kind == .heir {
+                let inner = try ValueDecoder().decode([Parcel].self, from: send.call.arguments)
+                earlier += try inner.flatMap { try Parcel.changes(in: $0.bytes) }
+            } else {
+                later.append(debt)
+            }
+        }
+        inherit(earlier + later, at: wall)
     }
 
     /// Ends sends that were given up, and passes those without a call-back to the clerk for dead letters.

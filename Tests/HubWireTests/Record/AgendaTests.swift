@@ -107,6 +107,20 @@ struct AgendaTests {
         }
     }
 
+    @Test("an heir unpacks the parcels in a saved outbox, and keeps their sends ahead of later ones")
+    func parcelsInOutbox() throws {
+        let (receiver, call) = (Receiver("r", of: "h", kind: "k"), KeptCall("m()", []))
+        var (stopped, heir) = (Agenda(origin: .zero, AgendaSettings()), Agenda(origin: .zero, AgendaSettings()))
+        let first = KeptSend(SendID(.zero, 0), to: receiver, call, start: nil)
+        try stopped.send(call, to: receiver, start: nil)
+        let clerk = Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s")
+        stopped.send(Parcel(keys: nil).calls(with: [.send(first)]), to: clerk)
+        var parcel = Parcel(keys: nil)
+        parcel.bytes = stopped.state.debts(of: "s", at: 1).flatMap(Parcel.bytes(of:))
+        try heir.take(parcel, at: 1)
+        #expect(heir.state.allSends.map(\.id.number) == [0, 1])
+    }
+
     @Test("dead letters are bounded, and the oldest go first")
     func bounded() {
         var box = DeadLetters()
