@@ -110,10 +110,11 @@ struct SimulateCommand: ParsableCommand {
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
-        guard !withoutHubs, seeds >= 500, profile == nil || profile == .forks || profile == .records else { return }
+        guard !withoutHubs, seeds >= 500, [nil, .forks, .records, .stops].contains(profile) else { return }
         let missing = campaign.marks.missing.filter {
             Mark.stateCases.contains($0) == (profile == .forks)
                 && Mark.recordCases.contains($0) == (profile == .records)
+                && Mark.stopCases.contains($0) == (profile == .stops)
         }
         if !missing.isEmpty { throw ExitCode.failure }
     }

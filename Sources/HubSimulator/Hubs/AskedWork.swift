@@ -89,6 +89,7 @@ extension HostedHub {
         if conditions.isEachIDUsedOnce { return requestOnce(count, conditions, deadline) }
         let ids = (0..<count).map { _ in ChildID("c\(chance.index(below: conditions.children))") }
         if world.plan.profile == .splits, chance.below(3) == 0 { return startNew(deadline) }
+        if world.hasStops, chance.below(2) == 0 { return requestStopOrMove(deadline) }
         if conditions.areChildrenKept { return requestMove(of: ids, deadline) }
         switch chance.below(100) {
         case ..<55: start(ids.map { draw($0) }, drawOptions(deadline))
@@ -170,7 +171,7 @@ extension HostedHub {
         operations[number]?.isFleeting = Set(
             children.filter {
                 $0.restart != .permanent || $0.idle != nil || Behaviour($0.kind) == .exit || world.isNew($0.id)
-                    || (mayBeKept && !Behaviour($0.kind).isSteady)
+                    || world.isMortal($0.id) || (mayBeKept && !Behaviour($0.kind).isSteady)
             }.map(\.id))
         post(.startAsked(OperationID(number), children, options))
     }
@@ -288,6 +289,7 @@ extension HostedHub {
             return complain(.operations, "finishes operation \(number), which is over")
         }
         world.operationsEnded += 1
+        if world.hasStops, work.sort == .stop, !work.hasFailed { world.stops.endRace(work.key, at: world.now) }
         var named: [ChildID: Int] = [:]
         for child in work.children { named[child, default: 0] += 1 }
         if named != work.answers {

@@ -165,6 +165,12 @@ struct CallBook {
         return state > 0
     }
 
+    /// The call that made a state, and the state before it.
+    func step(to state: State) -> (call: Int, before: State) { (increments[state].call, increments[state].before) }
+
+    /// Whether any history has executed a call.
+    func wasExecuted(_ call: Int) -> Bool { calls[call].increment > 0 }
+
     func contains(_ state: State, _ increment: State) -> Bool {
         var state = state
         while state > increment { state = increments[state].before }
@@ -253,7 +259,7 @@ extension CallBook {
     static func state(in bytes: [UInt8]) -> State {
         bytes.withUnsafeBytes { memory in
             var reader = ByteReader(memory)
-            return (try? reader.u64()).map { State($0) } ?? 0
+            return (try? reader.u64()).map { State(truncatingIfNeeded: $0) } ?? 0
         }
     }
 }

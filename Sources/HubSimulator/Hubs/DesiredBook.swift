@@ -34,7 +34,7 @@ struct DesiredBook {
     }
 
     /// How long a request may stay in flight.
-    private static let afterlife: Time = .seconds(40)
+    static let afterlife: Time = .seconds(40)
 
     subscript(key: HubChild) -> Record? { records[key] }
 

@@ -24,6 +24,8 @@ struct OngoingCall {
     var began = Instant.zero
     /// Whether the child had answered a call by then, and is never stopped.
     var doesExist = false
+    /// Whether the members have said that it does not exist.
+    var isStranger = false
 }
 
 /// An attempt that awaits its answer.
@@ -45,8 +47,10 @@ extension HostedHub {
         guard isInformed, calls.count < 64 else { return }
         for _ in 0..<world.plan.conditions.callers {
             guard let child = world.someChild(of: id, &callChance) else { continue }
-            if world.plan.conditions.hubs.hasRecords { subscribe(to: child) }
-            if world.plan.profile == .overlaps, rows[child] == nil {
+            if world.plan.conditions.hubs.hasRecords, !world.isMortal(child) { subscribe(to: child) }
+            if world.hasStops {
+                callWithKey(child)
+            } else if world.plan.profile == .overlaps, rows[child] == nil {
                 call(child, mayStart: true)
             } else if world.plan.conditions.hubs.idle != nil, rows[child] == nil {
                 lookUp(child)
@@ -59,9 +63,10 @@ extension HostedHub {
     }
 
     /// Makes one attempt of a call that is known by its number, whichever node makes it and however often.
-    func call(_ child: ChildID, _ number: Int, for purpose: OncePurpose) {
+    func call(_ child: ChildID, _ number: Int, for purpose: OncePurpose, mayStart: Bool = false) {
         let (key, deadline) = (resident.mint(), now.advanced(by: Limits.callDeadline))
-        calls[key] = OngoingCall(child: child, number: number, deadline: deadline, isPatient: false, purpose: purpose)
+        calls[key] = OngoingCall(
+            child: child, number: number, deadline: deadline, isPatient: false, purpose: purpose, mayStart: mayStart)
         later(.wakes(key), after: Time(Limits.callDeadline))
         goOut(key)
     }
@@ -99,6 +104,12 @@ extension HostedHub {
 
     private func routing(of child: ChildID, for key: UInt64) -> Routing {
         if let known = routes[child] { return known }
+        if let call = calls[key], call.mayStart, call.purpose != nil, call.machine?.sentTo == nil, isInformed {
+            guard wakes?.failure(of: child, hasOrigin: true, calledAt: call.began) == nil else {
+                return .unknownProcess
+            }
+            lookUp(child)
+        }
         guard isInformed, let call = calls[key], !call.mayStart, call.machine?.sentTo == nil,
             world.plan.conditions.hubs.store != .local || machine.isReunited(at: now)
         else { return .noHost }
@@ -109,6 +120,7 @@ extension HostedHub {
         if case .unknown = failure, call.doesExist {
             complain(.lookup, "\(child) has answered, and is said not to exist")
         }
+        if case .unknown = failure { calls[key]?.isStranger = true }
         return .unknownProcess
     }
 

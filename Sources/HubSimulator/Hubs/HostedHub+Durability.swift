@@ -26,6 +26,9 @@ enum DurabilityQuestion {
     case commit(UInt64, Agenda.Commit)
     case dueLookup(WakeHint, stored: FoundCopy)
     case events(ChildID, request: UInt64)
+    case savedRecord((HostedHub, Recovery) -> Void)
+    /// Only the ``StopBook`` waits.
+    case save(CallBook.State, of: ChildID)
 }
 
 extension HostedHub {
@@ -165,6 +168,7 @@ extension HostedHub {
 
     private func recovered(_ question: DurabilityQuestion?, _ recovery: Recovery) {
         if case .lookup(let child)? = question { return lookedUp(child, recovery) }
+        if case .savedRecord(let step)? = question { return step(self, recovery) }
         if case .dueLookup(let hint, let stored)? = question { return lookedUp(hint, stored, recovery) }
         if case .events(let child, let request)? = question { return foundEvents(of: child, request, recovery) }
         guard case .recovery(let number, let work)? = question, let id = instances[number]?.id else { return }
@@ -212,6 +216,7 @@ extension HostedHub {
         switch questions.removeValue(forKey: ticket) {
         case .copies(let work)?:
             return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
+        case .save(let state, let child)?: if loss == nil { saved(state, of: child, by: number) }
         case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil)
         default: break
         }

@@ -79,7 +79,7 @@ extension HostedHub {
         change(feedOf: child) { [now] in $0.found(log, for: request, at: now) }
     }
 
-    private func send(_ message: RecordMessage, to peer: NodeName) {
+    func send(_ message: RecordMessage, to peer: NodeName) {
         if peer == name { received(message, from: peer) } else { send(inOrder: .record(message), to: peer) }
     }
 
@@ -95,7 +95,10 @@ extension HostedHub {
         case .events(let child, let slice): send(.unfollow(child, feed: slice.feed), to: peer)
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
-        case .journalAsked, .journal, .pendingAsked, .pending, .stopComing, .giveUp, .owing, .stuckAsked, .stuck:
+        case .stopComing(let children, let request): send(expectStop(of: children, request), to: peer)
+        case .owing(let request, let owing, let absent):
+            announced(request, isOwing: absent.isEmpty ? !owing.isEmpty : nil)
+        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck:
             complain(.wire, "a question that no simulated node asks")
         }
     }

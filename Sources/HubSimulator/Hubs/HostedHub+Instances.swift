@@ -28,6 +28,7 @@ extension HostedHub {
         case .idles(let number): idles(number)
         case .agenda(let number): agendaIsDue(number)
         case .feed(let child): change(feedOf: child) { [now] in $0.timePassed(at: now) }
+        case .resumes(let step): step(self)
         case .readsIndex: readIndex()
         case .wakes(let key): wake(key)
         case .drains:
@@ -60,7 +61,7 @@ extension HostedHub {
         let behaviour = Behaviour(order.child.kind)
         lastInstance += 1
         let number = lastInstance
-        instances[number] = SimulatedInstance(order, record: makeRecord(for: behaviour))
+        instances[number] = SimulatedInstance(order, record: makeRecord(for: order.child))
         places[id] = number
         post(.initializing(within: order.deadline), to: number)
         guard behaviour.canRun(on: seat) else {

@@ -70,6 +70,7 @@ extension HostedHub {
             routeChanged(of: child)
         case .leave(let remains):
             endFlow(number, remains)
+            if world.isMortal(child) { leaveRecord(of: number, remains) }
             guard instance.life.isStopAsked, world.isNew(child) else { break }
             world.calls.givesUp(instance.state, of: child, on: self)
             world.desiredEntries.slept(child, on: self)

@@ -25,15 +25,18 @@ struct SimulatedRecord {
 }
 
 enum OncePurpose {
-    case key(attempts: Int)
+    case key(attempts: Int, born: WallTime = 0)
     case send(KeptSend, of: UInt64)
     case forget(EndedSend, of: UInt64)
+    /// Gives an heir the debts of a child without an instance.
+    case parcel(before: ComingStop)
 
-    func once(_ call: Int) -> Once {
+    func once(_ call: Int) -> Once? {
         switch self {
-        case .key: .key("\(call)", fingerprint: 1)
-        case .send(let send, _): .send(send.id)
+        case .key(_, let born): .key("\(call)", fingerprint: 1, KeyTerms(born: born))
+        case .send(let send, _): send.once
         case .forget(let ended, _): .forget(ended.id)
+        case .parcel: nil
         }
     }
 }
@@ -41,17 +44,27 @@ enum OncePurpose {
 extension HostedHub {
     var wall: WallTime { Int64(clamping: now.wallMilliseconds) * 1_000_000 }
 
-    func makeRecord(for behaviour: Behaviour) -> SimulatedRecord? {
-        guard world.plan.conditions.hubs.hasRecords, durability != nil, behaviour.handsOver else { return nil }
+    func makeRecord(for child: Child) -> SimulatedRecord? {
+        guard world.plan.conditions.hubs.hasRecords, durability != nil, Behaviour(child.kind).handsOver else {
+            return nil
+        }
         var settings = AgendaSettings()
         (settings.isSynchronous, settings.events) = (true, EventRetention(count: 40))
-        let agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
+        let ofHeir = KeyRetention(count: Limits.keys, digests: Limits.keys)
+        settings.isHeir = child.kind == .heir
+        settings.keys = settings.isHeir ? ofHeir : world.plan.conditions.hubs.keys
+        var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
+        if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
         return SimulatedRecord(writer: RecordWriter(agenda, isJournaled: true, leastJournalBytes: 12 << 10))
     }
 
     @discardableResult
-    private func change<Value>(agendaOf number: UInt64, _ body: (inout Agenda) -> Value) -> Value? {
-        guard var record = instances[number]?.record.take() else { return nil }
+    func change<Value>(agendaOf number: UInt64, _ body: (inout Agenda) -> Value) -> Value? {
+        guard var record = instances[number]?.record.take() else {
+            guard var orphan = orphans.removeValue(forKey: number) else { return nil }
+            defer { orphans[number] = orphan }
+            return body(&orphan.agenda)
+        }
         defer { instances[number]?.record = record }
         return body(&record.writer.agenda)
     }
@@ -59,29 +72,45 @@ extension HostedHub {
     func beginRecord(_ number: UInt64) {
         if let commit = change(agendaOf: number, { $0.begin(since: now) }) { turnEnded(number, commit) }
         if instances[number]?.record?.writer.agenda.state.isStopAsked == true {
+            _ = postponesStop(number)
             post(.stopAsked(isPostponed: true), to: number)
         }
     }
 
     func askToStop(_ number: UInt64) {
-        post(.stopAsked(isPostponed: change(agendaOf: number) { $0.postponesStop() } == true), to: number)
+        post(.stopAsked(isPostponed: postponesStop(number)), to: number)
         wakeAgenda(number, after: 0)
+    }
+
+    private func postponesStop(_ number: UInt64) -> Bool {
+        let heir = instances[number].flatMap { self.heir(of: $0.id.child) }
+        return change(agendaOf: number) { $0.postponesStop(heir: heir, at: wall) } == true
     }
 
     // MARK: Turns
 
-    func execute(_ caller: CallWaiter, in number: UInt64) {
-        guard let once = caller.once else { return execute(caller.number, in: number, mayOwe: true) }
-        guard change(agendaOf: number, { $0.admit(once, at: wall) }) == .run || world.meddler?.ignoresRecords == true
-        else { return world.marks.reach(.record(.repetition)) }
-        if case .forget = once { return }
+    /// - Returns: `false` if the record refuses the call.
+    func execute(_ caller: CallWaiter, in number: UInt64) -> Bool {
+        guard let once = caller.once else {
+            execute(caller.number, in: number, mayOwe: true)
+            return true
+        }
+        let verdict = change(agendaOf: number) { $0.admit(once, at: wall) }
+        guard verdict == .run || world.meddler?.ignoresRecords == true else {
+            if verdict != .stopping { world.marks.reach(.record(verdict == .expired ? .expiredKey : .repetition)) }
+            return verdict != .expired && verdict != .stopping
+        }
+        if case .forget = once { return true }
         world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
         execute(caller.number, in: number, mayOwe: !once.awaitsCommit)
+        if world.hasStops { mayStop(number) }
         change(agendaOf: number) { $0.finish(once, keeping: StoredReply(bytes: [], isFailure: false), at: wall) }
+        return true
     }
 
     private func execute(_ call: Int, in number: UInt64, mayOwe: Bool) {
         guard let before = instances[number]?.state, let child = instances[number]?.id.child else { return }
+        if child.isClerk { return takeParcel(call, in: number) }
         let state = world.calls.execute(call, on: before, of: child, on: self)
         instances[number]?.state = state
         let bytes = CallBook.bytes(of: state)
@@ -96,6 +125,7 @@ extension HostedHub {
         guard mayOwe, !world.isClosing, storeChance.below(2) == 0,
             let receiver = storeChance.below(2) == 0 ? child : world.someChild(of: id, &storeChance)
         else { return }
+        if world.hasStops, receiver != child { return makeSends(from: number, to: receiver) }
         let owed = world.calls.begin(receiver, of: self)
         let debt = OnceBook.Debt(hub: id, maker: child, increment: state, receiver: receiver, madeAt: world.now)
         world.once.add(debt, as: owed)
@@ -109,6 +139,11 @@ extension HostedHub {
 
     func turnEnded(_ number: UInt64, _ commit: Agenda.Commit?) {
         guard let instance = instances[number], instance.record != nil else { return }
+        if world.hasStops, !instance.id.child.isClerk {
+            ask(.save(instance.state, of: instance.id.child)) {
+                .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
+            }
+        }
         if let commit {
             ask(.commit(number, commit)) { .replyWaits(number, $0, changed: instance.flow?.changed ?? 0) }
         }
@@ -121,35 +156,37 @@ extension HostedHub {
         wakeAgenda(number, after: 0)
     }
 
-    private func wakeAgenda(_ number: UInt64, after span: Time) {
+    func wakeAgenda(_ number: UInt64, after span: Time) {
         let time = now.advanced(by: .nanoseconds(max(1_000, span)))
-        guard instances[number]?.record?.wake.map({ time < $0 }) ?? true else { return }
+        guard (instances[number]?.record?.wake ?? orphans[number]?.wake).map({ time < $0 }) ?? true else { return }
         instances[number]?.record?.wake = time
+        orphans[number]?.wake = time
         errands.add(.agenda(number), at: time.nanoseconds)
     }
 
     func agendaIsDue(_ number: UInt64) {
-        guard let instance = instances[number], let wake = instance.record?.wake, wake <= now else { return }
+        guard let wake = instances[number]?.record?.wake ?? orphans[number]?.wake, wake <= now else { return }
         instances[number]?.record?.wake = nil
-        guard instance.life.phase == .serving,
-            let step = change(
-                agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: instance.gate.runningCount > 0) })
-        else { return }
+        orphans[number]?.wake = nil
+        let instance = instances[number].flatMap { $0.life.phase == .serving ? $0 : nil }
+        guard let child = instance?.id.child ?? orphans[number]?.child else { return }
+        let isInTurn = instance?.gate.runningCount ?? 0 > 0
+        change(agendaOf: number) { $0.passOnDebts(at: now, wall: wall, isInTurn: isInTurn) }
+        guard let step = change(agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: isInTurn) }) else { return }
+        if orphans[number]?.agenda.isDone == true { return orphans[number] = nil }
         if step.stops { askToStop(number) }
         for timer in step.timers { fire(timer, in: number) }
         for send in step.sends {
             world.marks.reach(.record(.send))
-            call(send.receiver.child, CallBook.state(in: send.call.arguments), for: .send(send, of: number))
+            let receiver = send.receiver.child
+            let owed = receiver.isClerk ? pack(send.call, for: receiver) : CallBook.state(in: send.call.arguments)
+            call(receiver, owed, for: .send(send, of: number), mayStart: send.start != nil)
         }
-        for ended in step.ended {
-            world.marks.reach(.record(.forget))
-            call(
-                ended.receiver.child, world.calls.begin(ended.receiver.child, of: self), for: .forget(ended, of: number)
-            )
-        }
+        for ended in step.ended { tellToForget(ended, of: number) }
         for sends in step.abandoned {
             for send in sends { world.once.giveUp(CallBook.state(in: send.call.arguments)) }
-            change(agendaOf: number) { $0.reported(sends, at: wall) }
+            let box = world.hasStops ? Clerk(origin(of: .deadLetters), of: id, for: child) : nil
+            change(agendaOf: number) { $0.reported(sends, toHook: false, keptBy: box, at: wall) }
         }
         if step.touches {
             let isRun = looks(number)
@@ -160,26 +197,46 @@ extension HostedHub {
         if let alarm = step.alarm { wakeAgenda(number, after: min(alarm - wall + 1_000_000, .seconds(1))) }
     }
 
+    private func tellToForget(_ ended: EndedSend, of number: UInt64) {
+        world.marks.reach(.record(.forget))
+        let receiver = ended.receiver.child
+        if world.hasStops, rows[receiver.heir] != nil {
+            call(receiver.heir, world.calls.begin(receiver.heir, of: self), for: .forget(ended, of: 0))
+        }
+        if world.hasStops, rows[receiver] == nil { return report(.committed, for: .forget(ended, of: number)) }
+        call(receiver, world.calls.begin(receiver, of: self), for: .forget(ended, of: number))
+    }
+
     private func fire(_ timer: KeptTimer, in number: UInt64) {
         let isRun = looks(number) {
+            defer { change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) } }
+            if instances[number]?.id.child.isClerk == true { return review(number) }
+            if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
             let call = CallBook.state(in: timer.call.arguments)
             world.marks.reach(.record(.timer))
             world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
             execute(call, in: number, mayOwe: false)
-            change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) }
         }
         if !isRun { change(agendaOf: number) { $0.notFired(timer.name, at: now) } }
     }
 
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
-        let delivery: Delivery = end == .answered ? .committed : .missed("failed", .unknown)
+        if world.hasStops, case .send(let send, let number) = purpose { return ended(send, of: number, ongoing, end) }
+        if world.hasStops, case .key = purpose, end == .answered { world.calls.end(ongoing.number, end, on: self) }
         // The runtime's call would wake a sleeper.
-        if end != .answered, world.plan.conditions.hubs.idle != nil { lookUp(ongoing.child) }
+        if end != .answered, world.plan.conditions.hubs.idle != nil, !world.hasStops { lookUp(ongoing.child) }
+        if case .key(let attempts, let born) = purpose, end == .failed(.unknown), attempts > 0 {
+            call(
+                ongoing.child, ongoing.number, for: .key(attempts: attempts - 1, born: born), mayStart: ongoing.mayStart
+            )
+        }
+        report(end == .answered ? .committed : .missed("failed", .unknown), for: purpose)
+    }
+
+    func report(_ delivery: Delivery, for purpose: OncePurpose) {
         switch purpose {
-        case .key(let attempts):
-            if end == .failed(.unknown), attempts > 0 {
-                call(ongoing.child, ongoing.number, for: .key(attempts: attempts - 1))
-            }
+        case .key: break
+        case .parcel(let stop): if delivery == .committed { complete(stop) }
         case .send(let send, let number):
             change(agendaOf: number) { $0.delivered(send, delivery, at: now, wall: wall) }
             wakeAgenda(number, after: 0)

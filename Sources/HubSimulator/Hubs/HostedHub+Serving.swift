@@ -14,6 +14,12 @@ struct HeldCall {
     let deadline: Instant
 }
 
+extension ErrorEnvelope.Failure {
+    fileprivate static func failed(_ outcome: Outcome) -> Self {
+        .hub(HubFailure(HubError(.processStopped, "cancelled", outcome: outcome)))
+    }
+}
+
 extension HostedHub {
     /// Handles a remote call, or a local call whose process has moved here.
     func arrive(_ call: HeldCall) {
@@ -31,6 +37,7 @@ extension HostedHub {
         case .run: run(turn, call.waiter, number)
         case .waiting: break
         case .joined: world.marks.reach(.call(.joined))
+        case .answer(let stored) where stored.isFailure: return answer(call.waiter, .failed(.notExecuted), epoch)
         case .answer: return reply(call.waiter, epoch, of: number)
         case .redirectHere:
             return answer(call.waiter, .refusal(.redirect(Route(node: name, epoch: epoch))), epoch)
@@ -87,8 +94,10 @@ extension HostedHub {
         let child = instance.id.child
         if instance.record == nil {
             instances[number]?.state = world.calls.execute(caller.number, on: instance.state, of: child, on: self)
-        } else {
-            execute(caller, in: number)
+        } else if caller.once != nil, world.hasStops, instance.record?.writer.agenda.mayInherit == true {
+            return inherit(number, turn, caller)
+        } else if !execute(caller, in: number) {
+            return finish(turn, of: number, for: caller, isRefused: true)
         }
         world.executedOn.append(seat)
         // Its successor will not see this call.
@@ -100,9 +109,9 @@ extension HostedHub {
     }
 
     /// - Parameter caller: `nil` if no caller gets a result.
-    private func finish(_ turn: TurnID, of number: UInt64, for caller: CallWaiter?) {
+    func finish(_ turn: TurnID, of number: UInt64, for caller: CallWaiter?, isRefused: Bool = false) {
         let commit = instances[number]?.record?.writer.agenda.turnEnds(at: now).commit
-        let stored = caller?.request.map { _ in StoredReply(bytes: [], isFailure: false) }
+        let stored = caller?.request.map { _ in StoredReply(bytes: [], isFailure: isRefused) }
         let needsSnapshot = caller != nil && instances[number]?.flow?.expectsSnapshots == true
         guard let (ended, takes) = instances[number]?.life.endTurn(turn, reply: stored, needsSnapshot: needsSnapshot),
             let (version, epoch) = instances[number].map({ ($0.gate.version, $0.gate.epoch) })
@@ -115,8 +124,11 @@ extension HostedHub {
         if instances[number]?.flow != nil, !takes { tell(.changed(number, version)) }
         turnEnded(number, commit)
         for waiter in instances[number]?.take([turn] + (ended?.answered ?? [])) ?? [] {
-            let cancelled = HubFailure(HubError(.processStopped, "cancelled", outcome: .unknown))
-            if caller == nil { answer(waiter, .hub(cancelled), epoch) } else { reply(waiter, epoch, of: number) }
+            if caller == nil || isRefused {
+                answer(waiter, .failed(isRefused ? .notExecuted : .unknown), epoch)
+            } else {
+                reply(waiter, epoch, of: number)
+            }
         }
         begin(ended?.starts ?? [], number)
         if instances[number]?.life.isPaused == true { post(.changed, to: number) }
@@ -173,8 +185,8 @@ extension HostedHub {
     // MARK: - Answers
 
     func replyNow(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
-        if world.losesNothing, let state = instances[number]?.state {
-            world.calls.answers(waiter.number, from: state, on: self)
+        if world.losesNothing, let instance = instances[number], !world.isMortal(instance.id.child) {
+            world.calls.answers(waiter.number, from: instance.state, on: self)
         }
         if waiter.peer == name { return replied(waiter.stream, epoch, from: nil) }
         resident.send(.reply, waiter.stream, ReplyEnvelope(epoch: epoch), to: waiter.peer, over: waiter.link)

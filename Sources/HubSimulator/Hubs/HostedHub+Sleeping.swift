@@ -24,9 +24,14 @@ extension HostedHub {
     /// Wakes a child if it is asleep, and starts it otherwise.
     func lookUp(_ child: ChildID) {
         guard wakes != nil, rows[child] == nil, !isLeaving, machine.isReunited(at: now) else { return }
-        var origin = Child(id: child, kind: Behaviour.ok.kind)
+        wakeInbox.append(.called(child, origin: origin(of: child)))
+    }
+
+    func origin(of child: ChildID) -> Child {
+        var origin = Child(
+            id: child, kind: child == .deadLetters ? .deadLetters : child.isClerk ? .heir : Behaviour.ok.kind)
         origin.idle = world.plan.conditions.hubs.idle
-        wakeInbox.append(.called(child, origin: origin))
+        return origin
     }
 
     func lookedUp(_ child: ChildID, _ recovery: Recovery) {
@@ -72,6 +77,10 @@ extension HostedHub {
     }
 
     func searched(_ number: UInt64, _ result: SearchResult) {
+        if let stop = comingStops.removeValue(forKey: number) {
+            if case .unsure = result { return }
+            return secure(stop)
+        }
         guard let (child, since) = searches.removeValue(forKey: number) else {
             return complain(.contract, "search \(number) ends twice")
         }

@@ -76,6 +76,10 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var waking: Set<ChildID> = []
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]
+    /// The records of stopped instances whose sends go on, by the numbers that those had.
+    @exclusivity(unchecked) var orphans: [UInt64: SimulatedOrphan] = [:]
+    /// The stops that wait for a majority or for a host, by the number of their question.
+    @exclusivity(unchecked) var comingStops: [UInt64: ComingStop] = [:]
     @exclusivity(unchecked) var storePlan: StorePlan
     @exclusivity(unchecked) var feeds: [ChildID: SimulatedFeed] = [:]
     @exclusivity(unchecked) var storeOutage: (until: Int64, fails: Bool) = (.min, false)
@@ -101,7 +105,7 @@ final class HostedHub: MachineHolder {
         self.node = node
         var settings = world.plan.conditions.hubs.hubSettings(of: node.seat)
         // Production hubs know their kinds, but a missing kind may also surface only at start.
-        let kinds = Set(Behaviour.kinds(on: node.seat))
+        let kinds = Set(Behaviour.kinds(on: node.seat) + world.plan.conditions.hubs.clerks)
         if world.plan.seed % 2 == 0 { settings.kinds = kinds }
         world.meddler?.change(&settings)
         self.settings = settings

@@ -42,6 +42,7 @@ final class HubWorld {
     @exclusivity(unchecked) var stores = SimulatedStores()
     @exclusivity(unchecked) var calls = CallBook()
     @exclusivity(unchecked) var once = OnceBook()
+    @exclusivity(unchecked) var stops = StopBook()
     /// Until when faults may make calls fail.
     @exclusivity(unchecked) private var troubledUntil: Time = 0
     /// The seats that executed turns since the last check.
@@ -162,6 +163,7 @@ final class HubWorld {
             return ChildID(chance.pick(request.children))
         }
         if plan.profile == .splits, chance.below(3) == 0 { return newChild(back: Time(chance.below(6))) }
+        if hasStops, chance.below(3) > 0 { return chance.pick(StopBook.leavers + StopBook.victims) }
         if plan.profile == .overlaps, chance.below(2) == 0 {
             return ChildID("o\(now / .milliseconds(700) - Time(chance.below(3)))")
         }
@@ -175,6 +177,11 @@ final class HubWorld {
 
     /// Whether the id is from ``newChild(back:)``. Such a child may stop itself.
     func isNew(_ child: ChildID) -> Bool { plan.profile == .splits && child.rawValue.utf8.first == UInt8(ascii: "n") }
+
+    var hasStops: Bool { plan.conditions.hubs.hasStops }
+
+    /// Whether the id may have one history after another, which only the ``StopBook`` follows.
+    func isMortal(_ child: ChildID) -> Bool { hasStops && child.rawValue.utf8.first != UInt8(ascii: "c") }
 
     func isDroppedAnywhere(_ child: ChildID, _ id: HubID) -> Bool {
         forgetsSoon && hubs(of: id).contains { $0.hooks.dropped.contains(child) }

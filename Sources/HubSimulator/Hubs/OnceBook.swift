@@ -38,11 +38,11 @@ struct OnceBook {
         if calls.has(state, executed: call), !forkedTimers.contains(call) {
             hub.complain(.twice, "call \(call) takes effect twice")
         }
-        guard isSend, let debt = debts[call] else { return }
+        guard isSend, let debt = debts[call], !hub.world.isMortal(debt.receiver) else { return }
         for (earlier, other) in debts.sorted(by: { $0.key < $1.key })
         where earlier < call && other.hub == debt.hub && other.maker == debt.maker && other.receiver == debt.receiver
             && other.maker != other.receiver && !other.isGivenUp && calls.contains(debt.increment, other.increment)
-            && !calls.has(state, executed: earlier)
+            && !calls.has(state, executed: earlier) && !hub.world.stops.hasRaced(other.increment)
         {
             hub.complain(.lost, "send \(call) to \(debt.receiver) overtakes send \(earlier)")
         }

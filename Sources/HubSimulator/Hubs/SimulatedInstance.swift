@@ -100,6 +100,8 @@ enum Errand {
     case idles(UInt64)
     /// An instance's record has asked for this time.
     case agenda(UInt64)
+    /// The next step of what is an asynchronous function in the runtime.
+    case resumes((HostedHub) -> Void)
     case feed(ChildID)
     case readsIndex
     case authorityAnswers

@@ -86,4 +86,7 @@ extension DurabilityEffect {
 /// What happens in worlds with records.
 package enum RecordMark: UInt8, CaseIterable, Sendable {
     case timer, wokenByTimer, send, forget, repetition, event, piece
+    // Only in worlds with stops.
+    case ownStop, announcedStop, unhostedStop, racedStop, orphan, inheritedSend, inheritedMemory, recalledSend
+    case expiredKey, callBack, deadLetter, heirEnds
 }

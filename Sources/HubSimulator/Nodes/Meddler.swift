@@ -34,6 +34,8 @@ package protocol Meddler: AnyObject {
     var answersBeforeCopies: Bool { get }
     /// Whether a call with a key, or a send, runs although the record knows it.
     var ignoresRecords: Bool { get }
+    /// Whether an heir drops this part of what it inherits.
+    func drops(_ debt: RecordChange) -> Bool
 }
 
 extension Meddler {
@@ -61,4 +63,5 @@ extension Meddler {
     package var servesAfterSealing: Bool { false }
     package var answersBeforeCopies: Bool { false }
     package var ignoresRecords: Bool { false }
+    package func drops(_ debt: RecordChange) -> Bool { false }
 }

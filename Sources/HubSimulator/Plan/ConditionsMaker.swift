@@ -38,10 +38,10 @@ enum ConditionsMaker {
             conditions.hubs.settings.reunion = .seconds(2)
         }
         var copies = Chance.copies.stream(of: seed)
+        conditions.hubs.hasRecords = profile == .records || profile == .stops
         let hasReplicasOnly =
-            profile == .copies || (profile == .records && seed % 3 == 0)
+            profile == .copies || (conditions.hubs.hasRecords && seed % 3 == 0)
             || ([.splits, .overlaps].contains(profile) && seed % 3 != 0)
-        conditions.hubs.hasRecords = profile == .records
         if hasReplicasOnly || (profile == nil && copies.below(4) == 0) {
             conditions.hubs.copies = copies.pick([2, 2, 3])
         }
@@ -51,7 +51,16 @@ enum ConditionsMaker {
         if !hasReplicasOnly { drawStores(&conditions.hubs, forks: profile == .forks, &copies) }
         if profile == .splits, copies.below(2) == 0 { conditions.hubs.copies = 3 }
         if profile == .overlaps { recommend(&conditions.hubs, hasRecords: seed % 4 == 0) }
+        if profile == .stops { drawStops(&conditions.hubs, &copies) }
         return conditions
+    }
+
+    private static func drawStops(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {
+        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
+        (conditions.hasStops, conditions.children) = (true, 3)
+        conditions.settings.handovers.formUnion(conditions.clerks)
+        conditions.keys = KeyRetention(
+            time: .seconds(chance.pick([2, 10, 86_400])), count: chance.pick([1, 3]), digests: chance.pick([0, 2, 8]))
     }
 
     /// Two replicas, or directories that wait for missing members.

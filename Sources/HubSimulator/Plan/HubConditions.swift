@@ -42,11 +42,16 @@ package struct HubConditions: Hashable, Sendable {
     package var merges = false
     /// Whether processes keep journals, set timers, send and publish, and callers use keys.
     package var hasRecords = false
+    /// Whether some of those processes are stopped, and leave what they owe to heirs.
+    package var hasStops = false
+    package var keys = KeyRetention()
     package var settings = HubSettings()
     /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.
     package var isHalfPubSub = false
 
     package init() {}
+
+    var clerks: [ProcessKind] { hasStops ? [.heir, .deadLetters] : [] }
 
     func hubSettings(of seat: Int) -> HubSettings {
         var settings = settings
@@ -58,7 +63,7 @@ package struct HubConditions: Hashable, Sendable {
     func durability(of seat: Int, _ hub: HubSettings) -> DurabilitySettings? {
         guard copies > 1 || store != .none else { return nil }
         var settings = DurabilitySettings()
-        for kind in Behaviour.kinds(on: seat) {
+        for kind in Behaviour.kinds(on: seat) + clerks {
             var policy = CopyPolicy()
             (policy.hasState, policy.isSynchronous) = (Behaviour(kind).handsOver, Behaviour(kind).handsOver)
             settings.kinds[kind] = policy

@@ -56,8 +56,8 @@ package struct PlanMaker {
             case .quorums: [.cut, .isolation, .halves, .halves, .ring, .pause, .crash, .vanish, .leave]
             case .churn: [.crash, .vanish, .restartStorm, .crashTogether, .coldStart, .leave, .drain, .twin]
             case .copies: Self.troublesOfReplicas
-            case .records where !hasStore: Self.troublesOfReplicas
-            case .stores, .records:
+            case .records where !hasStore, .stops where !hasStore: Self.troublesOfReplicas
+            case .stores, .records, .stops:
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]

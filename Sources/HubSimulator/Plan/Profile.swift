@@ -38,9 +38,12 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// The setups that the manual recommends, with a second fault during the first, cuts that heal as nodes are declared
     /// dead, restarts within milliseconds, and calls that start new children. No state may be set aside.
     case overlaps
+    /// As `records`, with children that stop themselves or are stopped, heirs, call-backs, and keys that are soon
+    /// forgotten. No saved send may be lost, and nothing may run twice.
+    case stops
 
-    /// Whether its children have synchronous copies, are never stopped, and recover between their troubles.
-    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps].contains(self) }
+    /// Whether its children have synchronous copies, and recover between their troubles.
+    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps, .stops].contains(self) }
 }
 
 /// All inputs of a run.

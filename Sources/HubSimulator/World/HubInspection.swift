@@ -93,6 +93,7 @@ struct HubInspection {
             }
         }
         hubs.once.check(states, late: late, on: first)
+        if hubs.hasStops, hubs.isClosing { hubs.stops.check(on: first) }
         // While callers go on, an event may be on its way.
         if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }
     }

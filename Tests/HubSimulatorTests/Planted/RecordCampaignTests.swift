@@ -23,6 +23,44 @@ struct RecordCampaignTests {
         #expect(campaign.calls > 100)
     }
 
+    @Test("across stops of both sorts, no saved send is lost and nothing runs twice")
+    func stops() async {
+        var campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: .stops)
+        for seed in Thorough.extent(1...40, otherwise: 3...3) as ClosedRange<UInt64> {
+            let result = campaign.run(seed)
+            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            await Task.yield()
+        }
+        for mark in [.ownStop, .announcedStop, .inheritedMemory, .callBack] as [RecordMark] {
+            #expect(campaign.marks[.record(mark)] > 0, "\(mark)")
+        }
+    }
+
+    enum Debt { case sends, keys, receipts }
+
+    private final class CarelessHeir: Meddler {
+        private let dropped: Debt
+
+        init(_ dropped: Debt) { self.dropped = dropped }
+
+        func drops(_ debt: RecordChange) -> Bool {
+            switch (debt, dropped) {
+            case (.send, .sends), (.key, .keys), (.digests, .keys), (.received, .receipts): true
+            default: false
+            }
+        }
+    }
+
+    @Test(
+        "an heir that drops what it inherits is found by a random seed",
+        arguments: [(.sends, .lost, 1), (.keys, .twice, 1), (.receipts, .twice, 1)] as [(Debt, Violation.Rule, UInt64)])
+    func plantedInHeir(debt: Debt, rule: Violation.Rule, seed: UInt64) async {
+        let isFound = await SmallWorld(profile: .stops, seconds: 8, seed: seed).finds(hasHubs: true) {
+            Simulation.run($0, meddler: CarelessHeir(debt)).violation?.rule == rule ? rule.rawValue : nil
+        }
+        #expect(isFound)
+    }
+
     @Test("a process that ignores its keys and receipts is found by a random seed")
     func planted() async {
         let world = SmallWorld(profile: .records, seconds: 12)

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Plays the callers, the processes and the clerks of a world with stops.
+
+/// The record of a stopped instance, whose sends go on from memory.
+struct SimulatedOrphan {
+    let child: ChildID
+    var agenda: Agenda
+    var wake: Instant?
+}
+
+extension HostedHub {
+    /// Makes a new call, or repeats a recent one of any node.
+    func callWithKey(_ child: ChildID) {
+        let repeats = !world.stops.keys.isEmpty && callChance.below(3) == 0
+        if !repeats { world.stops.keys.append((child, world.calls.begin(child, of: self), wall)) }
+        let key = callChance.pick(Array(world.stops.keys.suffix(repeats ? 40 : 1)))
+        call(key.child, key.call, for: .key(attempts: 1, born: key.born), mayStart: true)
+    }
+
+    func makeSends(from number: UInt64, to receiver: ChildID) {
+        guard let instance = instances[number], let agenda = instance.record?.writer.agenda,
+            !instance.life.isStopAsked, !agenda.state.isStopAsked, !agenda.isOutboxClosed
+        else { return }
+        let (child, start) = (instance.id.child, storeChance.below(2) == 0 ? origin(of: receiver) : nil)
+        for _ in 0...storeChance.below(3) {
+            let owed = world.calls.begin(receiver, of: self)
+            let then = storeChance.below(3) == 0 ? world.calls.begin(child, of: self) : nil
+            let debt = OnceBook.Debt(
+                hub: id, maker: child, increment: instance.state, receiver: receiver, madeAt: world.now)
+            world.once.add(debt, as: owed)
+            world.stops.sends.append((owed, then))
+            world.note(call: owed, self, "to \(receiver) is owed by state \(instance.state) of \(child)")
+            change(agendaOf: number) { agenda in
+                try? agenda.send(
+                    KeptCall("owed", CallBook.bytes(of: owed)), to: Receiver(receiver, of: id, kind: "any"),
+                    start: start,
+                    then: then.map { CallBack(KeptCall("then", CallBook.bytes(of: $0)), answerAt: .max) })
+            }
+        }
+    }
+
+    /// Some methods end with `context.stop()`.
+    func mayStop(_ number: UInt64) {
+        guard let child = instances[number]?.id.child, world.isMortal(child), !child.isClerk, !world.isClosing,
+            storeChance.below(StopBook.leavers.contains(child) ? 5 : 20) == 0
+        else { return }
+        world.marks.reach(.record(.ownStop))
+        askToStop(number)
+    }
+
+    func saved(_ state: CallBook.State, of child: ChildID, by number: UInt64) {
+        let expectsStop = instances[number]?.record?.writer.agenda.isOutboxClosed == true
+        world.stops.save(state, of: child, expectsStop: expectsStop, on: self)
+    }
+
+    func leaveRecord(of number: UInt64, _ remains: InstanceEnd.Remains) {
+        guard let child = instances[number]?.id.child, let (isStopped, goesOn) = remains.record else { return }
+        if isStopped { world.desiredEntries.slept(child, on: self) }
+        guard goesOn, var agenda = instances[number]?.record.take()?.writer.agenda else { return }
+        agenda.orphan(isAlone: isStopped)
+        if agenda.state.sendCount > 0 { world.marks.reach(.record(.orphan)) }
+        orphans[number] = SimulatedOrphan(child: child, agenda: agenda)
+        wakeAgenda(number, after: 0)
+    }
+
+    /// An attempt has ended. Many answers are lost, so that repetitions meet stops.
+    func ended(_ send: KeptSend, of number: UInt64, _ call: OngoingCall, _ end: CallBook.End) {
+        let (purpose, lost) = (OncePurpose.send(send, of: number), Delivery.missed("lost", .unknown))
+        let done: Delivery = send.then == nil ? .committed : .answered([0])
+        guard case .failed(let outcome) = end else {
+            world.stops.confirmed.insert(call.number)
+            if world.isClosing || callChance.below(4) > 0 { return report(done, for: purpose) }
+            return later(.resumes { $0.report(lost, for: purpose) }, after: callChance.within(0...(.seconds(1))))
+        }
+        guard call.isStranger else { return report(.missed("failed", outcome), for: purpose) }
+        readRecord(of: call.child.heir, by: call.deadline) { hub, estate, _ in
+            guard estate?.verdict(on: send.once, at: hub.wall) != nil else {
+                return hub.report(estate != nil && outcome == .notExecuted ? .unknown("unknown") : lost, for: purpose)
+            }
+            hub.world.marks.reach(.record(.recalledSend))
+            hub.world.stops.confirmed.insert(call.number)
+            hub.report(done, for: purpose)
+        }
+    }
+
+    /// - Parameter step: gets `nil` if the copies cannot be read in time.
+    func readRecord(
+        of child: ChildID, by end: Instant, _ step: @escaping (HostedHub, LibraryState?, FoundCopy?) -> Void
+    ) {
+        let ticket = resident.mint()
+        questions[ticket] = .savedRecord { hub, recovery in
+            guard case .found(let copy) = recovery else { return step(hub, nil, nil) }
+            step(hub, copy.flatMap { try? RecordContents($0.state).library } ?? LibraryState(), copy)
+        }
+        tell(.lookupAsked(ticket, child))
+        let timeOut = Errand.resumes { if $0.questions.removeValue(forKey: ticket) != nil { step($0, nil, nil) } }
+        later(timeOut, after: Time(now.duration(to: end)))
+    }
+
+    /// Gives a record the keys and receipts of its stopped predecessor, and goes on with its turn.
+    func inherit(_ number: UInt64, _ turn: TurnID, _ caller: CallWaiter) {
+        guard let child = instances[number]?.id.child else { return }
+        let goOn: (HostedHub, LibraryState?, FoundCopy?) -> Void = { hub, estate, _ in
+            guard hub.instances[number]?.gate.runs(turn) == true else { return }
+            guard let memory = estate?.memory(withKeys: true, at: hub.wall) else {
+                return hub.finish(turn, of: number, for: caller, isRefused: true)
+            }
+            if !memory.isEmpty { hub.world.marks.reach(.record(.inheritedMemory)) }
+            hub.change(agendaOf: number) { $0.inherit(memory, at: hub.wall) }
+            hub.endTurn(number, turn, caller)
+        }
+        switch child.isClerk ? false : rows[child.heir] != nil ? true : durability?.followsStop(number) {
+        case true?: readRecord(of: child.heir, by: caller.deadline, goOn)
+        case false?: goOn(self, LibraryState(), nil)
+        case nil where now < caller.deadline: later(.turnEnds(number, turn, caller), after: .milliseconds(20))
+        case nil: goOn(self, nil, nil)
+        }
+    }
+}
+
+// MARK: - Clerks
+
+extension HostedHub {
+    func heir(of child: ChildID) -> Clerk? {
+        world.hasStops && !child.isClerk ? Clerk(origin(of: child.heir), of: id, for: child) : nil
+    }
+
+    /// - Returns: the number of a call that carries the parcel.
+    func pack(_ parcel: KeptCall, for clerk: ChildID) -> Int {
+        let call = world.calls.begin(clerk, of: self)
+        world.stops.parcels[call] = parcel
+        return call
+    }
+
+    func takeParcel(_ call: Int, in number: UInt64) {
+        guard let child = instances[number]?.id.child, let bytes = world.stops.parcels[call]?.arguments,
+            var parcel = try? ValueDecoder().decode([Parcel].self, from: bytes).first,
+            let debts = try? Parcel.changes(in: parcel.bytes)
+        else { return complain(.wire, "a parcel cannot be read") }
+        for case .send(let send) in debts where !send.receiver.kind.isClerk {
+            let owed = CallBook.state(in: send.call.arguments)
+            world.note(call: owed, self, "is taken by \(child)")
+            world.marks.reach(.record(child == .deadLetters ? .deadLetter : .inheritedSend))
+            if child == .deadLetters { world.stops.deadLetters[owed] = send.abandoned }
+        }
+        if child == .deadLetters { return }
+        if let meddler = world.meddler { parcel.bytes = debts.filter { !meddler.drops($0) }.flatMap(Parcel.bytes(of:)) }
+        change(agendaOf: number) { try? $0.take(parcel, at: wall) }
+        world.stops.inherited[child] = wall
+        let next = nextReview(of: number) ?? wall.later(by: Limits.heirReview)
+        change(agendaOf: number) { $0.scheduleReview(at: next) }
+    }
+
+    func review(_ number: UInt64) {
+        guard let next = nextReview(of: number) else {
+            world.marks.reach(.record(.heirEnds))
+            return askToStop(number)
+        }
+        change(agendaOf: number) { $0.scheduleReview(at: next) }
+    }
+
+    private func nextReview(of number: UInt64) -> WallTime? {
+        guard let heir = instances[number] else { return nil }
+        return heir.record?.writer.agenda.nextReview(
+            since: world.stops.inherited[heir.id.child] ?? 0, sleeps: heir.order.child.idle != nil, at: wall)
+    }
+}
+
+extension Agenda {
+    mutating func scheduleReview(at time: WallTime) {
+        try? schedule(KeptTimer("review", KeptCall("review", []), at: time))
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Stops from outside, in the steps of the runtime's `secureDebts`.
+
+/// A stop that waits until the child's heir has what it owes.
+struct ComingStop {
+    let child: ChildID
+    /// Its number in the ``StopBook``.
+    let race: Int
+    let began: Instant
+    var options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
+    var parcels: [KeptCall] = []
+
+    var patience: Duration { options.deadline / 4 }
+    var end: Instant { began.advanced(by: options.deadline) }
+}
+
+extension HostedHub {
+    func requestStopOrMove(_ deadline: Duration) {
+        guard chance.below(3) > 0 else {
+            let child = chance.pick(StopBook.leavers + StopBook.victims)
+            let target = Seats.name(chance.index(below: world.plan.nodes))
+            return move(chance.pick([child, child.heir]), to: target, deadline: deadline)
+        }
+        let child = chance.pick(StopBook.victims)
+        guard isInformed, !isPartitioned, rows[child] != nil || world.plan.conditions.hubs.idle != nil else { return }
+        let race = world.stops.beginRace(of: child, until: world.now + HubConditions.longestDeadline)
+        let (stop, number) = (ComingStop(child: child, race: race, began: now), resident.mint())
+        guard world.plan.conditions.hubs.store == .shared else { return secure(stop) }
+        comingStops[number] = stop
+        post(.searchAsked(number, nil))
+    }
+
+    func secure(_ stop: ComingStop) {
+        guard now.advanced(by: stop.patience) < stop.end else { return }
+        guard let host = routes[stop.child]?.route?.node else { return secureSavedDebts(stop) }
+        let request = resident.mint()
+        comingStops[request] = stop
+        later(.resumes { $0.announced(request, isOwing: nil) }, after: Time(stop.patience))
+        send(.stopComing([stop.child], request: request), to: host)
+    }
+
+    func expectStop(of children: [ChildID], _ request: UInt64) -> RecordMessage {
+        var (owing, absent) = ([ChildID](), [ChildID]())
+        for child in children {
+            guard let number = open[child], instances[number]?.life.phase == .serving, let heir = heir(of: child) else {
+                absent.append(child)
+                continue
+            }
+            change(agendaOf: number) { agenda in
+                agenda.expectStop(heir: heir, at: now)
+                agenda.passOnDebts(at: now, wall: wall, isInTurn: false)
+                if !agenda.owesNothing { owing.append(child) }
+            }
+            wakeAgenda(number, after: 0)
+        }
+        return .owing(request: request, owing, absent: absent)
+    }
+
+    /// - Parameter isOwing: `nil` if the host lacks the child, or is silent.
+    func announced(_ request: UInt64, isOwing: Bool?) {
+        guard let stop = comingStops.removeValue(forKey: request) else { return }
+        if isOwing == false {
+            world.marks.reach(.record(.announcedStop))
+            complete(stop)
+        } else if isOwing == true || stop.began.duration(to: now) < stop.patience {
+            later(.resumes { $0.secure(stop) }, after: .milliseconds(30))
+        } else {
+            secureSavedDebts(stop)
+        }
+    }
+
+    /// The runtime also stops a child whose state it cannot read, and warns that its sends are lost.
+    private func secureSavedDebts(_ stop: ComingStop) {
+        readRecord(of: stop.child, by: stop.end) { hub, record, copy in
+            guard let record, let copy else { return }
+            var stop = stop
+            if hub.rows[stop.child] == nil { stop.options.sleepers[stop.child] = copy.epoch }
+            stop.parcels = Parcel(keys: nil).calls(with: record.debts(of: stop.child, at: hub.wall))
+            hub.world.marks.reach(.record(.unhostedStop))
+            hub.complete(stop)
+        }
+    }
+
+    func complete(_ coming: ComingStop) {
+        guard now < coming.end, !isLeaving else { return }
+        if let parcel = coming.parcels.first {
+            var rest = coming
+            rest.parcels.removeFirst()
+            let heir = coming.child.heir
+            return call(heir, pack(parcel, for: heir), for: .parcel(before: rest), mayStart: true)
+        }
+        stop([coming.child], coming.options)
+        if let key = operations[lastOperation]?.key { world.stops.asked(key, in: coming.race, at: world.now) }
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// Checks across stops that nothing takes effect twice, and that every saved send is delivered or reported.
+///
+/// A stop erases a history, so the states at rest cannot tell. Here a call has taken effect once the copies of its
+/// process have held its increment.
+struct StopBook {
+    /// These stop themselves.
+    static let leavers: [ChildID] = ["e0", "e1"]
+    /// These are also stopped from outside, which erases their keys.
+    static let victims: [ChildID] = ["v0", "v1"]
+
+    /// The time from the look at what a child owes until its stop has arrived.
+    private struct Race {
+        let child: ChildID
+        var stop: RequestID?
+        var end: Time
+    }
+
+    /// The calls with keys, which callers repeat at any time.
+    var keys: [(child: ChildID, call: Int, born: WallTime)] = []
+    /// The sends, with their call-backs.
+    var sends: [(call: Int, then: Int?)] = []
+    /// The arguments of calls to clerks, because a simulated call carries only its number.
+    var parcels: [Int: KeptCall] = [:]
+    /// When each heir last inherited.
+    var inherited: [ChildID: WallTime] = [:]
+    var deadLetters: [Int: Outcome] = [:]
+    /// The sends that a sender was told have arrived.
+    var confirmed: Set<Int> = []
+
+    private var saved: Set<CallBook.State> = []
+    /// The saved increment of each call.
+    private var effects: [Int: CallBook.State] = [:]
+    private var races: [Race] = []
+    /// The increments that were saved during a race by an instance that did not expect the stop.
+    private var raced: Set<CallBook.State> = []
+
+    func hasRaced(_ increment: CallBook.State) -> Bool { raced.contains(increment) }
+
+    mutating func beginRace(of child: ChildID, until end: Time) -> Int {
+        races.append(Race(child: child, end: end))
+        return races.count - 1
+    }
+
+    /// If its outcome stays unknown, the stop may arrive much later.
+    mutating func asked(_ stop: RequestID, in race: Int, at now: Time) {
+        (races[race].stop, races[race].end) = (stop, now + DesiredBook.afterlife)
+    }
+
+    mutating func endRace(_ stop: RequestID, at now: Time) {
+        if let race = races.lastIndex(where: { $0.stop == stop }) { races[race].end = now }
+    }
+
+    mutating func save(_ state: CallBook.State, of child: ChildID, expectsStop: Bool, on hub: HostedHub) {
+        let world = hub.world
+        var state = state
+        while state > 0, saved.insert(state).inserted {
+            let (call, before) = world.calls.step(to: state)
+            world.note(call: call, hub, "to \(child) is saved as state \(state)")
+            if !expectsStop, races.contains(where: { $0.child == child && $0.end >= world.now }) {
+                raced.insert(state)
+                world.marks.reach(.record(.racedStop))
+            }
+            if call >= 0, let first = effects.updateValue(state, forKey: call), world.losesNothing, !hasRaced(first),
+                world.once.debts[call] != nil || !Self.victims.contains(child), !world.once.forkedTimers.contains(call)
+            {
+                hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop")
+            }
+            state = before
+        }
+    }
+
+    /// Call this at rest.
+    func check(on hub: HostedHub) {
+        for (call, then) in sends {
+            guard let debt = hub.world.once.debts[call], debt.madeAt + 2 * OnceBook.patience <= hub.world.now,
+                let fault = fault(of: call, debt, then: then, in: hub.world)
+            else { continue }
+            return hub.complain(.lost, "send \(call) from \(debt.maker) to \(debt.receiver) \(fault)")
+        }
+    }
+
+    private func fault(of call: Int, _ debt: OnceBook.Debt, then: Int?, in world: HubWorld) -> String? {
+        // A stop from outside answers the calls whose saves it makes needless, and lets their sends leave.
+        guard saved.contains(debt.increment) else {
+            return effects[call] == nil || Self.victims.contains(debt.maker) ? nil : "was executed, and never saved"
+        }
+        if hasRaced(debt.increment) { return nil }
+        if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
+        if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
+        let isErased = Self.victims.contains(debt.receiver) && confirmed.contains(call) && world.calls.wasExecuted(call)
+        let isReported = deadLetters[call] != nil || (debt.isGivenUp && then.map(world.calls.wasExecuted) == true)
+        return effects[call] != nil || isErased || isReported ? nil : "was saved, and neither delivered nor reported"
+    }
+}
