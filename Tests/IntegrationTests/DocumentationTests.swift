@@ -223,6 +223,16 @@ extension Documented {
             // Doc: end
         }
 
+        distributed func charge(_ cents: Int) {}
+        distributed func charged(_ answer: SendAnswer<Void>) {}
+
+        // swift-format-ignore
+        func order(for cents: Int, at bank: Auction) async throws {
+            // Doc: SendAnswer.swift
+            try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
+            // Doc: end
+        }
+
         func pay(_ amount: Int, to other: Auction) async throws {
             // Doc: Sends.swift
             try await send(to: other) { try await $0.credit(amount) }
@@ -369,14 +379,5 @@ struct DocumentationTests {
             }
         }
         return code
-    }
-}
-
-extension ExactlyOnceGuide.Order {
-    // swift-format-ignore
-    func charge(_ cents: Int, at bank: ExactlyOnceGuide.Account) async throws {
-        // Doc: SendAnswer.swift
-        try await send(to: bank) { try await $0.charge(cents) } then: { try await $0.charged($1) }
-        // Doc: end
     }
 }
