@@ -89,7 +89,11 @@ extension Agenda {
             state.sends[receiver]?.first?.failures.count ?? 0 > 0
                 || lane.missingSince.map { $0.duration(to: now) >= Limits.pauseLimit } == true
         }
-        guard isOutboxClosed || (isDelayed && !state.keys.isEmpty) else { return (heir, debts) }
+        // Its receiver may be stopping too, and take no calls until this process has taken one.
+        let isStuck = courier.lanes.values.contains {
+            $0.missingSince.map { $0.duration(to: now) >= Limits.callDeadline } == true
+        }
+        guard isOutboxClosed || isStuck || (isDelayed && !state.keys.isEmpty) else { return (heir, debts) }
         for receiver in state.sends.keys.sorted() where !receiver.kind.isClerk {
             // One that is given up stays until it is reported, unless that waits for a snapshot.
             while let send = state.sends[receiver]?.first, isSaved(send), send.abandoned == nil || ending.isImpatient {

@@ -121,6 +121,19 @@ struct AgendaTests {
         #expect(heir.state.allSends.map(\.id.number) == [0, 1])
     }
 
+    @Test("a process that stops itself leaves a stuck send to its heir, so that two never wait for each other")
+    func stuckStop() throws {
+        var agenda = Agenda(origin: .zero, AgendaSettings())
+        try agenda.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
+        _ = agenda.postponesStop(heir: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
+        if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isHeld: true, at: .zero) }
+        for send in agenda.next(at: .zero, wall: 1, isInTurn: false).sends {
+            agenda.delivered(send, .missed("it stops", .notExecuted), at: .zero, wall: 1)
+        }
+        agenda.passOnDebts(at: Instant.zero.advanced(by: Limits.callDeadline), wall: 1, isInTurn: false)
+        #expect(agenda.state.allSends.map(\.receiver.kind) == [.heir])
+    }
+
     @Test("dead letters are bounded, and the oldest go first")
     func bounded() {
         var box = DeadLetters()
