@@ -82,8 +82,8 @@ struct FunctionType: @unchecked Sendable {  // Points into read-only memory of t
         var stack: [(part: MangledName.Part, end: Int)] = []
         for (part, end) in zip(name.parts, name.ends) {
             switch part {
-            case .mark("p") where stack.last?.part == .mark("y"):
-                // `Any`: an empty protocol list.
+            case .mark("p") where stack.last?.part == .mark("y"), .mark("t") where stack.last?.part == .mark("y"):
+                // `Any` and `Void`: an empty list of protocols or of elements.
                 stack.removeLast()
                 stack.append((.type, end))
                 continue

@@ -188,7 +188,8 @@ extension RestoredSendsTests {
             try await account("a", hub).pay(1, to: "z")
             try await account("new", hub).pay(10, to: "z")
             try await account("gone", hub).pay(20, to: "z")
-            try await hub.stop("gone")
+            // Without an heir, which the hold would keep waiting.
+            try await hub.runtime.stop(["gone"], StopOptions()).outcome().check()
             try await hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: removes))
             try await expect([100, removes ? 100 : 130], in: cluster)
             #expect(try await hub.stored().map(\.id) == (removes ? ["a", "z"] : ["a", "new", "young", "z"]))
