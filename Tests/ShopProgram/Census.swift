@@ -19,11 +19,11 @@ struct Census: CustomStringConvertible {
             }
         }
 
-        /// What each order may add, because its stop is kept for 31 days.
+        /// What each order may add, because its stop and that of its heir are kept for 31 days.
         var retained: Double {
             switch self {
-            case .tombstones: 1
-            case .diskKiB: 0.5
+            case .tombstones: 2
+            case .diskKiB: 1
             default: 0
             }
         }
