@@ -417,14 +417,17 @@ struct LikeJSONTests {
         let bytes = try onThread(stackBytes: 8 << 20) { try codec.encode(Fat(depth: 250)) }
         #expect(try onThread(stackBytes: 8 << 20) { try codec.decode(Fat.self, from: bytes).depth } == 250)
         let (list, fat) = (List(count: fittingDepth), Fat(depth: 250))
-        let (encoded, decoded, small) = try onThread(stackBytes: kibibytes << 10) {
-            (
-                reason { _ = try codec.encode(fat) },
-                reason { _ = try codec.decode(Fat.self, from: bytes) },
-                try codec.decode(List.self, from: codec.encode(list))
-            )
+        // The larger stack comes first. At the program's first `throw`, Swift Testing's hook needs more than a small has left.
+        for size in [512, kibibytes] {
+            let (encoded, decoded, small) = try onThread(stackBytes: size << 10) {
+                (
+                    reason { _ = try codec.encode(fat) },
+                    reason { _ = try codec.decode(Fat.self, from: bytes) },
+                    try codec.decode(List.self, from: codec.encode(list))
+                )
+            }
+            #expect(encoded == .tooDeep && decoded == .tooDeep && small == list)
         }
-        #expect(encoded == .tooDeep && decoded == .tooDeep && small == list)
     }
 
     /// Runs the closure on a thread of its own and waits for it.
