@@ -63,6 +63,7 @@ distributed actor Shelf: Handover, Publishing {
 /// Sleeps until it ships, and then stops itself.
 distributed actor Order: Journaled {
     static var saving: CopyPace { .synchronous }
+    static var keyRetention: KeyRetention { KeyRetention(time: .seconds(60)) }
     private var note = ""
 
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
