@@ -45,8 +45,10 @@ struct FloodTests {
     /// Opens the connections all at once, and returns those that came about.
     private static func open(at address: String) async throws -> [any Channel] {
         let port = try #require(address.split(separator: ":").last.flatMap { Int($0) })
-        let client = ClientBootstrap(group: loops).connectTimeout(.seconds(30))
-        let futures = (0..<connections).map { _ in client.connect(host: "127.0.0.1", port: port) }
+        // A host name would be resolved on Dispatch's threads, which the other tests keep busy.
+        let target = try SocketAddress(ipAddress: "127.0.0.1", port: port)
+        let client = ClientBootstrap(group: loops).connectTimeout(.seconds(60))
+        let futures = (0..<connections).map { _ in client.connect(to: target) }
         let results = try await EventLoopFuture.whenAllComplete(futures, on: loop).get()
         return results.compactMap { try? $0.get() }
     }
