@@ -64,6 +64,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let asksForRelay = Features(rawValue: 1 << 62)
     /// The node runs clerks, and hands over the debts of processes that are stopped.
     package static let clerks = Features(rawValue: 1 << 4)
+    /// The node reads several states, or several acknowledgements, from one frame.
+    package static let batchedCopies = Features(rawValue: 1 << 5)
 }
 
 /// What a connection is for.
