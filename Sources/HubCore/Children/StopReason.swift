@@ -10,13 +10,15 @@ package enum StopReason: Equatable, Sendable {
     case sleep
     /// An instance ended by itself, or could not be made.
     case ended(StopScope)
+    /// The first instance of a start could not be made, so nothing has run. Earlier releases read this as `ended`.
+    case neverRan(StopScope)
     /// A start is taken back with all its instances. `start` names its operation if that is rolled back.
     case takenBack(StopScope, start: RequestID?)
 
     /// `nil` unless the stop follows from one start or instance.
     package var scope: StopScope? {
         switch self {
-        case .ended(let scope), .takenBack(let scope, _): scope
+        case .ended(let scope), .neverRan(let scope), .takenBack(let scope, _): scope
         case .requested, .abandoned, .sleep: nil
         }
     }
@@ -26,7 +28,7 @@ package enum StopReason: Equatable, Sendable {
         switch self {
         case .requested(let operation): operation
         case .takenBack(_, let start): start
-        case .abandoned, .sleep, .ended: nil
+        case .abandoned, .sleep, .ended, .neverRan: nil
         }
     }
 }
@@ -39,6 +41,7 @@ package enum StopReason: Equatable, Sendable {
 extension RequestID {
     fileprivate static var sleep: RequestID { RequestID(node: Incarnation(rawValue: 0)) }
     fileprivate static var restore: RequestID { RequestID(node: Incarnation(rawValue: 1)) }
+    fileprivate static var neverRan: RequestID { RequestID(node: Incarnation(rawValue: 2)) }
 
     /// The origin of an entry that a node writes on its own.
     package init(node: Incarnation) { self.init(caller: node, sequence: 0) }
@@ -56,6 +59,8 @@ extension StopReason {
         let operation = origin.sequence == 0 ? nil : origin
         if origin == .sleep {
             self = .sleep
+        } else if let scope, origin == .neverRan {
+            self = .neverRan(scope)
         } else if let scope {
             self = scope.instances.upperBound == .max ? .takenBack(scope, start: operation) : .ended(scope)
         } else {
@@ -64,7 +69,8 @@ extension StopReason {
     }
 
     func origin(writtenBy node: Incarnation) -> RequestID {
-        self == .sleep ? .sleep : operation ?? RequestID(node: node)
+        if case .neverRan = self { return .neverRan }
+        return self == .sleep ? .sleep : operation ?? RequestID(node: node)
     }
 }
 

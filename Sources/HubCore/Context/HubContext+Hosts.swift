@@ -10,7 +10,10 @@ extension HubContext {
         guard registry.desired(of: slot) == .running, let kind = registry.kind(of: slot) else {
             guard !id.rawValue.isEmpty, !registry.isStopContested(slot) else { return false }
             var row = ReadRow(child: id, content: .gone)
-            if let reason = registry.stopReason(of: slot) { row.end = end(of: slot, reason) }
+            if let reason = registry.stopReason(of: slot) {
+                row.end = end(of: slot, reason)
+                if case .neverRan = reason { row.hasNeverRun = true }
+            }
             step.publish(row)
             return false
         }
@@ -29,7 +32,7 @@ extension HubContext {
         switch reason {
         case .sleep: return .sleeps
         case .requested, .abandoned: return .stopped(stop)
-        case .ended(let scope), .takenBack(let scope, _):
+        case .ended(let scope), .neverRan(let scope), .takenBack(let scope, _):
             stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
             // Readers have forgotten the kind if the scope was widened.
             stop.kind = registry.kind(of: slot)

@@ -23,6 +23,8 @@ package struct HubSettings: Sendable {
     package var undeclared = UndeclaredChildren.keep
     /// The kinds that hand their state over when they move.
     package var handovers: Set<ProcessKind> = []
+    /// The kinds whose processes always exist.
+    package var entities: Set<ProcessKind> = []
     /// Whether children may have instances on several nodes.
     package var hasReplicas = false
     /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
@@ -65,7 +67,7 @@ extension HubSettings: Hashable {
             && left.handovers == right.handovers && left.distance == right.distance && left.reunion == right.reunion
             && left.confirmation == right.confirmation && left.minimumMembers == right.minimumMembers
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
-            && left.sharesStore == right.sharesStore
+            && left.sharesStore == right.sharesStore && left.entities == right.entities
     }
 
     package func hash(into hasher: inout Hasher) {

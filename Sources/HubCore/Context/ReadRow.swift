@@ -8,6 +8,8 @@ package struct ReadRow: Equatable, Sendable {
     package var failures: Int
     /// The host is a move target that has not yet reported the child as running.
     package var isComing: Bool
+    /// The child is gone because its start failed. Readers of its events wait for the next start.
+    package var hasNeverRun = false
     /// Why the child is gone; also `nil` if only its copies are known so far.
     package var end: End?
 

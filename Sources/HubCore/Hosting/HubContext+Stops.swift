@@ -3,8 +3,11 @@
 extension HubContext {
     /// Stops a child whose instance has ended by itself. A successor that this node has not heard of goes on.
     mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
+        stopDesiring(of: child.slot.slot, because: sleeps ? .sleep : .ended(scope(ending: child)))
+    }
+
+    private func scope(ending child: HostedChild) -> StopScope {
         let slot = child.slot.slot
-        if sleeps { return stopDesiring(of: slot, because: .sleep) }
         // A target that has been given the child ends with it.
         let given = child.leaving.flatMap { $0.isCommitted ? $0.epoch : nil } ?? .none
         // The first instance has no predecessor. An earlier one is that of another owner, which decided the same start.
@@ -12,16 +15,24 @@ extension HubContext {
             child.cause == .start ? child.firstEpoch.stamp : min(child.firstEpoch.stamp, registry.since(of: slot))
         let (fenced, erased) = (max(child.lastFenced, given), registry.erasedUntil(slot))
         let instances = first.time...max(child.firstEpoch, fenced).stamp.time
-        stopDesiring(of: slot, because: .ended(StopScope(instances: instances, states: max(fenced.stamp.time, erased))))
+        return StopScope(instances: instances, states: max(fenced.stamp.time, erased))
+    }
+
+    /// Whether a failed start is retried like a restart. This node may be cut off from where the entity lives, and a
+    /// tombstone that came there between two instances would leave its replicas to be dropped.
+    func keepsStart(of slot: Slot, despite fault: StartFault) -> Bool {
+        if settings.registry.isRecorded || fault == .unknownKind || fault.refusal?.code == .overloaded { return false }
+        return registry.kind(of: slot).map(settings.entities.contains) == true
     }
 
     /// Rolls back a failed start. An on-demand child goes back to sleep if it may have a stored state.
     ///
     /// - Parameter child: the record of the instance that could not be made.
     mutating func takeBackStart(of slot: Slot, after child: HostedChild? = nil) {
-        let sleeps = settings.registry.isRecorded && registry.isOnDemand(slot)
-        if let child { return stopDesiring(after: child, sleeps: sleeps) }
-        if sleeps { return stopDesiring(of: slot, because: .sleep) }
+        if settings.registry.isRecorded, registry.isOnDemand(slot) { return stopDesiring(of: slot, because: .sleep) }
+        if let child, case let scope = scope(ending: child) {
+            return stopDesiring(of: slot, because: child.cause == .start ? .neverRan(scope) : .ended(scope))
+        }
         let scope = scopeTakingBack(slot, askedAt: registry.since(of: slot))
         stopDesiring(of: slot, because: .takenBack(scope, start: nil))
     }
@@ -36,7 +47,7 @@ extension HubContext {
         case .ended(let scope):
             guard registry.isFromSource(scope, of: slot), scope.spares(child.lastFenced) else { return }
             stopDesiring(after: child, sleeps: false)
-        case .requested, .abandoned, .sleep, nil: break
+        case .requested, .abandoned, .sleep, .neverRan, nil: break
         }
     }
 }

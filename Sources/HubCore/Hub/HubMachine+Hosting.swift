@@ -59,7 +59,7 @@ extension HubMachine {
                 acknowledgements.say(.decided(.failed(.startFailed(fault, on: hub.node)), stamp: stamp), item, &hub)
             }
         }
-        guard falls else { return }
+        guard falls, !hub.keepsStart(of: slot, despite: fault) else { return }
         let child = hosting.children[slot]
         if let place = hosting.children.place(of: slot) { hosting.drop(place, &hub) }
         hub.takeBackStart(of: slot, after: child)

@@ -43,7 +43,7 @@ extension CallServer {
         // A standby only reads, and takes new states meanwhile.
         guard instance.role == .active else { return try await body() }
         guard let entity = instance.kind.entity else { return try await check(method, of: instance, body) }
-        guard await entity.beginCall(instance.actor) else {
+        guard try await entity.beginCall(instance.actor) else {
             defer { instance.info.entity?.callBackEnded() }
             return try await body()
         }
@@ -69,7 +69,11 @@ extension CallServer {
     @usableFromInline
     func supervise<Value>(_ turn: LocalTurn, _ body: () async throws -> Value?) async throws -> Value? {
         var value: Value?
-        try await supervise(nil, of: turn.instance) { value = try await body() }
+        do {
+            try await supervise(nil, of: turn.instance) { value = try await body() }
+        } catch let refused as CallRefused {
+            throw refused.error
+        }
         return value
     }
 

@@ -67,7 +67,11 @@ public struct HubConfiguration: Sendable {
 
     init() {}
 
-    private func validateMemory() throws(HubError) {
+    private func validateEntities() throws(HubError) {
+        if distribution is GuidedDistribution, let type = processes.first(where: { $0 is any Entity.Type }) {
+            let why = "\(type.kind): an entity cannot have guided distribution: the call that starts it names no nodes"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
         guard sleepsAboveMemory.map({ $0 > 0 && $0 < Limits.fullMemory }) ?? true, memoryLimit ?? 1 > 0 else {
             let why = "sleepsAboveMemory must be between 0 and \(Limits.fullMemory), and memoryLimit positive"
             throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
@@ -76,7 +80,7 @@ public struct HubConfiguration: Sendable {
 
     func validate() throws(HubError) {
         try dependencies.check(for: processes)
-        try validateMemory()
+        try validateEntities()
         for type in processes where type.startDeadline <= .zero {
             throw HubError(.invalidConfiguration, "\(type).startDeadline must be positive", outcome: .notExecuted)
         }

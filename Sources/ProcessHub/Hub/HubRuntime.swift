@@ -88,6 +88,7 @@ final class HubRuntime: NodeComponent {
             settings.startDeadlines[type.kind] = type.startDeadline
         }
         settings.handovers = kinds.filter { calls.kinds.plan(of: $0)?.handover != nil }
+        settings.entities = kinds.filter { calls.kinds.plan(of: $0)?.entity != nil }
         let machine = HubMachine(
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)

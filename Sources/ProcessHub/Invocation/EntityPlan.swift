@@ -14,7 +14,7 @@ struct EntityPlan: Sendable {
     /// Notes the state that the initializer has made.
     let made: @Sendable (any DistributedActor) async -> Void
     /// Returns whether the call is the outermost one. Only that is concluded.
-    let beginCall: @Sendable (any DistributedActor) async -> Bool
+    let beginCall: @Sendable (any DistributedActor) async throws -> Bool
     let concludeCall: @Sendable (any DistributedActor, _ hasFailed: Bool) async throws -> Void
 
     /// What a call starts; `nil` unless the id is that of an entity of this kind.

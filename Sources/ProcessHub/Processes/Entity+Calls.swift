@@ -14,7 +14,8 @@ extension Entity {
     }
 
     /// - Returns: `false` for a call-back.
-    func beginCall() -> Bool {
+    /// - Throws: ``CallRefused`` if `run()` has changed the state since the last call.
+    func beginCall() throws -> Bool {
         guard let info = id.info, let cell = info.entity else { return false }
         let isCallBack = cell.state.withLock { cell in
             cell.call?.callBacks += 1
@@ -22,6 +23,10 @@ extension Entity {
         }
         if isCallBack { return false }
         undoChangeOutsideCalls()
+        if cell.watchesBody, cell.state.withLock({ exchange(&$0.owesRefusal, with: false) }) {
+            let why = "\(id): \(Self.bodyRefusal)"
+            throw CallRefused(error: HubError(.invalidConfiguration, why, outcome: .notExecuted))
+        }
         // To keep the state would make the call's first change copy it.
         let journal = info.record?.state.withLock { record -> EntityCell.OpenCall.Before? in
             guard cell.kind.record.isJournaled, let journal = record.writer.journal else { return nil }
@@ -91,9 +96,12 @@ extension Entity {
             let settled = kept as? State, calls.stateCodec.comparable(settled) != calls.stateCodec.comparable(state)
         else { return }
         state = settled
+        cell.state.withLock { $0.owesRefusal = true }
         guard calls.server.overdueLog.admits(at: Clock.elapsed()) else { return }
-        calls.logger.error(
-            "refused a change that run() made to the state of an entity: only a call is all or nothing, so use a timer",
-            metadata: ["process": "\(Escaped("\(id)"))"])
+        calls.logger.error("\(Self.bodyRefusal)", metadata: ["process": "\(Escaped("\(id)"))"])
+    }
+
+    private static var bodyRefusal: String {
+        "refused a change that run() made to the state of an entity: only a call is all or nothing, so use a timer"
     }
 }

@@ -19,7 +19,7 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// The type of ``state``, with value semantics.
     associatedtype State
 
-    /// All that the entity keeps. Change it only in its calls: a change by ``HubProcess/run()`` is undone.
+    /// All that the entity keeps. Change it only in its calls: a change by ``HubProcess/run()`` is refused.
     var state: State { get set }
 
     /// How long it stays in memory without a call if the hub has a store; two minutes by default, and `nil` for ever.
@@ -72,7 +72,7 @@ extension Entity {
         try check(expiry.map { $0 >= Limits.shortestExpiry } ?? true, "expiry must be at least a second")
         return EntityPlan(
             idle: idle, expiry: expiry, kind: kind, made: { await own($0).whenLocal { $0.noteFresh() } },
-            beginCall: { await own($0).whenLocal { $0.beginCall() } == true },
+            beginCall: { try await own($0).whenLocal { try $0.beginCall() } == true },
             concludeCall: { actor, hasFailed in
                 try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }
             })

@@ -108,7 +108,9 @@ extension Records {
     func published(_ rows: [ReadRow]) {
         let changed = state.withLock { state in
             state.feeds.current.isEmpty
-                ? [] : rows.compactMap { row in state.feeds.current[row.child].map { ($0, row.end) } }
+                ? []
+                : rows.compactMap { row in state.feeds.current[row.child].map { ($0, row.hasNeverRun ? nil : row.end) }
+                }
         }
         for (feed, end) in changed {
             if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }

@@ -49,6 +49,8 @@ final class EntityCell: Sendable {
         var fresh: (any Sendable)?
         /// The state after the last call, if the kind may have a `run()`.
         var settled: (any Sendable)?
+        /// A change by `run()` was undone, and no call has failed for it yet.
+        var owesRefusal = false
         /// The stored properties that this release lacks.
         var unknown: [ValueTree.Entry] = []
         /// No snapshot has found a change, in the whole life of the entity.

@@ -12,7 +12,7 @@ import Testing
         let table: [(StopReason, [UInt64?])] = [
             (.requested(operation), [5, 6, nil]), (.abandoned, [9, 0, nil]), (.sleep, [0, 0, nil]),
             (.ended(bounded), [9, 0, 2]), (.takenBack(open, start: nil), [9, 0, .max]),
-            (.takenBack(open, start: operation), [5, 6, .max]),
+            (.takenBack(open, start: operation), [5, 6, .max]), (.neverRan(bounded), [2, 0, 2]),
         ]
         for (reason, numbers) in table {
             let origin = reason.origin(writtenBy: Incarnation(rawValue: 9))

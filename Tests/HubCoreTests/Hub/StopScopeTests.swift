@@ -83,6 +83,30 @@ struct StopScopeTests {
         #expect(cluster.live.allSatisfy { $0.erased.count == children.count })
     }
 
+    @Test("an entity outlasts a start that failed on the other side, even if its host is lost as the split ends")
+    func entity() {
+        let cluster = HubCluster()
+        cluster.settings.entities = ["client"]
+        for name: NodeName in ["a", "b", "c"] { cluster.boot(name) }
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(10))
+        split(cluster)
+        start(on: "a", cluster)
+        cluster.run(.milliseconds(100))
+        cluster.isOutage = true
+        let start = cluster.start(children, on: "c")
+        #expect(cluster.run(.seconds(5)) { cluster.finished[start] == false })
+        #expect(!children.contains { HubCluster.started(cluster.answers[start]?[$0.id]) })
+        cluster.heal()
+        cluster.kill("a")
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(5))
+        cluster.isOutage = false
+        cluster.view(of: ["b", "c"])
+        #expect(cluster.run(.seconds(120)) { cluster.runsOnceEverywhere(children.map(\.id)) })
+        #expect(cluster.live.allSatisfy { $0.erased.isEmpty && $0.forgotten.isEmpty })
+    }
+
     @Test("an instance that stops itself ends its predecessor, and not its successor", arguments: [true, false])
     func successor(isSuccessorStopped: Bool) throws {
         let cluster = HubClusterTests().cluster(3)

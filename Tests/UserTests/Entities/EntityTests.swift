@@ -168,6 +168,23 @@ struct EntityTests {
         }
     }
 
+    @Test("a reader outlasts a start that fails")
+    func failedStart() async throws {
+        try await withTestCluster(nodes: 1) { hub, node in
+            (hub.processes, hub.memoryLimit) = ([Jar.self], node == "a" ? 1 : nil)
+        } body: { cluster in
+            let jar = cluster.jar("a")
+            var events = jar.events().makeAsyncIterator()
+            await #expect(throws: HubError.self) { try await jar.sum }
+            try await cluster.addNode()
+            try await cluster.leave("a")
+            // A failed start stands for a second.
+            for _ in 0..<100 where (try? await jar.sum) == nil { try await Task.sleep(for: .milliseconds(50)) }
+            try await jar.perform([.add(1)])
+            #expect(try await events.next()?.value == 1)
+        }
+    }
+
     @Test("an entity expires after its last call, also asleep", arguments: Keeping.allCases)
     func expiry(keeping: Keeping) async throws {
         try await keeping.run([Diary.self]) { cluster in

@@ -98,18 +98,24 @@ struct KindWarningTests {
         #expect([count("wakesEmpty"), count("wakesEmpty", "Forgetful", "Handover")] == [1, 1])
     }
 
-    @Test("an entity may have neither concurrent turns nor a run() that changes its state")
+    @Test("an entity may not have concurrent turns, guided distribution or a run() that changes its state")
     func refusals() async throws {
         let error = #expect(throws: HubError.self) {
             try Hub("h", on: Node(name: "a")) { $0.processes = [Crowded.self] }
         }
         #expect(error?.message.contains("concurrent") == true)
+        let guided = #expect(throws: HubError.self) {
+            try Hub("h", on: Node(name: "a")) { ($0.processes, $0.distribution) = ([Jar.self], .guided) }
+        }
+        #expect(guided?.message.contains("guided") == true)
         try await run {
             ($0.processes, $0.dependencies[Logbook.self]) = ([Restless.self], log)
         } body: { hub in
             _ = try await hub[Restless.self, "a"].count
             log.add("go")
             while !log.lines.contains("done") { try await Task.sleep(for: .milliseconds(5)) }
+            let error = await #expect(throws: HubError.self) { try await hub[Restless.self, "a"].count }
+            #expect(error?.message.contains("use a timer") == true && error?.outcome == .notExecuted)
             #expect(try await hub[Restless.self, "a"].count == 0)
         }
         #expect(count("refused a change that run() made") == 1)

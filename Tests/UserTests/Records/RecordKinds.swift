@@ -40,7 +40,7 @@ extension TestCluster {
     /// Moves a process to another node.
     func move(_ id: ChildID) async throws {
         let host = try host(of: id)
-        try await hub.move(id, to: #require(nodes.first { $0 != host }))
+        try await hub.move(id, to: #require(nodes.first { $0 != host }), deadline: .seconds(120))
         try await settle()
     }
 
