@@ -14,6 +14,8 @@ public import HubStores
 ///
 /// All functions throw the driver's errors. The hub logs them and retries.
 public struct PostgresStore: HubStore {
+    private static let writing = Schema.change("process_hub_write", parameters: 6)
+    private static let writingAndReading = Schema.change("process_hub_write_and_read", parameters: 10)
     private let database: Database
     private var cluster: ClusterName = ""
 
@@ -32,10 +34,7 @@ public struct PostgresStore: HubStore {
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         var refused: Set<StoredRecord.Key> = []
         for batch in WriteBatches.of(records) {
-            let rows = try await database.rows(
-                of: Schema.change("process_hub_write", parameters: 6),
-                parameters(for: batch.map(\.key)) + [.list(batch.map(\.version)), .list(batch.map(\.value))], columns: 3
-            )
+            let rows = try await database.rows(of: Self.writing, parameters(writing: batch), columns: 3)
             refused.formUnion(try rows.map(key))
         }
         return refused
@@ -88,11 +87,33 @@ public struct PostgresStore: HubStore {
         ]
     }
 
+    private func parameters(writing batch: ArraySlice<StoredRecord>) -> [PostgresParameter] {
+        parameters(for: batch.map(\.key)) + [.list(batch.map(\.version)), .list(batch.map(\.value))]
+    }
+
     private func key(in row: [[UInt8]]) throws -> StoredRecord.Key {
         guard let part = StoredRecord.Part(rawValue: String(decoding: row[1], as: UTF8.self)) else {
             throw PostgresFailure("the driver returned a key that was not asked for")
         }
         return StoredRecord.Key(hub: HubID(bytes: row[0]), part: part, child: ChildID(bytes: row[2]))
+    }
+}
+
+extension PostgresStore: ReadingInWrites {
+    package func write(_ records: [StoredRecord], reading keys: [StoredRecord.Key]) async throws -> (
+        refused: Set<StoredRecord.Key>, found: [StoredRecord]
+    ) {
+        guard !keys.isEmpty, let last = WriteBatches.of(records).last, try await database.mayReadInWrites() else {
+            return (try await write(records), [])
+        }
+        var (refused, found) = (try await write(Array(records[..<last.startIndex])), [StoredRecord]())
+        var all = parameters(writing: last) + parameters(for: keys).dropFirst()
+        all.append(.number(Int64(PostgresLimits.readInWriteBytes)))
+        for row in try await database.rows(of: Self.writingAndReading, all, columns: 6) {
+            let record = StoredRecord(key: try key(in: row), version: row[3], value: row[4])
+            if row[5].isEmpty { found.append(record) } else { refused.insert(record.key) }
+        }
+        return (refused, found)
     }
 }
 

@@ -134,6 +134,7 @@
             let versions = "select min(version), max(version) from process_hub_schema"
             try await a.claim("x", 1)
             #expect(try await a.store.delete([record]))
+            #expect(try await a.store.write([record], reading: [record.key]).found.isEmpty)
             #expect(try database.execute(versions) == "1|1")
             try await a.run("begin")
             #expect(try await a.store.write([record]).isEmpty)
@@ -144,6 +145,99 @@
             try await a.run("commit")
             try await granted
             #expect(try await a.store.write([record]) == [record.key])
+        }
+    }
+
+    // MARK: - Saves and fences in flight
+
+    extension TroubleTests {
+        private func fence(_ time: UInt64) -> StoredRecord {
+            StoredRecord(key: .init(hub: "h\tfences", part: .hub, child: "x"), version: epoch(time).bytes, value: [])
+        }
+
+        /// Without `isCombined`, it does what a node of 1.0.0 does.
+        private func write(
+            _ record: StoredRecord, thenRead key: StoredRecord.Key, in store: PostgresStore, isCombined: Bool
+        )
+            async throws -> [StoredRecord]
+        {
+            let found = try await store.write([record], reading: isCombined ? [key] : []).found
+            return found.isEmpty ? try await store.read([key]) : found
+        }
+
+        @Test(
+            "of a save and a successor's fence, the second waits for the first and sees it, in either release", .live,
+            arguments: Route.all)
+        func saveBesideFence(route: Route) async throws {
+            let (a, b) = try await sessions(route)
+            let (save, successor) = (PostgresTests.state("x", 1, [2]), fence(2))
+            for (first, seen, second) in [(save, fence(1), successor), (successor, record, save)] {
+                for isCombined in [true, false] {
+                    try await a.run("delete from process_hub_records")
+                    _ = try await a.store.write([record, fence(1)])
+                    try await a.run("begin")
+                    #expect(try await a.store.write([first], reading: [second.key]).found == [seen])
+                    async let found = write(second, thenRead: first.key, in: b.store, isCombined: isCombined)
+                    try await untilOneWaits()
+                    try await a.run("commit")
+                    #expect(try await found == [first])
+                }
+            }
+        }
+
+        @Test("a write leaves out rows that are missing, large or being written, and waits for none", .live)
+        func leftOut() async throws {
+            let (a, b) = try await sessions(.direct)
+            let large = PostgresTests.state("large", 2, .init(repeating: 1, count: PostgresLimits.readInWriteBytes + 1))
+            _ = try await a.store.write([large, fence(1)])
+            try await b.run("begin")
+            _ = try await b.store.write([fence(2)])
+            let keys = [fence(1).key, large.key, PostgresTests.state("missing", 1).key, record.key]
+            let result = try await a.store.write([record, record, PostgresTests.state("large", 1)], reading: keys)
+            #expect(result.found == [record] && result.refused == [large.key])
+            try await b.run("commit")
+        }
+
+        @Test("a save sees the successor's fence or the successor sees the save, however they race", .live)
+        func saveRacesFence() async throws {
+            let (a, b) = try await sessions(.direct)
+            for round in UInt64(1)...120 {
+                let (save, successor) = (PostgresTests.state("x", round), fence(round + 1))
+                async let fences = write(save, thenRead: successor.key, in: a.store, isCombined: round % 3 != 0)
+                let states = try await write(successor, thenRead: save.key, in: b.store, isCombined: round % 3 != 1)
+                #expect(try await fences == [successor] || states == [save])
+            }
+        }
+
+        @Test("a fence that is written again is kept for 30 days from then", .live)
+        func fenceIsRenewed() async throws {
+            let store = PostgresStore.postgres(database.address)
+            _ = try await store.write([fence(1)])
+            try database.execute("update process_hub_records set removed = now() - interval '23 hours'")
+            _ = try await store.write([fence(2)])
+            #expect(try database.execute("select removed > now() - interval '1 hour' from process_hub_records") == "t")
+        }
+
+        @Test("a hub answers calls from a state that came with its fence, and none once a successor has fenced", .live)
+        func fencedHub() async throws {
+            for count in 1...2 {
+                let node = Node(name: "a")
+                let hub = try Hub("h", on: node) { [address = database.address] in
+                    $0.processes = [Tally.self]
+                    $0.store = .postgres(address)
+                }
+                try await node.run {
+                    let tally = try hub.process("x", as: Tally.self, orStart: .init(), idle: .seconds(60))
+                    #expect(try await withDeadline(.seconds(60)) { try await tally.add() } == count)
+                    guard count == 2 else { return }
+                    try database.execute(
+                        "update process_hub_records set version = set_byte(version, 0, 127) where (part, child) = ('hub', 'x')"
+                    )
+                    await #expect(throws: HubError.self) {
+                        try await withDeadline(.milliseconds(300)) { try await tally.add() }
+                    }
+                }
+            }
         }
     }
 

@@ -51,6 +51,8 @@ package struct CopySource: Equatable, Sendable {
     private var lastNews: UInt64 = 0
     private var isTaking = false
     private var takeFrom = Instant(nanoseconds: .min)
+    /// Until when the first snapshot of a synchronous process waits for a call.
+    private var callAwaitedUntil = Instant(nanoseconds: .min)
     private var holders: [Holder] = []
 
     /// - Parameters:
@@ -110,7 +112,10 @@ package struct CopySource: Equatable, Sendable {
 
 extension CopySource {
     /// A turn ended that may have changed the state.
-    package mutating func turnEnded(_ version: UInt64) { self.version = max(self.version, version) }
+    package mutating func turnEnded(_ version: UInt64) {
+        if version > self.version { stopAwaitingCall() }
+        self.version = max(self.version, version)
+    }
 
     /// Sets the nodes that should hold copies.
     ///
@@ -134,6 +139,7 @@ extension CopySource {
     /// - Returns: the snapshot's number.
     package mutating func took(_ version: UInt64, isNews: Bool = true, at now: Instant) -> UInt64 {
         isTaking = false
+        stopAwaitingCall()
         takeFrom = version < hurried ? now : now.advanced(by: interval)
         if isNews || version != taken?.version { lastNumber += 1 }
         if isNews { lastNews = version }
@@ -149,10 +155,18 @@ extension CopySource {
     }
 
     /// The turns so far are copied without waiting for the interval.
-    mutating func hurry() { if interval > .zero { (hurried, takeFrom) = (version, Instant(nanoseconds: .min)) } }
+    mutating func hurry() {
+        stopAwaitingCall()
+        if interval > .zero { (hurried, takeFrom) = (version, Instant(nanoseconds: .min)) }
+    }
 
-    /// Puts off the next snapshot, but not beyond the interval.
-    mutating func postpone(by time: Duration, at now: Instant) { takeFrom = now.advanced(by: min(time, interval)) }
+    /// Puts off the next snapshot, but not beyond the interval. Without one, it waits briefly for a call.
+    mutating func postpone(by time: Duration, at now: Instant) {
+        takeFrom = now.advanced(by: min(time, interval))
+        if interval == .zero { callAwaitedUntil = now.advanced(by: min(time, Limits.copyRetry)) }
+    }
+
+    mutating func stopAwaitingCall() { callAwaitedUntil = Instant(nanoseconds: .min) }
 
     /// Records an acknowledgement. Its number may be higher than scheduled, because the newest state is always sent.
     package mutating func held(_ number: UInt64, by node: NodeName) {
@@ -187,6 +201,7 @@ extension CopySource {
     /// Invalidates all copies, for example after a new epoch or a merge.
     package mutating func renewed() {
         taken = nil
+        stopAwaitingCall()
         for place in holders.indices { (holders[place].held, holders[place].sent) = (nil, nil) }
     }
 
@@ -213,7 +228,7 @@ extension CopySource {
             guard isRestless else { return }
             due = max(takeFrom, taken.at.advanced(by: Limits.copyIdle))
         } else {
-            due = takeFrom
+            due = max(takeFrom, callAwaitedUntil)
         }
         if due <= now {
             isTaking = true

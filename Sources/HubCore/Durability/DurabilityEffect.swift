@@ -170,12 +170,15 @@ package enum StoreTicket: Equatable, Sendable {
     /// No answer is needed.
     case none
     case ownState(FlowID, Epoch, number: UInt64)
+    /// As `ownState`. In place of `done`, the store may answer with the fence that it had when the write took effect.
+    case checkedState(FlowID, Epoch, number: UInt64)
     case recheck(FlowID, Epoch)
     case heldState(HeldState)
     case floor(Epoch)
     case writeCount(keeper: UInt64, UInt64)
     case reading(UInt64)
-    /// A step of a fence in a shared store.
+    /// A step of a fence in a shared store. In place of `done`, the store may answer with the state that it had when
+    /// the write took effect.
     case fence(UInt64)
     case page(UInt64)
     case offered([StoredState], by: NodeName, request: UInt64)

@@ -13,6 +13,9 @@ struct Rechecks: Sendable {
     var passed: UInt64 = 0
     var isReading = false
 
+    /// A save's read may begin now, and so vouches for no later reply with up to these turns.
+    mutating func saveReads(after turns: UInt64) { unsavedTurns = min(turns, .max - 1) + 1 }
+
     /// The number of the read that a reply must wait for. No reply overtakes an earlier one.
     mutating func number(forReplyAfter turns: UInt64) -> UInt64 {
         if turns < unsavedTurns { needed = begun + 1 }

@@ -85,10 +85,13 @@ extension DurabilityMachine {
         } else if isGuess, let line = flow.line {
             branch(&flow, copies: Int(line.id.copies))
         }
-        // A process that wakes is about to be called, so one snapshot does for both.
+        // A process that wakes is about to be called, so one snapshot does for both. Even an unchanged state is saved:
+        // that keeps out a late write of the previous instance.
         if !isRepeated, let idle = flow.child.idle, settings.store != .none, fenced.origin != nil, flow.restoring == nil
         {
             flow.source.postpone(by: min(idle / 2, Limits.copyIdle), at: now)
+            // Its calls may have come already.
+            if flow.fencesLate { flow.source.stopAwaitingCall() }
         }
         chooseHolders(&flow)
         if let last = flow.last.take() { took(last, changed: last.gate.version, isLast: true, &flow) }
@@ -220,7 +223,7 @@ extension DurabilityMachine {
     mutating func stored(_ number: UInt64, _ answer: StoreAnswer, _ flow: inout Flow) {
         switch answer {
         case .done where recordsFences && flow.policy.isSynchronous:
-            flow.rechecks.unsavedTurns = min(flow.turns, .max - 1) + 1
+            flow.rechecks.saveReads(after: flow.turns)
             effects.append(.store(.ownState(flow.id, flow.epoch, number: number), .loadFence(flow.child.id)))
         case .fence(let epoch) where epoch > flow.epoch: outrank(&flow, by: epoch)
         case .done, .fence: flow.source.held(number, by: node)
@@ -250,6 +253,7 @@ extension DurabilityMachine {
         change(id) { _, flow in
             isHeld = !flow.isEnded
             let turns = max(changed, flow.source.version)
+            if turns == flow.source.version { flow.source.stopAwaitingCall() }
             if isHeld { flow.replies.append((ticket, turns, flow.rechecks.number(forReplyAfter: turns))) }
         }
         if !isHeld { effects.append(.release(id, [ticket], .ended)) }
@@ -337,7 +341,11 @@ extension DurabilityMachine {
     private mutating func copy(_ copy: FoundCopy, to peer: NodeName, _ flow: inout Flow) {
         let hasSame = flow.policy.hasState && flow.source.holds(from: flow.same.since, on: peer)
         if peer == node {
-            if hasSame || copy.state.isImplied { stored(copy.number, .done, &flow) } else { save(copy, flow) }
+            if hasSame || copy.state.isImplied { return stored(copy.number, .done, &flow) }
+            guard settings.storeReadsInWrites, recordsFences, flow.policy.isSynchronous else { return save(copy, flow) }
+            flow.rechecks.saveReads(after: flow.turns)
+            let ticket = StoreTicket.checkedState(flow.id, copy.epoch, number: copy.number)
+            effects.append(.store(ticket, .saveState(flow.child.id, copy)))
         } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer]?.id != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {

@@ -205,7 +205,7 @@ package struct DurabilityMachine: Machine {
         switch ticket {
         case .none: break
         case .writeCount(let keeper, let count): if case .done = answer { writeCountSaved(count, of: keeper) }
-        case .ownState(let id, let epoch, let number):
+        case .ownState(let id, let epoch, let number), .checkedState(let id, let epoch, let number):
             change(id) { if $1.epoch == epoch { $0.stored(number, answer, &$1) } }
         case .recheck(let id, let epoch): change(id) { $0.rechecked(under: epoch, answer, &$1) }
         case .heldState(let held): written(held, answer)

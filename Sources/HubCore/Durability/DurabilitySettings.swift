@@ -32,6 +32,8 @@ package struct DurabilitySettings: Sendable {
     /// The kinds that the hub may run on this node.
     package var kinds: [ProcessKind: CopyPolicy] = [:]
     package var store = Store.none
+    /// Whether a write to the shared store can bring the answer of the read that would follow it.
+    package var storeReadsInWrites = false
     package var redundancy: any RedundancyStrategy = SingleInstance()
     package var distribution: any DistributionStrategy = RendezvousHashing()
     /// The partition strategy's time in which a side notices that it lacks quorum.

@@ -41,6 +41,15 @@ package struct StoreWrite: Sendable {
     /// Tells a store that takes nothing from one that fails some records. No node has this name.
     package static let probe = StoreWrite(.hub("\tprobe"), version: [1], value: [1])
 
+    /// The record that the writer would read next, and takes as the answer. See ``StoreTicket``.
+    package var nextRead: StoreKey? {
+        switch (key, ticket) {
+        case (.fence(let child), .fence): .state(child)
+        case (.state(let child), .checkedState): .fence(child)
+        default: nil
+        }
+    }
+
     var isTombstone: Bool { value.isEmpty && states.isEmpty }
 
     /// Whether it is a tombstone that the store need not keep. A late piece only takes space. A child's record has told

@@ -6,6 +6,7 @@ internal import Synchronization
 final class Database: Sendable {
     let driver: any PostgresDriver
     private let isPrepared = Atomic(false)
+    private let hasReadingWrite = Atomic(false)
 
     init(_ driver: any PostgresDriver) { self.driver = driver }
 
@@ -26,6 +27,12 @@ final class Database: Sendable {
         }
     }
 
+    /// `false` until a role that may has revised the functions.
+    func mayReadInWrites() async throws -> Bool {
+        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        return hasReadingWrite.load(ordering: .relaxed)
+    }
+
     /// Looks before it creates, so a role that may not create tables can use existing ones.
     private func prepare() async throws {
         var (version, revision) = (0, 0)
@@ -40,6 +47,8 @@ final class Database: Sendable {
         }
         if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
         if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
+        let mayRead = try await !driver.rows(of: Schema.mayReadInWrites, []).isEmpty
+        hasReadingWrite.store(mayRead, ordering: .relaxed)
         isPrepared.store(true, ordering: .relaxed)
     }
 }

@@ -17,9 +17,14 @@ enum Schema {
 
     /// Changes that every release can work with, and without. Revision `n` is recorded as the version `-n`, because a
     /// release refuses tables whose highest version it does not know.
-    static let revisions = [write(after: ownerLocks)]
+    static let revisions = [
+        [write(after: ownerLocks, removed: lazyRemoval), writeAndRead, keptReadPlan].joined(separator: "\n")
+    ]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
+    static let mayReadInWrites = """
+        select ''::bytea where has_function_privilege(to_regproc('process_hub_write_and_read')::oid, 'execute')
+        """
     /// The version and the revision.
     static let version = """
         select convert_to(max(version)::text, 'UTF8'), convert_to(greatest(0, -min(version))::text, 'UTF8')
@@ -143,7 +148,7 @@ enum Schema {
 
     /// Returns the keys that were refused. Rows are locked in key order, so writers cannot deadlock. Whoever adds
     /// tombstones deletes twice as many old ones. A session keeps its plans, so they must suit tables that have grown.
-    private static func write(after locks: String) -> String {
+    private static func write(after locks: String, removed: String = "excluded.removed") -> String {
         """
         create or replace function process_hub_write(
             _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[])
@@ -161,7 +166,7 @@ enum Schema {
                 ) is not true
                 order by given.hub, given.part, given.child
                 on conflict (cluster, hub, part, child) do update
-                set version = excluded.version, value = excluded.value, removed = excluded.removed
+                set version = excluded.version, value = excluded.value, removed = \(removed)
                 where excluded.version >= stored.version
                 returning hub, part, child)
             select * from unnest(_hubs, _parts, _children) except select * from written;
@@ -173,6 +178,34 @@ enum Schema {
         end $$;
         """
     }
+
+    /// An entity's fence is a tombstone, which each wake writes again. While its time stays, no index has to change.
+    private static let lazyRemoval = """
+        case when excluded.removed < stored.removed + interval '12 hours' then stored.removed else excluded.removed end
+        """
+
+    /// Otherwise the server plans most reads of a few keys anew, which costs as much as the read.
+    private static let keptReadPlan = "alter function process_hub_read set plan_cache_mode = force_generic_plan;"
+
+    /// A save reads its fence here, and a fence its state. The rows stay locked until the commit, or else a successor
+    /// could fence and read between a save's look at the fence and its commit. That holds against writers of any
+    /// release. Rows that are being written are left out, because the two would wait for each other.
+    private static let writeAndRead = """
+        create or replace function process_hub_write_and_read(
+            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
+            _read_hubs bytea[], _read_parts bytea[], _read_children bytea[], _bytes bigint)
+        returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea, _refused bytea)
+        language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
+            return query select *, ''::bytea, ''::bytea, 'y'::bytea
+            from process_hub_write(_cluster, _hubs, _parts, _children, _versions, _values);
+            return query select wanted.*, stored.*, ''::bytea
+            from unnest(_read_hubs, _read_parts, _read_children) wanted (hub, part, child), lateral (
+                select version, value from process_hub_records
+                where (cluster, hub, part, child) = (_cluster, wanted.hub, wanted.part, wanted.child)
+                    and length(value) <= _bytes
+                limit 1 for share skip locked) stored;
+        end $$;
+        """
 
     private static let hubLocks = """
         perform pg_advisory_xact_lock_shared(process_hub_lock(_cluster, hub)) from (

@@ -152,7 +152,10 @@ extension StorePlan {
         }
         for (child, new) in batch.planned {
             if !pinned.isEmpty { pinned[child] = nil }
-            if case .done = withheld[.state(child)] ?? answer(.state(child)) { replaced(by: new, of: child) }
+            switch withheld[.state(child)] ?? answer(.state(child)) {
+            case .done, .fence: replaced(by: new, of: child)
+            default: break
+            }
         }
         return outcome
     }
@@ -210,7 +213,7 @@ extension StorePlan {
         if !pinned.isEmpty, let (same, new) = pinned[child] {
             if same.version == write.version {
                 batch.planned.append((child, new))
-                return same
+                return StoreWrite(same.key, version: same.version, value: same.value, ticket: write.ticket)
             }
             unpin(child)
         }
@@ -233,7 +236,7 @@ extension StorePlan {
         let isNewFormat = !new.runs.isEmpty || (isShared && copy.state.isRecord)
         do {
             let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
-            return StoreWrite(write.key, version: write.version, value: value)
+            return StoreWrite(write.key, version: write.version, value: value, ticket: write.ticket)
         } catch {
             batch.withheld[write.key] = .failed("\(error)")
             return nil

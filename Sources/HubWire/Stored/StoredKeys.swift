@@ -95,6 +95,16 @@ extension StoredForm {
         }
     }
 
+    /// The answer to the read of one fence or state; `nil` if that needs more than this record, or it is unreadable.
+    package static func answer(toReadOf key: StoreKey, _ record: StoredState?, at now: UInt64) -> StoreAnswer? {
+        guard case .state(let child) = key else { return .fence(record.flatMap { Epoch(bytes: $0.version) } ?? .none) }
+        guard let record else { return .states([:]) }
+        guard let head = try? StoredHead(record.value, version: record.version, at: now), head.runs.isEmpty else {
+            return nil
+        }
+        return .states([child: head.copy])
+    }
+
     /// The state or tombstone in a record. A state that has pieces lacks them; see ``StoredHead``.
     ///
     /// - Parameter now: wall-clock milliseconds since 1970, for the state's age.

@@ -10,6 +10,8 @@ final class Durability: Sendable {
     /// What the machine needs of the rest of the hub.
     struct HubCallbacks {
         let send: @Sendable (CopyMessage, NodeName) -> Void
+        /// Ends a batch of sends.
+        let flush: @Sendable () -> Void
         let post: @Sendable (HubEvent) -> Void
         let tell: @Sendable (DurabilityNote) -> Void
     }
@@ -72,7 +74,11 @@ final class Durability: Sendable {
         let machine = DurabilityMachine(node: calls.name, seed: .random(in: 0 ... .max), settings: settings) { child in
             calls.table[ProcessID(hub: hub, child: child)].map { ListedChild(kind: $0.kind, route: $0.route) }
         }
-        driver = Driver(machine, spacing: Limits.tickSpacing) { effect in
+        let proceed: @Sendable () -> Void = { [weak storage, flush = callbacks.flush] in
+            flush()
+            storage?.proceed()
+        }
+        driver = Driver(machine, spacing: Limits.tickSpacing, onPerformed: proceed) { effect in
             performer.target.withLock(\.self)?.perform(effect)
         }
         standbys = StandbyInstances(hub, settings, driver, instances, records, log)
@@ -305,7 +311,7 @@ extension Durability {
             var writer = ByteWriter()
             guard (try? writer.storedStates(states)) != nil else { return }
             callbacks.send(.store(.states(request: request, writer.bytes)), peer)
-        case .store(let ticket, let request): storage?.perform(request, for: ticket)
+        case .store(let ticket, let request): storage?.add(request, for: ticket)
         // The task only posts. Other threads add their questions to the batch until it runs.
         case .continueWork: Task.detached { self.post(.workContinued) }
         case .snapshot(let flow): instance(flow)?.post(.snapshotAsked(reader: nil))
@@ -336,6 +342,8 @@ extension Durability {
     private func instance(_ flow: FlowID) -> Instance? { state.withLock { $0.instances[flow] } }
 
     private func answer(_ ticket: Ticket, _ answer: Answer) {
+        // Whoever has waited may now move the process, or close the connections.
+        callbacks.flush()
         state.withLock { $0.waiting.removeValue(forKey: ticket) }?(answer)
     }
 

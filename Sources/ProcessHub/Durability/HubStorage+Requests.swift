@@ -3,18 +3,58 @@
 internal import HubCore
 internal import HubStores
 internal import HubWire
+internal import Synchronization
 
 // Performs what a `DurabilityMachine` asks of the store.
 extension HubStorage {
     /// The answer goes to the writer's receiver; see ``StoreRequest`` for how often.
     func perform(_ request: StoreRequest, for ticket: StoreTicket) {
+        add(request, for: ticket)
+        proceed()
+    }
+
+    func proceed() {
+        guard isOwed.exchange(false, ordering: .acquiring) else { return }
+        writer.proceed()
+        reader.proceed()
+    }
+
+    /// The caller owes a ``proceed()``, so that its requests reach the store together.
+    func add(_ request: StoreRequest, for ticket: StoreTicket) {
+        defer { isOwed.store(true, ordering: .releasing) }
         if case .noteSleepers = request { return noteSleepers() }
         do throws(WireFault) {
             let write = try StoredForm.write(request, for: ticket, at: Clock.wallMilliseconds(), mint: calls.mintEpoch)
-            if let write { return writer.write(write) }
+            if let write { return writer.add(write) }
         } catch {
             return answer(ticket, .failed("\(error)"))
         }
+        switch request {
+        case .loadFence(let child): read(.fence(child), as: request, for: ticket)
+        case .loadStates(let children, _)
+        where isShared && children.count == 1 && writer.unwritten(.state(children[0])) == nil:
+            read(.state(children[0]), as: request, for: ticket)
+        default: fetchInTask(request, for: ticket)
+        }
+    }
+
+    /// The usual read of a wake or a reply, for which one record is enough.
+    private func read(_ key: StoreKey, as request: StoreRequest, for ticket: StoreTicket) {
+        reader.add([self.key(key)]) { result in
+            do {
+                let (records, faults) = try result.get()
+                guard faults.isEmpty else { throw StoreReader.Unread(faults: faults) }
+                let record = records.first.map { StoredState($0) }
+                let answer = StoredForm.answer(toReadOf: key, record, at: Clock.wallMilliseconds())
+                if answer == nil { self.fetchInTask(request, for: ticket) }
+                return answer.map { .storeAnswered(ticket, $0) }
+            } catch {
+                return .storeAnswered(ticket, .failed("\(error)"))
+            }
+        }
+    }
+
+    private func fetchInTask(_ request: StoreRequest, for ticket: StoreTicket) {
         // The task ends when the store responds or times out.
         Task.detached {
             do { self.answer(ticket, try await self.fetch(request)) } catch { self.answer(ticket, .failed("\(error)")) }
@@ -38,9 +78,6 @@ extension HubStorage {
                     children.filter { unread.faults[key(.state($0))] == nil }, known: known)
                 return .states(states, faults: faults.merging(failed) { first, _ in first })
             }
-        case .loadFence(let child):
-            let record = try await reader.read([key(.fence(child))]).first
-            return .fence(record.flatMap { Epoch(bytes: $0.version) } ?? .none)
         case .listStates(let last): return .page(try await states(after: last))
         case .loadVersions(let children):
             let stored = try await reader.read(children.map { key(.state($0)) })
@@ -66,7 +103,8 @@ extension HubStorage {
             var record = writer.unwritten(.aside(id)).map(writer.record)
             if record == nil { record = try await reader.read([key(.aside(id))]).first }
             return .aside(try record.flatMap { $0.value.isEmpty ? nil : try head(in: $0)?.copy })
-        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside: return .done
+        case .saveState, .erase, .saveFence, .saveRoster, .saveWriteCounts, .noteSleepers, .saveAside, .loadFence:
+            return .done
         }
     }
 

@@ -26,6 +26,8 @@ final class HubStorage: Sendable {
     let writer: StoreWriter
     private let logger: Logger
     let calls: CallDriver
+    /// Whether requests wait for ``proceed()``.
+    let isOwed = Atomic(false)
     /// The last value written.
     private let memory = Mutex(Memory())
     /// How many problems of a directory were logged.
@@ -38,8 +40,8 @@ final class HubStorage: Sendable {
         self.store = store
         self.logger = logger
         self.calls = calls
-        reader = StoreReader(store, calls.deadlines)
         writer = StoreWriter(store, of: hub, calls, logger)
+        reader = StoreReader(store, calls.deadlines) { [writer] in writer.tell($0) }
     }
 
     /// Every node reads what the others wrote.

@@ -17,7 +17,7 @@ final class StoreReader: Sendable {
 
     private struct Question {
         let keys: [StoredRecord.Key]
-        let answer = Promise<Result<Found, any Error>>()
+        let done: @Sendable (Result<Found, any Error>) -> DurabilityEvent?
     }
 
     private struct State {
@@ -30,9 +30,11 @@ final class StoreReader: Sendable {
 
     private let store: any HubStore
     private let deadlines: Deadlines
+    private let tell: @Sendable ([DurabilityEvent]) -> Void
     private let state = Mutex(State())
 
-    init(_ store: any HubStore, _ deadlines: Deadlines) {
+    init(_ store: any HubStore, _ deadlines: Deadlines, tell: @escaping @Sendable ([DurabilityEvent]) -> Void) {
+        self.tell = tell
         self.store = store
         self.deadlines = deadlines
     }
@@ -50,16 +52,31 @@ final class StoreReader: Sendable {
     /// - Throws: only if the store reads nothing.
     func readEach(_ keys: [StoredRecord.Key]) async throws -> Found {
         if keys.isEmpty { return ([], [:]) }
-        let question = Question(keys: keys)
-        let hasRoom = state.withLock { state in
-            state.waiting.append(question)
-            guard state.requests < Self.width.requests else { return false }
-            state.requests += 1
-            return true
+        let answer = Promise<Result<Found, any Error>>()
+        add(keys) { result in
+            answer.fulfill(result)
+            return nil
         }
-        // The task ends when the queue is empty.
-        if hasRoom { Task.detached { while let questions = self.take() { await self.answer(questions) } } }
-        return try await question.answer.value().get()
+        proceed()
+        return try await answer.value().get()
+    }
+
+    /// Queues a read that has no task of its own. The caller owes a ``proceed()``.
+    ///
+    /// - Parameter done: its event is told together with the others of its batch.
+    func add(_ keys: [StoredRecord.Key], done: @escaping @Sendable (Result<Found, any Error>) -> DurabilityEvent?) {
+        state.withLock { $0.waiting.append(Question(keys: keys, done: done)) }
+    }
+
+    func proceed() {
+        let count = state.withLock { state in
+            let batches = (state.waiting.count + Self.width.questions - 1) / Self.width.questions
+            let count = min(batches, Self.width.requests - state.requests)
+            state.requests += count
+            return count
+        }
+        // Each task ends when the queue is empty.
+        for _ in 0..<count { Task.detached { while let questions = self.take() { await self.answer(questions) } } }
     }
 
     private func take() -> [Question]? {
@@ -82,17 +99,18 @@ final class StoreReader: Sendable {
                 return await first
             }
             let found = Dictionary(records.map { ($0.key, $0) }) { first, _ in first }
-            for question in questions {
+            let events = questions.compactMap { question in
                 let own = faults.filter { question.keys.contains($0.key) }
-                question.answer.fulfill(.success((question.keys.compactMap { found[$0] }, own)))
+                return question.done(.success((question.keys.compactMap { found[$0] }, own)))
             }
+            tell(events)
         } catch {
             // Fail the queued reads too, or they pile up while the store hangs.
             let behind = state.withLock { state in
                 defer { state.waiting = [] }
                 return state.waiting
             }
-            for question in questions + behind { question.answer.fulfill(.failure(error)) }
+            tell((questions + behind).compactMap { $0.done(.failure(error)) })
         }
     }
 

@@ -55,7 +55,15 @@ final class StoreWriter: Sendable {
         }
     }
 
+    /// What the store says of a batch.
+    private struct Receipt {
+        var refused: Set<StoredRecord.Key> = []
+        /// By the key that was written, the answer to its ``StoreWrite/nextRead``.
+        var reads: [StoreKey: StoreAnswer] = [:]
+    }
+
     private let store: any HubStore
+    private let readingStore: (any ReadingInWrites)?
     private let hub: HubID
     private let meters: Meters
     private let showUnsaved: @Sendable (Int) -> Void
@@ -72,6 +80,7 @@ final class StoreWriter: Sendable {
         patience: Duration = Limits.storeAnswer
     ) {
         self.store = store
+        readingStore = store as? any ReadingInWrites
         self.hub = hub
         self.logger = logger
         self.patience = patience
@@ -88,10 +97,15 @@ final class StoreWriter: Sendable {
     func tell(_ answers: [DurabilityEvent]) { if !answers.isEmpty { state.withLock { $0.answer }?(answers) } }
 
     func write(_ write: StoreWrite) {
-        let lane = state.withLock { state in
-            state.plan.add(write)
-            return state.plan.laneToBegin()
-        }
+        add(write)
+        proceed()
+    }
+
+    /// Queues a record. The caller owes a ``proceed()``, so that its records leave together.
+    func add(_ write: StoreWrite) { state.withLock { $0.plan.add(write) } }
+
+    func proceed() {
+        let lane = state.withLock { $0.plan.laneToBegin() }
         show()
         if let lane { begin(lane, patience: patience) }
     }
@@ -137,6 +151,7 @@ final class StoreWriter: Sendable {
     ///
     /// - Returns: the number of unwritten records.
     func finish(by end: Instant) async -> Int {
+        proceed()
         let isOver = Latch()
         let (isWriting, pauses) = state.withLock { state in
             if state.queue.isWriting { state.ends.append(isOver) }
@@ -211,18 +226,18 @@ final class StoreWriter: Sendable {
         var (attempt, time) = (first, patience)
         let lane = first.lane
         while let batch = take(in: attempt) {
-            let (began, result) = (ContinuousClock.now, await write(batch))
+            let (began, result) = (ContinuousClock.now, await write(batch, in: lane))
             guard state.withLock({ $0.end(attempt: attempt.number, in: lane) }) else { return }
             deadlines.cancel(attempt.timer)
             let end = ContinuousClock.now
             let outcome: StoreOutcome
             switch result {
-            case .success(let refused):
-                outcome = written(batch, in: lane, took: end - began, refused: refused)
+            case .success(let receipt):
+                outcome = written(batch, in: lane, took: end - began, receipt)
                 // In the side lane, the record that needs more time may come next.
                 if lane == .main, !attempt.isProbe { time = self.patience }
             case .failure(let fault as OversizedRecords):
-                outcome = written(batch, in: lane, took: end - began, refused: fault.refused, fault)
+                outcome = written(batch, in: lane, took: end - began, Receipt(refused: fault.refused), fault)
             case .failure(let error): outcome = failed("\(error)".capped(bytes: Limits.shownBytes), in: lane)
             }
             await act(on: outcome, in: lane)
@@ -234,16 +249,34 @@ final class StoreWriter: Sendable {
         }
     }
 
-    private func write(_ batch: [StoreWrite]) async -> Result<Set<StoredRecord.Key>, any Error> {
+    private func write(_ batch: [StoreWrite], in lane: StoreLane) async -> Result<Receipt, any Error> {
         do {
             var batch = batch
             if batch.contains(where: \.isDeletion), try await store.delete(batch.filter(\.isDeletion).map(record)) {
                 batch.removeAll(where: \.isDeletion)
             }
-            return .success(batch.isEmpty ? [] : try await store.write(batch.map(record)))
+            if batch.isEmpty { return .success(Receipt()) }
+            // A suspect's batch may have failed for its read.
+            if let readingStore, lane == .main { return .success(try await write(batch, readingFrom: readingStore)) }
+            return .success(Receipt(refused: try await store.write(batch.map(record))))
         } catch {
             return .failure(error)
         }
+    }
+
+    private func write(_ batch: [StoreWrite], readingFrom store: any ReadingInWrites) async throws -> Receipt {
+        let keys = batch.compactMap(\.nextRead).map { StoredRecord.Key($0, of: hub) }
+        let (refused, found) = try await store.write(batch.map(record), reading: keys)
+        var receipt = Receipt(refused: refused)
+        let now = Clock.wallMilliseconds()
+        for record in found {
+            let (state, fence) = (StoreKey.state(record.key.child), StoreKey.fence(record.key.child))
+            let (read, written) = record.key.part == .state ? (state, fence) : (fence, state)
+            // This node may have a later state than the store.
+            if record.key.part == .state, unwritten(state) != nil { continue }
+            receipt.reads[written] = StoredForm.answer(toReadOf: read, StoredState(record), at: now)
+        }
+        return receipt
     }
 
     /// The error for the first of these children whose record is oversized.
@@ -255,7 +288,7 @@ final class StoreWriter: Sendable {
     }
 
     private func written(
-        _ batch: [StoreWrite], in lane: StoreLane, took time: Duration, refused: Set<StoredRecord.Key>,
+        _ batch: [StoreWrite], in lane: StoreLane, took time: Duration, _ receipt: Receipt,
         _ fault: OversizedRecords? = nil
     ) -> StoreOutcome {
         if let fault { log(fault) }
@@ -267,9 +300,10 @@ final class StoreWriter: Sendable {
             }
             let wasFailing = state.queue.failures > 0
             let outcome = state.plan.written(in: lane, took: time) { key in
-                if fault == nil, refused.isEmpty { return .done }
+                if fault == nil, receipt.refused.isEmpty { return receipt.reads[key] ?? .done }
                 let key = StoredRecord.Key(key, of: hub)
-                return fault?.reason(for: key).map(StoreAnswer.failed) ?? (refused.contains(key) ? .refused : .done)
+                return fault?.reason(for: key).map(StoreAnswer.failed)
+                    ?? (receipt.refused.contains(key) ? .refused : .done)
             }
             return (outcome, wasFailing && state.queue.failures == 0, state.plan.takeSweeps())
         }

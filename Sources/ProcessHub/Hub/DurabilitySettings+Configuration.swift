@@ -7,6 +7,7 @@ extension DurabilitySettings {
     init(_ configuration: HubConfiguration, kinds: [KindPlan], margin: Duration) {
         self.init()
         store = configuration.store.map { $0.isShared ? .shared : .local } ?? .none
+        storeReadsInWrites = configuration.store is any ReadingInWrites
         redundancy = configuration.redundancy
         distribution = configuration.distribution
         self.margin = margin

@@ -58,7 +58,7 @@ final class HubEffectHandler: Sendable {
         let settings = DurabilitySettings(
             configuration, kinds: kinds.compactMap(instances.calls.kinds.plan(of:)), margin: margin)
         let callbacks = Durability.HubCallbacks(
-            send: { sender.send($0, to: $1) }, post: { state.post($0) },
+            send: { sender.add($0, to: $1) }, flush: { sender.flushCopies() }, post: { state.post($0) },
             tell: { if case .setAside(let entry) = $0 { dispatcher.tell(.stateSetAside, SetAsideState(entry)) } })
         let records = Records(hub, instances, dispatcher, logger)
         self.records = records

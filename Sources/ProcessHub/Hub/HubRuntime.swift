@@ -317,7 +317,12 @@ extension HubRuntime {
     func received(
         _ payload: UnsafeRawBufferPointer, over connection: PeerConnection
     ) throws(WireFault) -> Bool {
-        add(try Self.message(in: payload), bytes: payload.count, from: connection).isFirst
+        var reader = ByteReader(payload)
+        let first = try HubMessage(from: &reader)
+        let rest = try CopyBatch.rest(after: first, from: &reader)
+        var isFirst = add(first, bytes: payload.count, from: connection).isFirst
+        for message in rest where add(message, bytes: 0, from: connection).isFirst { isFirst = true }
+        return isFirst
     }
 
     func readFinished() {

@@ -21,11 +21,18 @@ final class HubSender: Sendable {
         var bytes: [UInt8]
     }
 
+    private struct Copies {
+        let peer: NodeName
+        let lane: Lane
+        var batch = CopyBatch()
+    }
+
     private let hub: HubID
     private let calls: CallDriver
     private let carrier: StateCarrier
     private let post: @Sendable (HubEvent) -> Void
     private let letters = Mutex<[Letter]>([])
+    private let copies = Mutex<[Copies]>([])
     private let lastDelta = Mutex<SharedDelta?>(nil)
 
     /// - Parameter post: notifies the hub's machine of failed state transfers.
@@ -119,6 +126,35 @@ final class HubSender: Sendable {
         carrier.send(
             StateParcel(message: writer.bytes, state: state.content), of: StateCarrier.Move(hub, child, epoch),
             over: connection, isLost: isLost)
+    }
+
+    /// Buffers small states and acknowledgements until the next ``flushCopies()``, and sends other messages behind them.
+    /// Call only from the thread that drives the durability machine.
+    func add(_ message: CopyMessage, to peer: NodeName) {
+        let lane: Lane? =
+            switch message {
+            case .state(_, let copy) where copy.state.byteCount <= Limits.smallStateBytes: .calls
+            case .held, .unchanged: .control
+            default: nil
+            }
+        let (isAdded, isFull) = copies.withLock { copies in
+            guard let lane else { return (false, false) }
+            let place = copies.firstIndex { $0.lane == lane && $0.peer == peer } ?? copies.count
+            if place == copies.count { copies.append(Copies(peer: peer, lane: lane)) }
+            return (copies[place].batch.add(message), copies[place].batch.isFull)
+        }
+        if !isAdded || isFull { flushCopies() }
+        if !isAdded { send(message, to: peer) }
+    }
+
+    func flushCopies() {
+        for next in copies.withLock({ exchange(&$0, with: []) }) where next.batch.count > 0 {
+            let connection = calls.switchboard?.connection(to: next.peer)
+            let result = connection?.send(next.lane) { writer, _ in
+                (try? next.batch.write(of: hub, for: connection?.features ?? [], into: &writer)) != nil
+            }
+            if result != .queued { for _ in 0..<next.batch.count { calls.meters.count(.droppedMessage) } }
+        }
     }
 
     /// Sends a replication message from any thread, without batching. The replication protocol retries lost messages.

@@ -22,6 +22,8 @@ final class Claimant: Sendable {
         var period = 0
         /// The requests in flight in this period.
         var requests = 0
+        /// Those of them that have neither been answered nor timed out.
+        var awaited = (claims: 0, releases: 0)
         /// Opened to renew the lease ahead of time.
         var renewal = Latch()
         /// Counts the times without a lease, so that the timer of an earlier one is ignored.
@@ -194,7 +196,7 @@ extension Claimant {
             state.lease = lease
             state.period += 1
             state.outage += 1
-            state.requests = 0
+            (state.requests, state.awaited) = (0, (0, 0))
             return true
         }
         guard isNew else { return }
@@ -273,6 +275,8 @@ extension Claimant {
             if request.claims.isEmpty { return [] }
             return try await request.lease.claim(request.claims)
         }
+        state.withLock { $0.stopAwaiting(request) }
+        flush()
         switch answer {
         case .success(let answers)?: hear(answers, to: request)
         case .failure?, nil:
@@ -317,14 +321,25 @@ extension Claimant {
 }
 
 extension Claimant.State {
-    /// Releases go first, because another node may be waiting for them.
+    fileprivate mutating func stopAwaiting(_ request: Claimant.Request) {
+        guard request.period == period else { return }
+        if request.claims.isEmpty { awaited.releases -= 1 } else { awaited.claims -= 1 }
+    }
+
+    /// Releases go first, because another node may be waiting for them. Each request costs the authority a commit, so
+    /// only a full one leaves while another of its sort is awaited.
     fileprivate mutating func next() -> Claimant.Request? {
         guard let lease, requests < Limits.authorityRequests else { return nil }
         var request = Claimant.Request(lease: lease, period: period)
-        request.releases = children.nextReleases(atMost: Limits.claimsAtOnce)
-        if request.releases.isEmpty { request.claims = children.nextClaims(atMost: Limits.claimsAtOnce) }
+        if awaited.releases == 0 || children.waiting.releases >= Limits.claimsAtOnce {
+            request.releases = children.nextReleases(atMost: Limits.claimsAtOnce)
+        }
+        if request.releases.isEmpty, awaited.claims == 0 || children.waiting.claims >= Limits.claimsAtOnce {
+            request.claims = children.nextClaims(atMost: Limits.claimsAtOnce)
+        }
         if request.releases.isEmpty, request.claims.isEmpty { return nil }
         requests += 1
+        if request.claims.isEmpty { awaited.releases += 1 } else { awaited.claims += 1 }
         return request
     }
 }

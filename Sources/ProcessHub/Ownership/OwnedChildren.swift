@@ -24,6 +24,8 @@ struct OwnedChildren: Sendable {
     private var claims = PiecedQueue<OwnershipClaim>()
     private var releases = PiecedQueue<OwnershipClaim>()
 
+    var waiting: (claims: Int, releases: Int) { (claims.count, releases.count) }
+
     mutating func ask(_ action: AuthorityAction) {
         switch action {
         case .claim(let new):

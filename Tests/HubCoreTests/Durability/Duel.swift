@@ -64,6 +64,7 @@ struct Duel {
         settings.store = [.none, .local, .shared][Int(seed % 3)]
         if settings.store == .none { settings.redundancy = .replicated(2 + below(2)) }
         settings.neverGuesses = true
+        settings.storeReadsInWrites = seed % 6 == 5
         for node in disks.indices { boot(node) }
         while !steps.isEmpty { take(0) }
         for _ in 0..<60 where fault == nil { act() }
@@ -163,7 +164,11 @@ struct Duel {
         switch step {
         case .event(let event): tell(node, planted(in: event))
         case .store(let request, let ticket):
-            let answer = perform(request, on: settings.store == .shared ? 0 : node)
+            var answer = perform(request, on: settings.store == .shared ? 0 : node)
+            if settings.storeReadsInWrites, case .done = answer, below(4) > 0 {
+                if case .checkedState = ticket { answer = perform(.loadFence(Self.child.id), on: 0) }
+                if case .fence = ticket { answer = perform(.loadStates([Self.child.id]), on: 0) }
+            }
             steps.append((node, .event(.storeAnswered(ticket, answer))))
         case .end(let flow): end(flow)
         case .snapshot(let flow):

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Replication messages for one peer, which share frames if that has ``Features/batchedCopies``.
+///
+/// Such a frame has several ``HubMessage/copy(_:)`` behind its envelope, one after another.
+package struct CopyBatch: Sendable {
+    private var messages = ByteWriter(capacity: 1_024)
+    /// Where each message ends.
+    private var ends: [Int] = []
+
+    package init() {}
+
+    package var count: Int { ends.count }
+    /// Whether it should leave now, so that a frame stays small.
+    package var isFull: Bool { messages.count >= Limits.smallStateBytes }
+
+    /// - Returns: `false` if the message is too large or invalid; the batch is then unchanged.
+    package mutating func add(_ message: CopyMessage) -> Bool {
+        let start = messages.count
+        guard (try? HubMessage.copy(message).encode(into: &messages)) != nil,
+            messages.count - start <= Limits.smallStateBytes
+        else {
+            messages.truncate(to: start)
+            return false
+        }
+        ends.append(messages.count)
+        return true
+    }
+
+    package func write(of hub: HubID, for features: Features, into writer: inout ByteWriter) throws(WireFault) {
+        var start = 0
+        for end in ends.suffix(features.contains(.batchedCopies) ? 1 : count) {
+            try writer.frame(.machine, stream: 0) { writer throws(WireFault) in
+                try MachineEnvelope(.hub(hub)).encode(into: &writer)
+                writer.bytes += messages.bytes[start..<end]
+            }
+            start = end
+        }
+    }
+
+    /// Reads what follows the first message of a frame.
+    package static func rest(after first: HubMessage, from reader: inout ByteReader) throws(WireFault) -> [HubMessage] {
+        var rest: [HubMessage] = []
+        while !reader.isAtEnd {
+            guard case .copy = first, case let next = try HubMessage(from: &reader), case .copy = next else {
+                throw reader.fault(.invalidField)
+            }
+            rest.append(next)
+        }
+        return rest
+    }
+}
