@@ -16,6 +16,7 @@ let settings: [SwiftSetting] = [
 let package = Package(
     name: "benchmarks",
     platforms: [.macOS(.v15)],
+    traits: [.trait(name: "Postgres", description: "The cases that keep states in PostgreSQL. Needs libpq.")],
     dependencies: [
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.0"),
@@ -57,6 +58,11 @@ let package = Package(
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             ],
             swiftSettings: settings),
+        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"]), .brew(["libpq"])]),
+        .target(
+            name: "HubPostgres",
+            dependencies: ["HubCore", "HubStores", .target(name: "CPostgres", condition: .when(traits: ["Postgres"]))],
+            swiftSettings: settings),
         .target(name: "Harness", swiftSettings: settings),
         .target(
             name: "Floors",
@@ -70,7 +76,7 @@ let package = Package(
         .executableTarget(
             name: "HubBenchmarks",
             dependencies: [
-                "Harness", "Floors", "HubCore", "HubWire", "HubTransport", "ProcessHub",
+                "Harness", "Floors", "HubCore", "HubPostgres", "HubWire", "HubTransport", "ProcessHub",
                 .product(name: "Logging", package: "swift-log"),
             ],
             swiftSettings: settings),

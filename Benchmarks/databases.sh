@@ -2,9 +2,11 @@
 # SPDX-License-Identifier: Apache-2.0
 # databases.sh PROGRAM [OPTION…]: runs the benchmarks beside a Redis with one replica and a PostgreSQL, where these are
 # installed. The servers use free ports and a temporary directory, and end with the script.
+# KEEP_POSTGRES names an absolute directory in which PostgreSQL keeps its data, and so its sleepers, for the next run.
 set -euo pipefail
 folder=$(mktemp -d)
 chmod 755 "$folder"
+data=${KEEP_POSTGRES:-$folder/postgres}
 servers=()
 floors=()
 postgres=$(ls -d /usr/lib/postgresql/*/bin 2> /dev/null | tail -1 || true)
@@ -15,7 +17,7 @@ unprivileged() { if [ "$(id -u)" = 0 ]; then (cd / && runuser -u postgres -- "$@
 free_port() { python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
 end() {
     [ ${#servers[@]} = 0 ] || kill "${servers[@]}"
-    [ ! -e "$folder/postgres/postmaster.pid" ] || unprivileged "$postgres/pg_ctl" -D "$folder/postgres" -s stop
+    [ ! -e "$data/postmaster.pid" ] || unprivileged "$postgres/pg_ctl" -D "$data" -s stop
     wait
     rm -rf "$folder"
 }
@@ -38,12 +40,13 @@ fi
 
 if [ -x "$postgres/initdb" ]; then
     port=$(free_port)
-    mkdir "$folder/postgres"
-    [ "$(id -u)" != 0 ] || chown postgres "$folder/postgres"
-    unprivileged "$postgres/initdb" -D "$folder/postgres" -U postgres -A trust > /dev/null
-    unprivileged "$postgres/pg_ctl" -D "$folder/postgres" -l "$folder/postgres/log" -s -w \
-        -o "-h 127.0.0.1 -p $port -k $folder/postgres" start
+    mkdir -p "$data"
+    [ "$(id -u)" != 0 ] || chown postgres "$data"
+    [ -e "$data/PG_VERSION" ] || unprivileged "$postgres/initdb" -D "$data" -U postgres -A trust > /dev/null
+    unprivileged "$postgres/pg_ctl" -D "$data" -l "$data/log" -s -w \
+        -o "-h 127.0.0.1 -p $port -k $data -c max_connections=300" start
     "$postgres/psql" -q -h 127.0.0.1 -p "$port" -U postgres \
+        -c 'set client_min_messages = warning; drop table if exists counters' \
         -c 'create table counters (id int primary key, n int); insert into counters select generate_series(1, 1000), 0'
     PATH="$PATH:$postgres"
     floors+=(--postgres "$port")

@@ -4,7 +4,8 @@
 # a table. Exits with 1 if a measured target was missed.
 set -euo pipefail
 cd "$(dirname "$0")"
-runtime=()
-if [ "$(uname)" = Linux ]; then runtime=(--static-swift-stdlib); fi
-swift build -c release --product HubBenchmarks ${runtime[@]+"${runtime[@]}"} >&2
+flags=()
+if [ "$(uname)" = Linux ]; then flags+=(--static-swift-stdlib); fi
+if pkg-config --exists libpq 2> /dev/null; then flags+=(--traits Postgres); fi
+swift build -c release --product HubBenchmarks ${flags[@]+"${flags[@]}"} >&2
 exec ./databases.sh .build/release/HubBenchmarks "$@"

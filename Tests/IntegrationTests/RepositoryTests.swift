@@ -187,7 +187,7 @@ struct RepositoryTests {
         "sibling packages use symbolic links to the sources, not copies",
         arguments: [
             "Benchmarks/Sources/CSwiftRuntime", "Benchmarks/Sources/HubCore", "Benchmarks/Sources/HubTransport",
-            "Benchmarks/Sources/HubStores",
+            "Benchmarks/Sources/HubStores", "Benchmarks/Sources/CPostgres", "Benchmarks/Sources/HubPostgres",
             "Benchmarks/Sources/HubWire", "Benchmarks/Sources/ProcessHub", "Fuzz/Sources/HubCore",
             "Fuzz/Sources/HubStores", "Fuzz/Sources/HubWire", "Fuzz/Sources/ValueFuzz/Shapes.swift",
         ])

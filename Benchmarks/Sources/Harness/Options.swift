@@ -11,12 +11,15 @@ public struct Options: Sendable {
     /// The ports of servers on this machine, which `databases.sh` starts.
     public var redis: Int?
     public var postgres: Int?
+    /// The size of the smaller of two stores whose cases run only if it is given.
+    public var sleepers: Int?
     /// An absolute path.
     public var certificates = Self.absolute("../Tests/HubTransportTests/Certificates")
 
     public static let usage = """
-        usage: Benchmarks/run.sh [--rounds 5] [--seconds 0.5] [--only TEXT] [--certificates DIRECTORY]
+        usage: Benchmarks/run.sh [--rounds 5] [--seconds 0.5] [--only TEXT] [--sleepers COUNT] [--certificates DIRECTORY]
           --only measures the cases whose name contains TEXT, and the floors they are held against
+          --sleepers adds cases with so many sleeping entities in PostgreSQL, and with ten times as many
         """
 
     /// - Throws: ``UsageError`` for an option or a value that is not understood.
@@ -29,6 +32,7 @@ public struct Options: Sendable {
             case "--seconds": seconds = try Self.number(value, Double.init, above: 0)
             case "--redis": redis = try Self.number(value, Int.init, above: 0)
             case "--postgres": postgres = try Self.number(value, Int.init, above: 0)
+            case "--sleepers": sleepers = try Self.number(value, Int.init, above: 0)
             case "--only": only = value
             case "--certificates": certificates = Self.absolute(value)
             default: throw UsageError(argument: name)

@@ -3,6 +3,7 @@
 internal import Distributed
 internal import Floors
 internal import Harness
+internal import HubPostgres
 internal import ProcessHub
 internal import Synchronization
 
@@ -43,20 +44,29 @@ distributed actor EntityTally: Entity {
 /// A node in its own OS process, whose hub keeps states in one way.
 struct Keeper: Sendable {
     enum Way: String {
-        case plain, replicated, stored
+        case plain, replicated, stored, postgres
+        /// PostgreSQL is the store and the authority.
+        case owned
     }
 
+    /// The name of a node that has no kinds, and so hosts nothing.
+    static let bystander = "bystander"
     let hub: Hub
 
-    /// - Parameter words: the node's name, the address of another or `-`, the cluster, the way, and a directory.
+    /// - Parameter words: the node's name, the address of another or `-`, the cluster, the way, and its store.
     static func run(_ words: [String]) async throws {
         let node = Node(
             name: NodeName(words[0]), discovery: .seeds(words[1] == "-" ? [] : [words[1]]),
             cluster: ClusterName(words[2]), logger: .quiet)
         let hub = try Hub("bench", on: node) {
-            $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self]
+            $0.processes = [Tally.self, EntityTally.self, Cart.self, Book.self, Bell.self, Radio.self, Dozer.self]
+            if words[0] == bystander { $0.processes = [] }
             if Way(rawValue: words[3]) == .replicated { $0.redundancy = .replicated(2) }
             if Way(rawValue: words[3]) == .stored { $0.store = .directory(words[4]) }
+            #if Postgres
+                if [.postgres, .owned].contains(Way(rawValue: words[3])) { $0.store = .postgres(words[4]) }
+                if Way(rawValue: words[3]) == .owned { $0.authority = .postgres(words[4]) }
+            #endif
         }
         try await node.run {
             try await ServingRole.ready([try await node.whenListening()]) { request in
@@ -86,7 +96,21 @@ struct Keeper: Sendable {
         case "entities":
             let tallies = (0..<numbers[0]).map { hub[EntityTally.self, "\($0)"] }
             return try await measure(numbers) { _ = try await tallies[$0].add() }
-        case "wake": try await wake(numbers[0], callers: numbers[1])
+        case "wake":
+            try await callEach(numbers[0], callers: numbers[1]) {
+                _ = try await hub.process(id($0), as: Cart.self, orStart: .init(), idle: .seconds(3)).add()
+            }
+        case "create":
+            try await callEach(numbers[0], callers: 64) {
+                _ = try await hub[EntityTally.self, "\(numbers[1] + $0)"].add()
+            }
+        case "template": _ = try await hub[Dozer.self, Dozer.template].add()
+        case "dozers":
+            try await callEach(numbers[0], callers: numbers[1]) {
+                let key = Dozer.key(numbers[2] + $0, among: numbers[3])
+                guard try await hub[Dozer.self, key].add() > 1 else { throw WrongAnswer() }
+            }
+        case "dozed": while Dozer.awake.load(ordering: .relaxed) > 0 { try await Task.sleep(for: .milliseconds(200)) }
         case "asleep": while !hub.children().isEmpty { try await Task.sleep(for: .milliseconds(200)) }
         case "outlive":
             guard let lost = hub.children(on: NodeName(request[1])).first else { throw WrongAnswer() }
@@ -108,14 +132,14 @@ struct Keeper: Sendable {
         return [sample[.rate] ?? 0, sample[.p50] ?? 0, sample[.p99] ?? 0]
     }
 
-    /// Calls each of some on-demand processes once.
-    private func wake(_ count: Int, callers: Int) async throws {
+    /// Calls each of some processes once.
+    private func callEach(_ count: Int, callers: Int, _ call: @escaping @Sendable (Int) async throws -> Void)
+        async throws
+    {
         try await withThrowingTaskGroup(of: Void.self) { group in
             for caller in 0..<callers {
                 group.addTask {
-                    for index in stride(from: caller, to: count, by: callers) {
-                        _ = try await hub.process(id(index), as: Cart.self, orStart: .init(), idle: .seconds(3)).add()
-                    }
+                    for index in stride(from: caller, to: count, by: callers) { try await call(index) }
                 }
             }
             try await group.waitForAll()

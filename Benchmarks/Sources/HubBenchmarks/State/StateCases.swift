@@ -5,20 +5,27 @@ internal import Foundation
 internal import Harness
 internal import Synchronization
 
-/// Three nodes that keep states, with all callers on the first.
+/// Nodes that keep states, with all callers on the first.
 final class Keepers {
-    let nodes: [OtherProcess]
+    private(set) var nodes: [OtherProcess] = []
+    private let way: Keeper.Way
+    private let database: Database?
     private let folder = FileManager.default.temporaryDirectory.appending(path: "bench-\(UUID().uuidString)")
 
-    init(_ way: Keeper.Way) throws {
-        var nodes: [OtherProcess] = []
-        for name in ["n0", "n1", "n2"] {
-            let seed = nodes.first?.words[0] ?? "-"
-            let role = ["keeper", name, seed, folder.lastPathComponent, way.rawValue, "\(folder.path)/\(name)"]
-            nodes.append(try OtherProcess(role: role))
+    init(_ way: Keeper.Way, count: Int = 3, database: Database? = nil) throws {
+        self.way = way
+        self.database = database
+        try add((0..<count).map { "n\($0)" })
+    }
+
+    /// Returns once all nodes know each other.
+    func add(_ names: [String]) throws {
+        for name in names {
+            let (seed, cluster) = (nodes.first?.words[0] ?? "-", database?.name ?? folder.lastPathComponent)
+            let store = database?.address ?? "\(folder.path)/\(name)"
+            nodes.append(try OtherProcess(role: ["keeper", name, seed, cluster, way.rawValue, store]))
         }
-        self.nodes = nodes
-        for node in nodes { _ = node.ask("members", "3") }
+        for node in nodes { _ = node.ask("members", "\(nodes.count)") }
     }
 
     deinit {

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import Harness
+
+/// What entities cost, and whether that grows with the nodes or with the sleepers.
+struct EntityCases {
+    private(set) var cases: [Case] = []
+    private(set) var bars: [Bar] = []
+    private let milliseconds: Int
+
+    init(_ options: Options) {
+        milliseconds = max(1, Int(options.seconds * 1_000))
+        addCalls(.replicated, port: nil, floor: "redis", goal: 1)
+        #if Postgres
+            guard let port = options.postgres else { return }
+            for way in [Keeper.Way.postgres, .owned] {
+                addCalls(way, port: port, floor: "postgres", goal: 3)
+                addWakes(way, port: port)
+            }
+            addCycles(port: port)
+            addBystander(port: port)
+            if let count = options.sleepers { addSleepers(count, port: port) }
+        #endif
+    }
+
+    private mutating func add(_ name: String, _ run: @escaping @Sendable () async throws -> Sample) {
+        cases.append(Case(name, isOnce: true) { _ in try await run() })
+    }
+
+    /// The rate is that of 64 callers, and the time that of one.
+    private mutating func compare(_ name: String, to floor: String, goal: Double) {
+        bars += [Bar(name, .rate, .atLeast(goal), of: "\(floor) 64"), Bar(name, .p50, .reported, of: "\(floor) 1")]
+    }
+
+    private mutating func addCalls(_ way: Keeper.Way, port: Int?, floor: String, goal: Double) {
+        add("entities: calls, \(way)") { [milliseconds] in
+            let keepers = try Keepers(way, database: port.map { try Database.empty(on: $0) })
+            _ = (try keepers.ask("create 1000 0"), try keepers.ask("entities 1000 64 500"))
+            let (before, rate) = (keepers.cpu, try keepers.ask("entities 1000 64 \(milliseconds)")[0])
+            let cpu = (keepers.cpu - before) / (rate * Double(milliseconds) / 1_000)
+            return [.rate: rate, .cpu: cpu, .p50: try keepers.ask("entities 1000 1 \(milliseconds)")[1]]
+        }
+        compare("entities: calls, \(way)", to: floor, goal: goal)
+    }
+
+    private mutating func addWakes(_ way: Keeper.Way, port: Int) {
+        add("entities: wakes, \(way)") { [count = milliseconds * 10] in
+            let database = try Database.empty(on: port)
+            let keepers = try Keepers(way, database: database)
+            try database.seed(2 * count, through: keepers)
+            return try Alarms(keepers, among: 2 * count).measure(count)
+        }
+        compare("entities: wakes, \(way)", to: "postgres", goal: 1)
+    }
+
+    /// One wake, one call and one sleep, without what the nodes use when they are idle.
+    private mutating func addCycles(port: Int) {
+        for size in [3, 24] {
+            add("growth: cycle, \(size) nodes") { [count = milliseconds * 4] in
+                let database = try Database.empty(on: port)
+                let keepers = try Keepers(.owned, count: size, database: database)
+                try database.seed(2 * count, through: keepers)
+                let alarms = Alarms(keepers, among: 2 * count)
+                try alarms.cycle(count / 4)
+                let idle = try await Self.use(of: keepers) { try await Task.sleep(for: .seconds(4)) }
+                let busy = try await Self.use(of: keepers) { try alarms.cycle(count) }
+                return busy.sample.merging(idle.sample) { max(0, $0 - $1 * busy.time / idle.time) / Double(count) }
+            }
+        }
+        bars.append(Bar("growth: cycle, 24 nodes", .bytes, .atMost(1.2), of: "growth: cycle, 3 nodes"))
+        bars.append(Bar("growth: cycle, 24 nodes", .cpu, .reported, of: "growth: cycle, 3 nodes"))
+    }
+
+    private mutating func addBystander(port: Int) {
+        add("growth: awake elsewhere") { [count = milliseconds * 20] in
+            let keepers = try Keepers(.postgres, count: 2, database: .empty(on: port))
+            try keepers.add([Keeper.bystander])
+            _ = try keepers.ask("create \(count / 10) \(count)")
+            try await Task.sleep(for: .seconds(2))
+            let before = keepers.nodes[2].residentBytes()
+            _ = try keepers.ask("create \(count) 0")
+            return [.bytes: Double(max(0, keepers.nodes[2].residentBytes() - before)) / Double(count)]
+        }
+        // An idle node also touches a few new pages.
+        bars.append(Bar("growth: awake elsewhere", .bytes, .atMost(16)))
+    }
+
+    private mutating func addSleepers(_ few: Int, port: Int) {
+        for work in ["restart", "join", "wakes"] {
+            for size in [few, 10 * few] {
+                add("sleepers: \(work), \(size)") { [count = min(few / 2, milliseconds * 10)] in
+                    let database = try Database.kept(on: port, sleepers: size)
+                    var start = Clocks.elapsed()
+                    let alarms = Alarms(try Keepers(.postgres, database: database), among: size)
+                    try alarms.wake(64)
+                    if work == "wakes" { return try alarms.measure(count) }
+                    if work == "join" {
+                        start = Clocks.elapsed()
+                        try alarms.keepers.add(["n3"])
+                        try alarms.wake(64, from: 3)
+                    }
+                    return [.p50: Double(Clocks.elapsed() - start)]
+                }
+            }
+            bars.append(Bar("sleepers: \(work), \(10 * few)", .p50, .atMost(1.5), of: "sleepers: \(work), \(few)"))
+        }
+        bars.append(Bar("sleepers: wakes, \(10 * few)", .rate, .atLeast(1 / 1.5), of: "sleepers: wakes, \(few)"))
+    }
+
+    /// The nodes' CPU time and, on Linux, the bytes that the whole machine sends over its loopback interface.
+    private static func use(of keepers: Keepers, in body: () async throws -> Void) async throws -> (
+        sample: Sample, time: Double
+    ) {
+        func read() -> Sample {
+            let words = (try? String(contentsOfFile: "/proc/net/dev", encoding: .utf8))?.split(separator: " ")
+            var sample: Sample = [.cpu: keepers.cpu]
+            sample[.bytes] = words?.drop { $0 != "lo:" }.dropFirst().first.flatMap { Double($0) }
+            return sample
+        }
+        let (before, start) = (read(), Clocks.elapsed())
+        try await body()
+        return (read().merging(before, uniquingKeysWith: -), Double(Clocks.elapsed() - start))
+    }
+}
+
+/// Wakes a database's sleepers, none of them twice.
+private final class Alarms {
+    let keepers: Keepers
+    private let sleepers: Int
+    private var next: Int
+
+    init(_ keepers: Keepers, among sleepers: Int) {
+        self.keepers = keepers
+        self.sleepers = sleepers
+        next = .random(in: 0..<sleepers)
+    }
+
+    /// - Returns: the nanoseconds for each.
+    @discardableResult
+    func wake(_ count: Int, callers: Int = 64, from node: Int = 0) throws -> Double {
+        defer { next += count }
+        return try keepers.ask("dozers \(count) \(callers) \(next) \(sleepers)", on: node)[0] / Double(count)
+    }
+
+    func cycle(_ count: Int) throws {
+        try wake(count)
+        for node in keepers.nodes.indices { _ = try keepers.ask("dozed", on: node) }
+    }
+
+    /// The time of a lone wake is a mean.
+    func measure(_ count: Int) throws -> Sample {
+        try wake(count / 10)
+        let (lone, before, each) = (try wake(max(1, count / 40), callers: 1), keepers.cpu, try wake(count))
+        return [.rate: 1e9 / each, .p50: lone, .cpu: (keepers.cpu - before) / Double(count)]
+    }
+}
