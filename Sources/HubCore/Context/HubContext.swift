@@ -41,6 +41,7 @@ struct HubContext: Equatable, Sendable {
     /// The rows that this batch may still process.
     var budget = Limits.batchWork
     var intake = PiecedQueue<Intake>()
+    var settlements = Settlements()
     var due = DueQueue<Due>()
     /// A move advanced in this batch, so changes are flushed without delay.
     var hasUrgentNews = false

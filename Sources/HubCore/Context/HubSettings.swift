@@ -29,6 +29,8 @@ package struct HubSettings: Sendable {
     package var hasReplicas = false
     /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
     package var sharesStore = false
+    /// Whether replicas or a store keep states, and the driver answers ``HubNote/debtsDue(_:since:isRunning:)``.
+    package var hasHeirs = false
     /// When and how children move.
     package var migration: any MigrationStrategy = HotSwap()
     /// Which side of a partition keeps running.
@@ -68,6 +70,7 @@ extension HubSettings: Hashable {
             && left.confirmation == right.confirmation && left.minimumMembers == right.minimumMembers
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
             && left.sharesStore == right.sharesStore && left.entities == right.entities
+            && left.hasHeirs == right.hasHeirs
     }
 
     package func hash(into hasher: inout Hasher) {

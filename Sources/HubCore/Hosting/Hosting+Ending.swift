@@ -111,7 +111,7 @@ extension Hosting {
         case .stopDesiring:
             drop(place, &hub)
             if isMade {
-                hub.stopDesiring(after: child, sleeps: sleeps)
+                hub.stopDesiring(after: child, sleeps: sleeps, mayOwe: reason != .normal)
             } else {
                 hub.takeBackStart(of: slot, after: child)
             }

@@ -2,7 +2,10 @@
 
 extension HubContext {
     /// Stops a child whose instance has ended by itself. A successor that this node has not heard of goes on.
-    mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
+    ///
+    /// - Parameter mayOwe: it has failed, and so has passed nothing to its heir.
+    mutating func stopDesiring(after child: HostedChild, sleeps: Bool, mayOwe: Bool = false) {
+        if mayOwe { return giveUp(child.slot.slot, because: .ended(scope(ending: child))) }
         stopDesiring(of: child.slot.slot, because: sleeps ? .sleep : .ended(scope(ending: child)))
     }
 

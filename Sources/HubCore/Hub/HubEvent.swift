@@ -37,6 +37,8 @@ package enum HubEvent: Equatable, Sendable {
     /// Ask the members for a child that readers do not know. Answered by ``HubNote/searched(_:_:)`` with this number.
     /// Without a child, it only asks whether a majority answers.
     case searchAsked(UInt64, ChildID?)
+    /// Whether the heir of a child that was given up has what that owes. If not, the machine may ask again at once.
+    case debtsTried(ChildID, since: Stamp, areSafe: Bool)
 
     // MARK: From instances; each order is answered once
 

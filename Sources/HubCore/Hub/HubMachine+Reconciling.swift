@@ -24,6 +24,7 @@ extension HubMachine {
             guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
                 return
             }
+            if hub.isGivenUp(slot) { return }
             if isRefused(slot) { return hub.takeBackStart(of: slot) }
             let named = hub.supervisor(of: slot)
             guard named == hub.node || hub.isGivenToThisNode(slot) else { return }
@@ -59,7 +60,7 @@ extension HubMachine {
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
-        case .stopDesiring: if searches.mayAbandon(&hub) { hub.stopDesiring(of: slot, because: .abandoned) }
+        case .stopDesiring: if searches.mayAbandon(&hub) { hub.giveUp(slot, because: .abandoned) }
         }
     }
 

@@ -128,6 +128,9 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
+        case .debtsTried(let child, let since, let areSafe):
+            let mayAbandon = searches.mayAbandon(&hub)
+            hub.debtsTried(of: child, since: since, areSafe: areSafe, mayAbandon: mayAbandon)
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)

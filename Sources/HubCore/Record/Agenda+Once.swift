@@ -5,7 +5,9 @@ internal import DequeModule
 // Calls that run once: those with a key, and sends that arrive.
 extension Agenda {
     /// Call this as the turn begins, and ``finish(_:keeping:at:)`` before it ends if the verdict is `run`.
-    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
+    ///
+    /// - Parameter isStopAnnounced: see ``AnnouncedStops``.
+    package mutating func admit(_ once: Once, at wall: WallTime, isStopAnnounced: Bool = false) -> Verdict {
         if once.awaitsCommit { wantsCommit = true }
         if let verdict = state.verdict(on: once, at: wall) { return verdict }
         switch once {
@@ -13,7 +15,7 @@ extension Agenda {
         case .key(_, _, let terms):
             let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
             if terms.born > 0, terms.born <= horizon { return .expired }
-        case .send: if ending.isStopComing { return .stopping }
+        case .send: if ending.isStopComing || isStopAnnounced { return .stopping }
         case .forget(let id):
             if state.received[id.origin]?.number ?? .max <= id.number { record(.senderForgotten(id.origin)) }
             return .answer(.whole(.empty))

@@ -200,9 +200,7 @@ extension Agenda {
     /// The answer becomes a timer that is due, in the snapshot that lacks the send.
     private mutating func callBack(_ send: KeptSend, with answer: CallBack.Answer, at wall: WallTime) -> Bool {
         guard callsBack, let call = send.then?.call(with: answer) else { return false }
-        // Timers of one time fire in the order of their names.
-        let order = String(send.id.number | 1 << 60, radix: 16)
-        record(.timer(KeptTimer("then \(order) \(send.id.text)", call, at: wall)))
+        record(.timer(KeptTimer(CallBack.timer(for: send.id), call, at: wall)))
         return true
     }
 

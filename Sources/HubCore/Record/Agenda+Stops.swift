@@ -37,7 +37,7 @@ extension Agenda {
         guard settings.hasCopies, !isOrphan else { return false }
         if let heir, !ending.leavesKeys { (ending.heir, ending.leavesKeys, ending.hasLeftMemory) = (heir, true, false) }
         let remembers = owesMemory && (!running.isEmpty || state.memoryEnds > wall)
-        guard remembers || !state.sends.isEmpty else { return false }
+        guard remembers || owesCallBacks || !state.sends.isEmpty else { return false }
         saveStopRequest()
         return true
     }
@@ -49,10 +49,26 @@ extension Agenda {
         ending.announced = min(ending.announced?.lowerBound ?? now, now)...now.advanced(by: Limits.stopExpected)
     }
 
-    /// Whether a stop would erase nothing that is owed. Sends that no snapshot has yet follow when the instance has ended.
+    /// Whether a stop would erase nothing that is owed. A send that no snapshot has is not acknowledged either.
     package var owesNothing: Bool {
+        if owesCallBacks { return false }
         guard !owesMemory, ending.isImpatient else { return !owesMemory && state.sends.isEmpty }
         return state.sends.allSatisfy { !$0.key.kind.isClerk && $0.value.first.map(isSaved) != true }
+    }
+
+    /// Whether a reply must wait, because it would acknowledge something that a stop may erase.
+    ///
+    /// - Parameter isStopAnnounced: see ``AnnouncedStops``.
+    package func holdsReplies(isStopAnnounced: @autoclosure () -> Bool) -> Bool {
+        guard owesMemory || !state.sends.isEmpty || courier.isLeaving else { return false }
+        return ending.isStopComing || isStopAnnounced()
+    }
+
+    /// Whether an heir would get anything to deliver or to report.
+    package var hasDebts: Bool { !state.sends.isEmpty || state.timerOrder.contains(where: CallBack.isTimer) }
+
+    private var owesCallBacks: Bool {
+        ending.heir != nil && settings.kind != nil && state.timerOrder.contains(where: CallBack.isTimer)
     }
 
     private func isSaved(_ send: KeptSend) -> Bool {
@@ -69,7 +85,7 @@ extension Agenda {
 
     package mutating func saveStopRequest() {
         if state.isStopAsked || isOrphan { return }
-        for name in state.timerOrder { cancel(timer: name) }
+        for name in state.timerOrder where !CallBack.isTimer(name) { cancel(timer: name) }
         record(.stopAsked)
     }
 
@@ -84,6 +100,7 @@ extension Agenda {
         guard isOrphan || isOutboxClosed || (state.isStopAsked && isQuiet) else { return nil }
         var debts = ending.hasLeftMemory ? [] : state.memory(withKeys: ending.leavesKeys, at: wall)
         ending.hasLeftMemory = true
+        debts += takeCallBacks(for: heir)
         // A process that stops itself delivers its own sends, unless repeats of its keys would wait long for that.
         let isDelayed = courier.lanes.contains { receiver, lane in
             state.sends[receiver]?.first?.failures.count ?? 0 > 0
@@ -103,18 +120,34 @@ extension Agenda {
                     && !courier.attempts.contains(send.id)
                 debts.append(.send(debt))
                 apply(.sendRemoved(receiver))
-                // Without its outbox it cannot go on, so it stops itself if the announced stop is lost.
-                saveStopRequest()
-                if !state.hasLeftSends { record(.sendsLeft) }
+                noteSendsLeft()
             }
         }
         return (heir, debts)
     }
 
+    /// Without them it cannot go on, so it stops itself if the announced stop is lost.
+    private mutating func noteSendsLeft() {
+        saveStopRequest()
+        if !state.hasLeftSends { record(.sendsLeft) }
+    }
+
+    /// One that has its turn already gets a moment to end.
+    private mutating func takeCallBacks(for heir: Clerk) -> [RecordChange] {
+        guard let kind = settings.kind else { return [] }
+        return state.callBacks.compactMap { timer in
+            let isFiring = firing[timer.name] != nil
+            if isFiring, !ending.isImpatient, !isOrphan { return nil }
+            cancel(timer: timer.name)
+            noteSendsLeft()
+            return .send(KeptSend(unmade: timer, of: kind, heir, isFiring ? .unknown : .notExecuted))
+        }
+    }
+
     mutating func nextOfStop(_ step: inout Step, at now: Instant, isInTurn: Bool) {
         step.stops = state.isStopAsked && owesNothing && !isOrphan && !ending.isStopComing
         guard let times = ending.announced, !isOrphan else { return }
-        let waits = !ending.isImpatient && !state.sends.isEmpty
+        let waits = !ending.isImpatient && (!state.sends.isEmpty || owesCallBacks)
         Instant.lower(&step.wake, to: waits ? patience(after: times, isInTurn) : times.upperBound)
         if skipsCommit { courier.unpark() }
     }
@@ -175,8 +208,26 @@ extension LibraryState {
         return withKeys && keys.values.contains { $0.expires > wall } ? keyChanges + receipts : receipts
     }
 
+    fileprivate var callBacks: [KeptTimer] { timerOrder.reversed().filter(CallBack.isTimer).compactMap { timers[$0] } }
+
+    /// The call-backs that are due, as its heir gets them.
+    package func unmadeCallBacks(of kind: ProcessKind, for heir: Clerk) -> [RecordChange] {
+        callBacks.map { .send(KeptSend(unmade: $0, of: kind, heir, .notExecuted)) }
+    }
+
     /// What a process owes that is stopped from outside while it has no instance.
     package func debts(of child: ChildID, at wall: WallTime) -> [RecordChange] {
         memory(withKeys: isStopAsked, at: wall) + allSends.map { .send($0.passedOn(by: child)) }
+    }
+}
+
+extension KeptSend {
+    /// A call-back as a send of the stopped process to itself, which is given up. Its id follows from the timer's name,
+    /// so an heir that gets it twice reports it once.
+    fileprivate init(unmade timer: KeptTimer, of kind: ProcessKind, _ heir: Clerk, _ outcome: Outcome) {
+        let origin = Stamp(time: 1, incarnation: Incarnation(rawValue: XXHash64.hash(timer.name)))
+        self.init(
+            SendID(origin, 1), to: Receiver(heir.sender, of: heir.receiver.hub, kind: kind), timer.call, start: nil)
+        (sender, abandoned, failures.last) = (heir.sender, outcome, "the process was stopped before this call-back")
     }
 }

@@ -13,6 +13,8 @@ package struct AgendaSettings: Equatable, Sendable {
     package var hasCopies = true
     /// An heir lets no receiver forget. If the stop was lost, the process itself may repeat the same sends.
     package var isHeir = false
+    /// The process's kind, for the dead letters of its call-backs.
+    package var kind: ProcessKind?
     /// How long one attempt of a send may take.
     package var callDeadline = Limits.callDeadline
 
@@ -185,7 +187,7 @@ extension Agenda {
     /// - Parameter isAlone: no successor has its sends, so receivers may be told to forget them.
     package mutating func orphan(isAlone: Bool) {
         (isOrphan, changes, courier.tellsToForget) = (true, nil, isAlone)
-        for name in state.timerOrder { apply(.timerRemoved(name)) }
+        for name in state.timerOrder where !CallBack.isTimer(name) { apply(.timerRemoved(name)) }
         if !isAlone { ending.heir = nil }
         if ending.heir == nil || ending.hasLeftMemory {
             apply(.keysForgotten(state.keys.count))
@@ -255,7 +257,7 @@ extension Agenda {
         }
         swap(&step.warnings, &warnings)
         nextOfStop(&step, at: now, isInTurn: isInTurn)
-        if pausedUntil <= now, !state.isStopAsked, !ending.isStopComing { nextTimers(&step, at: wall) }
+        if pausedUntil <= now, !state.isStopAsked, !ending.isStopComing, !isOrphan { nextTimers(&step, at: wall) }
         nextSends(&step, at: now, wall: wall)
         if pausedUntil > now {
             Instant.lower(&step.wake, to: pausedUntil)

@@ -133,6 +133,13 @@ package struct CallBack: Hashable, Sendable {
         (self.call, self.offset) = (call, min(offset, call.arguments.count))
     }
 
+    /// Timers of one time fire in the order of their names.
+    static func timer(for send: SendID) -> String { "then \(String(send.number | 1 << 60, radix: 16)) \(send.text)" }
+
+    static func isTimer(_ name: String) -> Bool {
+        name.utf8.starts(with: "then 1000".utf8) && name.utf8.dropFirst(21).first == 0x20
+    }
+
     func call(with answer: Answer) -> KeptCall {
         let bytes: [UInt8] =
             switch answer {

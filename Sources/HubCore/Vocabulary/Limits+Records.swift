@@ -72,6 +72,12 @@ extension Limits {
     package static let owedReceiptTime = sendPatience * 2
     /// How long a process waits for a stop that was announced.
     package static let stopExpected: Duration = .seconds(5)
+    /// The longest that a member expects a stop without hearing of it again.
+    package static let stopAnnounced: Duration = .seconds(60)
+    /// How many children that a node has given up pass on their debts at once.
+    package static let parallelSettlements = 256
+    /// The states that a member keeps for a backup, because their processes were stopped during it.
+    package static let pinnedBytes = 16 << 20
     /// By then, the senders of an heir's receipts have told it to forget them.
     package static let heirReview: Duration = .seconds(20)
     package static let heirIdle: Duration = .seconds(1)

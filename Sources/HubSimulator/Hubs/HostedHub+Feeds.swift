@@ -95,7 +95,8 @@ extension HostedHub {
         case .events(let child, let slice): send(.unfollow(child, feed: slice.feed), to: peer)
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
-        case .stopComing(let children, let request): send(expectStop(of: children, request), to: peer)
+        case .stopOver: break
+        case .stopComing(let children, let request, _, _): send(expectStop(of: children, request), to: peer)
         case .owing(let request, let owing, let absent):
             announced(request, isOwing: absent.isEmpty ? !owing.isEmpty : nil)
         case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck:

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// Stops from outside, in the steps of the runtime's `secureDebts`.
+// Stops from outside, in the steps of the runtime's `secureDebts`. Only the host is told, and no reply is held.
 
 /// A stop that waits until the child's heir has what it owes.
 struct ComingStop {
@@ -40,7 +40,7 @@ extension HostedHub {
         let request = resident.mint()
         comingStops[request] = stop
         later(.resumes { $0.announced(request, isOwing: nil) }, after: Time(stop.patience))
-        send(.stopComing([stop.child], request: request), to: host)
+        send(.stopComing([stop.child], request: request, stop: request, within: .zero), to: host)
     }
 
     func expectStop(of children: [ChildID], _ request: UInt64) -> RecordMessage {
@@ -73,7 +73,7 @@ extension HostedHub {
         }
     }
 
-    /// The runtime also stops a child whose state it cannot read, and warns that its sends are lost.
+    /// The runtime also stops a child whose state is damaged, and logs that its sends are lost.
     private func secureSavedDebts(_ stop: ComingStop) {
         readRecord(of: stop.child, by: stop.end) { hub, record, copy in
             guard let record, let copy else { return }

@@ -29,7 +29,7 @@ extension HubEvent {
         case .timePassed: .timePassed
         case .workContinued: .workContinued
         case .startAsked: .startAsked
-        case .stopAsked: .stopAsked
+        case .stopAsked, .debtsTried: .stopAsked
         case .searchAsked: .searchAsked
         case .changeAsked, .restartAsked: .changeAsked
         case .instancesStarted: .instancesStarted
@@ -178,6 +178,7 @@ extension HubNote {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .loadSeen, .undeclared: nil
         case .traps: nil  // No simulated process traps.
+        case .debtsDue: nil  // No simulated sender is temporary.
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .memberChanged: .memberChanged

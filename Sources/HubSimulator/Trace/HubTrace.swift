@@ -26,6 +26,7 @@ extension TraceBytes {
             text(node.rawValue)
             traced(deadline)
         case .timePassed, .workContinued, .clusterSizeReset: break
+        case .debtsTried(let child, _, _): text(child.rawValue)
         case .searchAsked(_, let child): text(child?.rawValue ?? "")
         case .recalled(let records, let members):
             for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }

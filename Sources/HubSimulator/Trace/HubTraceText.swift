@@ -15,6 +15,7 @@ extension HubEvent {
         case .emptyAsked: "asked to become empty"
         case .moveAsked(let id, let child, let node, _): "asked \(id.number): move \(child) to \(node)"
         case .clusterSizeReset: "nobody is missing"
+        case .debtsTried(let child, _, let areSafe): "the debts of \(child) are \(areSafe ? "safe" : "not safe")"
         case .searchAsked(let number, let child): "search \(number) for \(child?.rawValue ?? "a majority")"
         case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
         case .timePassed: "time passed"
@@ -275,6 +276,7 @@ extension HubNote {
         case .redistributed(let child, let node): "\(child) goes to \(node)"
         case .quorumChanged(let hasQuorum, let members, let size):
             "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)"
+        case .debtsDue(let child, _, _): "the debts of \(child) are due"
         case .undeclared(let child): "nobody declares \(child) any more"
         case .traps: "traps"
         case .sizeChanged(let size): "the cluster has \(size)"

@@ -28,9 +28,12 @@ extension RecordMessage {
                 for count in [work.timers, work.sends, work.keys, work.receipts] { writer.varint(UInt64(count)) }
                 try writer.rowCount(work.changes.count)
                 for change in work.changes { try writer.change(change) }
-            case .stopComing(let children, let request):
+            case .stopComing(let children, let request, let stop, let time):
                 try writer.head(13, request)
                 try writer.list(children)
+                writer.u64(stop)
+                writer.time(time.wholeNanoseconds)
+            case .stopOver(let stop): try writer.head(18, stop)
             case .giveUp(let child, let send, let request):
                 try writer.head(14, request, child)
                 writer.text(send)
@@ -56,7 +59,7 @@ extension RecordMessage {
     init?(from reader: inout ByteReader) throws(WireFault) {
         var fields = try reader.fields()
         let tag = try fields.u8()
-        guard tag <= 8 || (13...17).contains(tag) else { return nil }
+        guard tag <= 8 || (13...18).contains(tag) else { return nil }
         let number = try fields.varint()
         switch tag {
         case 0:
@@ -74,7 +77,9 @@ extension RecordMessage {
         case 5: self = .journal(request: number, try HandedState(from: &fields))
         case 6: self = .pendingAsked(try fields.name(), request: number)
         case 7: self = .pending(request: number, nil)
-        case 13: self = .stopComing(try fields.list(), request: number)
+        case 13:
+            self = try .stopComing(
+                fields.list(), request: number, stop: fields.u64(), within: .nanoseconds(fields.time()))
         case 14: self = .giveUp(try fields.name(), send: try fields.text(), request: number)
         case 15: self = .owing(request: number, try fields.list(), absent: try fields.list())
         case 16: self = .stuckAsked(request: number, .nanoseconds(try fields.time()))
@@ -86,6 +91,7 @@ extension RecordMessage {
                 times.append(.nanoseconds(try fields.time()))
             }
             self = .stuck(request: number, sends, times: times)
+        case 18: self = .stopOver(number)
         default:
             var work = PendingWork()
             (work.timers, work.sends) = (try fields.number(), try fields.number())

@@ -117,7 +117,7 @@ package enum Backup {
                 }
                 let page = try await site.page(of: hub, after: last)
                 for batch in page.batches {
-                    count += try StoredForm.states(in: batch).count { !$0.child.isClerk }
+                    count += try StoredForm.states(in: batch).count
                     try await file.append(.processes, batch)
                 }
                 unreadable += page.unreadable.map { ProcessID(hub: hub, child: $0) }

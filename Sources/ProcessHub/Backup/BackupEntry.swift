@@ -43,22 +43,34 @@ struct BackupEntry: Sendable {
         return copy
     }
 
+    /// Clerks are in a second list, which release 1.0.0 does not read. It would refuse their kinds.
     static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
         try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
             var writer = ByteWriter()
-            try writer.storedStates(states)
+            try writer.storedStates(states.filter { !$0.child.isClerk })
+            if states.contains(where: \.child.isClerk) { try writer.storedStates(states.filter(\.child.isClerk)) }
             return writer.bytes
         }
     }
 
     static func entries(in batch: [UInt8]) throws -> [BackupEntry] {
-        try StoredForm.states(in: batch).map { state in
+        let states = try batch.withUnsafeBytes { memory in
+            var reader = ByteReader(memory)
+            let processes = try reader.storedStates()
+            return reader.isAtEnd ? processes : try reader.storedStates() + processes
+        }
+        return try states.map { state in
             guard let copy = try state.copy(), let child = copy.child, child.id == state.child else {
                 throw WireFault(.invalidField, at: 0)
             }
             return BackupEntry(child, copy)
         }
     }
+}
+
+extension Child {
+    /// Whether a full restart would bring it back.
+    var isBackedUp: Bool { restart != .temporary || idle != nil }
 }
 
 extension FoundCopy {

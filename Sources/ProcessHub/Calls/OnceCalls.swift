@@ -17,7 +17,7 @@ extension CallServer {
         var settings = AgendaSettings()
         (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
         (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
-        settings.isHeir = kind?.kind == .heir
+        (settings.kind, settings.isHeir) = (kind?.kind, kind?.kind == .heir)
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
         let record = info.adopt(
             ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))
@@ -167,8 +167,10 @@ extension CallServer {
             }
         }
         let (wall, holds) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
+        let isAnnounced =
+            once.awaitsCommit && call.instance.owner.records?.isStopAnnounced(of: call.instance.child) == true
         let verdict = record.state.withLock { state in
-            let verdict = state.agenda.admit(once, at: wall)
+            let verdict = state.agenda.admit(once, at: wall, isStopAnnounced: isAnnounced)
             if verdict == .run { state.holds += holds }
             return verdict
         }

@@ -196,6 +196,7 @@ extension HubEffectHandler {
         switch note {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
+        case .debtsDue(let child, let since, let isRunning): records.callbacks?.settle(child, since, isRunning)
         case .searched(let number, let result): searches.answer(number, result)
         case .sizeChanged(let size): durability.post(.sizeChanged(size))
         case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)

@@ -4,8 +4,25 @@ internal import HubCore
 internal import HubWire
 internal import Logging
 
-// Before a stop erases processes, has their hosts pass what they still owe to their heirs.
+// No stop is recorded, and so no state erased, until the heirs have what their processes owe.
 extension HubRuntime {
+    /// See ``AnnouncedStops``.
+    struct ComingStop {
+        let id = UInt64.random(in: 1 ... .max)
+        /// When the debts must be safe.
+        let end: Instant
+        /// When the members stop expecting it.
+        let lapses: Instant
+    }
+
+    /// The members' answers to an announcement.
+    private struct Round {
+        var hosts: Set<NodeName> = []
+        var hosted: Set<ChildID> = []
+        var owing: Set<ChildID> = []
+        var silent: NodeName?
+    }
+
     func possibleDebtors(among children: [ChildID]) -> [ChildID] {
         guard storage != nil || durability.settings.hasReplicas else { return [] }
         return children.filter { child in
@@ -15,30 +32,67 @@ extension HubRuntime {
     }
 
     /// - Throws: if an heir cannot be saved. A process that has given up its outbox then stops itself later.
-    func secureDebts(of children: [ChildID], by end: Instant) async throws {
-        var hosted = children.filter { hold.mark.phase(of: $0) != .closed }
-        guard !isPartitioned, handler.records.allKnowClerks else { return }
-        let patience = min(Limits.pauseLimit * 2, Clock.elapsed().duration(to: end) / 4)
-        var (open, lastLook, announced) = (hosted, Instant?.none, Clock.elapsed())
-        while let first = open.first {
-            guard Clock.elapsed().advanced(by: patience) < end else { throw unsecured(first, "the deadline passed") }
-            let hosts = Dictionary(grouping: open) { calls.table[ProcessID(hub: id, child: $0)]?.route?.node }
-            var unhosted = hosts[nil] ?? []
-            if unhosted.isEmpty {
-                if open.count == hosted.count { announced = Clock.elapsed() }
-                lastLook = lastLook ?? Clock.elapsed().advanced(by: patience)
-                let (owing, absent) = await announceStop(to: hosts, within: patience)
-                open = owing + absent
-                // One that is absent may be in the middle of a move.
-                if Clock.elapsed() >= lastLook ?? end { unhosted = absent }
-                if !absent.isEmpty { try await Task.sleep(for: Limits.declaredLook) }
+    func secureDebts(of children: [ChildID], before stop: ComingStop) async throws {
+        var left = children.filter { hold.mark.phase(of: $0) != .closed }
+        guard !left.isEmpty, !isPartitioned, handler.records.allKnowClerks else { return }
+        let patience = min(Limits.pauseLimit * 2, Clock.elapsed().duration(to: stop.end) / 4)
+        let lastLook = Clock.elapsed().advanced(by: patience)
+        var round = await announce(stop, of: left, to: members.map(\.name), within: patience)
+        while true {
+            // A silent member may run them, and one with a route may be in the middle of a move.
+            let unhosted = left.filter { child in
+                round.silent == nil && !round.hosted.contains(child)
+                    && (calls.table[ProcessID(hub: id, child: child)]?.route == nil || Clock.elapsed() >= lastLook)
             }
-            try await secureSavedDebts(of: unhosted, by: end)
-            let done = Set(unhosted)
-            hosted.removeAll(where: done.contains)
-            open.removeAll(where: done.contains)
-            // Those that are ready must go on waiting for the stop.
-            if announced.duration(to: Clock.elapsed()) > Limits.stopExpected / 2 { open = hosted }
+            try await each(of: unhosted) { try await self.secureSavedDebts(of: $0, by: stop.end) }
+            left.removeAll(where: Set(unhosted).contains)
+            guard let first = round.owing.min() ?? left.first else { return }
+            if hold.isOn { try await each(of: Array(round.owing)) { await self.exemptFromBackup($0) } }
+            guard Clock.elapsed().advanced(by: patience) < stop.end else {
+                throw unsecured(first, round.silent.map { "node \($0) does not answer" } ?? "the deadline passed")
+            }
+            // Only an answer that comes after all members were told shows that nothing has moved past them.
+            if left.allSatisfy(round.hosted.contains) {
+                round = await announce(stop, of: left, to: Array(round.hosts), within: patience)
+            }
+            if !left.allSatisfy(round.hosted.contains) {
+                try await Task.sleep(for: Limits.declaredLook)
+                round = await announce(stop, of: left, to: members.map(\.name), within: patience)
+            }
+            if round.owing.isEmpty, left.allSatisfy(round.hosted.contains) { return }
+        }
+    }
+
+    /// Tells the members once the stop can no longer arrive.
+    func callOff(_ stop: ComingStop, after operation: OperationRecord) {
+        // The task ends with the operation.
+        Task.detached {
+            let outcome = try? await operation.outcome()
+            let isKnown = outcome?.children.allSatisfy { $0.1.error(of: $0.0)?.outcome != .unknown }
+            guard isKnown ?? !operation.wasSent else { return }
+            for member in self.members { self.handler.records.send(.stopOver(stop.id), to: member.name) }
+        }
+    }
+
+    /// For a child that the hub stops by itself.
+    func settleDebts(of child: ChildID, since: Stamp, isRunning: Bool) {
+        let end = Clock.elapsed().advanced(by: Limits.operationDeadline)
+        // The machine counts these tasks. Each ends by its deadline, or when a backup or a restore lets it.
+        Task.detached { [self] in
+            do {
+                if isPartitioned { throw unsecured(child, "the hub has no quorum here") }
+                if isRunning {
+                    try await secureDebts(of: [child], before: ComingStop(end: end, lapses: end))
+                } else {
+                    try await secureSavedDebts(of: child, by: end)
+                }
+                driver.post(.debtsTried(child, since: since, areSafe: true))
+            } catch {
+                if isOver { return }
+                handler.records.log("a stop waits until what its process owes is saved", child, ["why": "\(error)"])
+                try? await Task.sleep(for: Limits.declaredRetry)
+                driver.post(.debtsTried(child, since: since, areSafe: false))
+            }
         }
     }
 
@@ -46,61 +100,96 @@ extension HubRuntime {
         HubError(.notStored, "\(child): what it still owes is not saved, so repeat the stop: \(why)", outcome: .unknown)
     }
 
-    private func secureSavedDebts(of children: [ChildID], by end: Instant) async throws {
+    private func each(of children: [ChildID], _ body: @escaping @Sendable (ChildID) async throws -> Void) async throws {
         try await withThrowingTaskGroup(of: Void.self) { group in
+            // Members answer only a few questions about a backup at once.
+            let width = hold.isOn ? max(1, Limits.storeInquiries / 4) : Limits.copiesPerMessage
             for (place, child) in children.enumerated() {
-                if place >= Limits.copiesPerMessage { try await group.next() }
-                group.addTask { try await self.secureSavedDebts(of: child, by: end) }
+                if place >= width { try await group.next() }
+                group.addTask { try await body(child) }
             }
             try await group.waitForAll()
         }
     }
 
-    private func announceStop(to hosts: [NodeName?: [ChildID]], within time: Duration) async -> ([ChildID], [ChildID]) {
-        let size = Limits.copiesPerMessage
-        let shares = hosts.flatMap { host, all in
-            stride(from: 0, to: all.count, by: size).map { (host, Array(all[$0...].prefix(size))) }
-        }
-        return await withTaskGroup(of: ([ChildID], [ChildID]).self) { group in
-            for case (let host?, let children) in shares {
-                group.addTask {
-                    let answer = await self.handler.records.ask(host, within: time) {
-                        .stopComing(children, request: $0)
+    private func announce(_ stop: ComingStop, of children: [ChildID], to nodes: [NodeName], within time: Duration) async
+        -> Round
+    {
+        let (size, left) = (Limits.copiesPerMessage, Clock.elapsed().duration(to: stop.lapses))
+        return await withTaskGroup(of: (NodeName, [ChildID], RecordMessage?).self) { group in
+            for share in stride(from: 0, to: children.count, by: size).map({ Array(children[$0...].prefix(size)) }) {
+                for node in nodes {
+                    group.addTask {
+                        let answer = await self.handler.records.ask(node, within: time) {
+                            .stopComing(share, request: $0, stop: stop.id, within: left)
+                        }
+                        return (node, share, answer)
                     }
-                    guard case .owing(_, let owing, let absent)? = answer else { return ([], children) }
-                    return (owing, absent)
                 }
             }
-            return await group.reduce(([], [])) { ($0.0 + $1.0, $0.1 + $1.1) }
+            var round = Round()
+            for await (node, share, answer) in group {
+                guard case .owing(_, let owing, let absent)? = answer else {
+                    round.silent = node
+                    continue
+                }
+                if absent.count < share.count { round.hosts.insert(node) }
+                round.hosted.formUnion(Set(share).subtracting(absent))
+                round.owing.formUnion(owing)
+            }
+            return round
         }
     }
+}
 
-    /// For a process that sleeps, keeps failing or has lost its host. One whose state cannot be read must be stoppable.
+// MARK: - Processes without an instance
+
+extension HubRuntime {
+    /// For a process that sleeps, has failed or has lost its host.
     private func secureSavedDebts(of child: ChildID, by end: Instant) async throws {
-        guard let heir = handler.records.heir(of: child) else { return }
-        let debts: [RecordChange]
-        do {
-            debts = try await handler.records.savedRecord(of: child, within: Clock.elapsed().duration(to: end)).debts(
-                of: child, at: calls.wall)
-        } catch {
-            if error.code == .deadlineExceeded { throw unsecured(child, error.message) }
-            return logger.warning(
-                "a process is stopped although its state cannot be read: any sends in it are lost",
-                metadata: ["child": "\(Escaped(child.rawValue))", "why": "\(error)"])
-        }
-        for call in Parcel(keys: nil).calls(with: debts) {
+        guard let heir = handler.records.heir(of: child), hold.mark.phase(of: child) != .closed else { return }
+        for call in Parcel(keys: nil).calls(with: try await savedDebts(for: heir, by: end)) {
+            await exemptFromBackup(child)
             var delivery = Delivery.missed("the deadline passed", .notExecuted)
             for _ in 1...2 where delivery != .committed && !Task.isCancelled {
-                delivery = await hold.attempt(from: child) {
+                delivery = await hold.attempt(from: child, toHeir: true) {
                     do { _ = try await handler.records.call(call, of: heir, by: end) } catch {
                         return .missed("\(error)", .unknown)
                     }
                     return .committed
                 }
             }
-            guard delivery == .committed else {
-                throw unsecured(child, "\(delivery)")
+            guard delivery == .committed else { throw unsecured(child, "\(delivery)") }
+        }
+    }
+
+    /// - Throws: if the state is out of reach. One that is there but cannot be decoded must be stoppable.
+    private func savedDebts(for heir: Clerk, by end: Instant) async throws -> [RecordChange] {
+        let child = heir.sender
+        func read() async throws -> [RecordChange] {
+            let time = Clock.elapsed().duration(to: end)
+            guard let copy = try await handler.records.savedCopy(of: child, within: time) else { return [] }
+            guard let record = try? RecordContents(copy.state).library else { return lose("its record is unknown") }
+            let kind = copy.child?.kind ?? calls.table[ProcessID(hub: id, child: child)]?.kind
+            return record.debts(of: child, at: calls.wall)
+                + (kind.map { record.unmadeCallBacks(of: $0, for: heir) } ?? [])
+        }
+        func lose(_ why: String) -> [RecordChange] {
+            handler.records.log(
+                "a stop discards a state that cannot be decoded, with any sends in it", child, ["why": why],
+                isRateLimited: false)
+            return []
+        }
+        var why = ""
+        // Twice, because an outage may end between a read and the question to the stores.
+        for _ in 1...2 {
+            do { return try await read() } catch let error as HubError {
+                why = error.message
+                guard error.code == .notStored, storage != nil, (try? await checkKeepers()) != nil,
+                    (try? await heads(of: [child])) != nil
+                else { throw unsecured(child, why) }
             }
         }
+        return lose(why)
     }
 }

@@ -42,7 +42,7 @@ extension HubRuntime {
             throw HubError(.partitioned, why, outcome: .notExecuted)
         }
         guard hold.take(step, of: backup) else {
-            if step == .begin { throw HubError(.overloaded, "too many backups are under way", outcome: .notExecuted) }
+            if step == .begin { throw HubError(.overloaded, "other backups are under way", outcome: .notExecuted) }
             let why = "the members changed, or a page took over \(Limits.deliveryLease)"
             throw HubError(.notStored, "the backup's hold on deliveries has lapsed: \(why)", outcome: .notExecuted)
         }
@@ -56,5 +56,52 @@ extension HubRuntime {
         if Set(new.map(\.incarnation)) == old { return }
         hold.dropLeases()
         showMark(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
+    }
+}
+
+// MARK: - Stops during a backup
+
+extension HubRuntime {
+    /// Lets a child deliver to its heir although a backup holds deliveries back. If that fails, it waits for the backup.
+    func exemptFromBackup(_ child: ChildID) async {
+        guard let backups = hold.leases.backups(at: Clock.elapsed()), !hold.leases.isFreed(child) else { return }
+        let name = Array(String(backups).utf8)
+        do {
+            var states: [StoredState] = []
+            for id in [child, child.heir] {
+                states.append(StoredState(child: id, version: name, value: try await backedUp(id)))
+            }
+            guard try await askMembers(StoreInquiry(.pin, states)).earlier.isEmpty else { return }
+            try await askMembers(StoreInquiry(.free, [StoredState(child: child, version: name, value: [])]))
+        } catch {
+            try? await Task.sleep(for: Limits.copyRetry)
+        }
+    }
+
+    /// What a backup would have of a process now.
+    private func backedUp(_ id: ChildID) async throws -> [UInt8] {
+        let copy = try await storedCopy(of: id)
+        guard let child = (isKnown(id) ? child(id) : nil) ?? copy?.child, child.isBackedUp else { return [] }
+        return try BackupEntry.batches(of: [BackupEntry(child, copy)]).first ?? []
+    }
+
+    func answer(pin question: StoreInquiry) throws(HubError) {
+        if let first = question.states.first, let backups = UInt64(String(decoding: first.version, as: UTF8.self)) {
+            if question.topic == .free { return hold.free(first.child, for: backups) }
+            if hold.pin(question.states.map { ($0.child, $0.value) }, for: backups) { return }
+        }
+        throw HubError(.overloaded, "a state cannot be kept for the backup", outcome: .notExecuted)
+    }
+
+    /// Call this after the page was read: a process is pinned before it changes.
+    func putPinned(into page: inout Listing, after last: ChildID?) {
+        let next = page.next
+        let pinned = hold.leases.pinned(at: Clock.elapsed()).filter { $0.key > last ?? "" && $0.key <= next ?? $0.key }
+        if pinned.isEmpty { return }
+        page.all.removeAll { pinned[$0.child.id] != nil }
+        for entry in pinned.values.flatMap({ (try? BackupEntry.entries(in: $0)) ?? [] }) {
+            page.all.append(Listed(child: entry.child, isAsleep: false, copy: entry.copy))
+        }
+        page.all.sort { $0.child.id < $1.child.id }
     }
 }

@@ -123,6 +123,7 @@ extension HubRuntime {
         case .recall: try await startRestored()
         case .release: try await releaseHeld(question.states)
         case .lease: return try question.states.prefix(1).map(answer(lease:))
+        case .pin, .free: try answer(pin: question)
         case .mark: return [try await answer(mark: question.states.first)]
         case .discard: try await handler.records.discardSends { [ids = Set(ids)] in ids.isEmpty || ids.contains($0) }
         case .answer, .failure: break

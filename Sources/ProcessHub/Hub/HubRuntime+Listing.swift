@@ -46,13 +46,14 @@ extension HubRuntime {
         for (id, states) in pages.merged {
             let (stored, awake) = (StoredCopies(states), (isKnown(id) ? child(id) : nil) ?? recorded[id])
             let child = awake ?? stored.winner?.child
-            if withStates, let child, child.restart == .temporary, child.idle == nil { continue }
+            if withStates, child?.isBackedUp == false { continue }
             if withStates, stored.isUnreadable, child != nil || stored.mayBeAsleep {
                 listing.unreadable.append(id)
             } else if let child {
                 listing.all.append(Listed(child: child, isAsleep: awake == nil, copy: stored.winner))
             }
         }
+        if withStates { putPinned(into: &listing, after: last) }
         return listing
     }
 

@@ -165,13 +165,15 @@ extension HubRuntime {
         let debtors = keepsDebts ? possibleDebtors(among: accepted) : []
         let end = Clock.elapsed().advanced(by: options.deadline * 0.9)
         if !needsMajority, areListed, debtors.isEmpty { return stop(accepted, options, as: record) }
+        let coming = ComingStop(end: end, lapses: Clock.elapsed().advanced(by: options.deadline + Limits.stopExpected))
+        if !debtors.isEmpty { callOff(coming, after: record) }
         return prepare(record, within: options.deadline, leads: areListed) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }
             let confirmed = Clock.elapsed()
-            try await self.secureDebts(of: debtors.filter { self.isKnown($0) || sleepers[$0] != nil }, by: end)
+            try await self.secureDebts(of: debtors, before: coming)
             if needsMajority, confirmed.duration(to: Clock.elapsed()) > Limits.declaredLook {
                 try await self.confirmMajorityForStop(outcome: .unknown)
             }

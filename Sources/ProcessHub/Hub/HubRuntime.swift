@@ -74,6 +74,7 @@ final class HubRuntime: NodeComponent {
         settings.distance = calls.rig?.distance ?? distance
         settings.synchronization = configuration.synchronization
         settings.minimumMembers = configuration.minimumMembers
+        settings.hasHeirs = settings.hasReplicas || configuration.store != nil
         settings.sharesStore = configuration.store?.isShared == true
         settings.registry.isRecorded = configuration.store != nil
         settings.registry.tombstoneLifetime = configuration.stopRetention
@@ -151,7 +152,8 @@ final class HubRuntime: NodeComponent {
                 takesChildren: { [weak self] in
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
-                isInformed: { handler.isInformed.load(ordering: .relaxed) }))
+                isInformed: { handler.isInformed.load(ordering: .relaxed) },
+                settle: { [weak self] in self?.settleDebts(of: $0, since: $1, isRunning: $2) }))
     }
 }
 

@@ -89,7 +89,8 @@ extension Instances: InstanceHost {
         if let state = instance.husk?.state, instance.copies?.hasState != true {
             instance.owner.report(.sealed(instance.activation, state))
         }
-        instance.owner.copies?.ended(instance, remains)
+        // That releases replies, which the record must be ready to hold.
+        defer { instance.owner.copies?.ended(instance, remains) }
         guard let (isStopped, sendsGoOn) = remains.record else { return }
         if remains.sleeps, let record = instance.info.record {
             instance.owner.records?.slept(record, of: instance.child)

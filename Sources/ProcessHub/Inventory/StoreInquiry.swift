@@ -33,6 +33,10 @@ struct StoreInquiry: Sendable {
         case mark
         /// Drop the sends of these stopped processes; without ids, of all.
         case discard
+        /// Keep these encoded processes for the backups that the versions name. See ``DeliveryLeases``.
+        case pin
+        /// All members have pinned this process.
+        case free
         case answer = 128
         /// The value of the only state is the reason.
         case failure

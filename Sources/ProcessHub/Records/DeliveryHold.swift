@@ -15,8 +15,9 @@ final class DeliveryHold: Sendable {
         var changed = Latch()
         var isOver = false
 
-        func holds(_ sender: ChildID) -> Bool {
-            mark.phase(of: sender) != .open || leases.end(after: Clock.elapsed()) != nil
+        func holds(_ sender: ChildID, toHeir: Bool) -> Bool {
+            if mark.phase(of: sender) != .open { return true }
+            return leases.end(after: Clock.elapsed()) != nil && !(toHeir && leases.isFreed(sender))
         }
     }
 
@@ -24,16 +25,17 @@ final class DeliveryHold: Sendable {
 
     var mark: RestoreMark { state.withLock { $0.mark } }
     var isOn: Bool { state.withLock { $0.mark.phase != .open || $0.leases.end(after: Clock.elapsed()) != nil } }
+    var leases: DeliveryLeases { state.withLock { $0.leases } }
     var senders: [ChildID] { state.withLock { Array($0.attempts.keys) } }
 
     /// Makes an attempt of a send, or of the notice to forget one. Every such call must go through here.
     ///
     /// An attempt that was held back is reported as missed, because the commit that allowed it may be too old by then.
-    func attempt(from sender: ChildID?, _ deliver: () async -> Delivery) async -> Delivery {
+    func attempt(from sender: ChildID?, toHeir: Bool = false, _ deliver: () async -> Delivery) async -> Delivery {
         let (sender, why) = (sender ?? "", "a backup or a restore held it back")
         var delivery: Delivery?
         let isFree = state.withLock { state in
-            if state.holds(sender) { return false }
+            if state.holds(sender, toHeir: toHeir) { return false }
             state.attempts[sender, default: 0] += 1
             return true
         }
@@ -44,7 +46,7 @@ final class DeliveryHold: Sendable {
                 state.attempts[sender] = left > 0 ? left : nil
             }
         }
-        await wait { $0.holds(sender) }
+        await wait { $0.holds(sender, toHeir: toHeir) }
         return delivery ?? (state.withLock { $0.isOver } ? .impossible(why, .notExecuted) : .missed(why, .notExecuted))
     }
 
@@ -69,9 +71,19 @@ final class DeliveryHold: Sendable {
         return true
     }
 
+    func pin(_ processes: [(ChildID, [UInt8])], for backups: UInt64) -> Bool {
+        state.withLock { $0.leases.pin(processes, for: backups, at: Clock.elapsed()) }
+    }
+
+    func free(_ child: ChildID, for backups: UInt64) {
+        change { $0.leases.free(child, for: backups, at: Clock.elapsed()) }
+    }
+
     private func watchLeases() {
         let now = Clock.elapsed()
-        guard let end = state.withLock({ $0.leases.end(after: now) }) else { return change { _ in } }
+        guard let end = state.withLock({ $0.leases.end(after: now) }) else {
+            return change { _ = $0.leases.take(.end, of: 0, at: now) }
+        }
         LoopTimer.after(now.duration(to: end)) { [weak self] in self?.watchLeases() }
     }
 

@@ -7,10 +7,18 @@ internal import Synchronization
 
 extension Records {
     func heir(of child: ChildID) -> Clerk? {
-        guard !child.isClerk, keepsStates, callbacks?.takesChildren() == true, allKnowClerks else { return nil }
+        guard !child.isClerk, keepsStates, allKnowClerks else { return nil }
         var start = Child(Heir.self, id: child.heir, child.rawValue)
         if hasStore { start.idle = Limits.heirIdle }
         return Clerk(start, of: hub, for: child)
+    }
+
+    var mayStartHeirs: Bool { callbacks?.takesChildren() == true }
+
+    func isStopAnnounced(of child: ChildID) -> Bool { announced.withLock { $0.contains(child) } }
+
+    func endStop(_ stop: UInt64) {
+        for child in announced.withLock({ $0.end(stop) }) { instance(of: child)?.info.record?.proceed() }
     }
 
     func deadLetters(for child: ChildID) -> Clerk {
@@ -40,17 +48,20 @@ extension Records {
 
     /// The record that replicas or stores have of a process, whether it runs or not.
     func savedRecord(of child: ChildID, within time: Duration) async throws(HubError) -> LibraryState {
-        guard keepsStates, let durability = callbacks?.durability else { return LibraryState() }
-        let why: String
+        guard let copy = try await savedCopy(of: child, within: time) else { return LibraryState() }
+        do { return try RecordContents(copy.state).library } catch {
+            throw HubError(.notStored, "\(child) cannot be read: \(error)", outcome: .unknown)
+        }
+    }
+
+    func savedCopy(of child: ChildID, within time: Duration) async throws(HubError) -> FoundCopy? {
+        guard keepsStates, let durability = callbacks?.durability else { return nil }
         switch await calls.deadlines.within(time, { await durability.find { .lookupAsked($0, child) } }) {
-        case .success(.found(let copy))?:
-            do { return try copy.map { try RecordContents($0.state).library } ?? LibraryState() } catch {
-                why = "\(error)"
-            }
-        case .success(.unreachable(let reason))?: why = reason
+        case .success(.found(let copy))?: return copy
+        case .success(.unreachable(let why))?:
+            throw HubError(.notStored, "\(child) cannot be read: \(why)", outcome: .unknown)
         default: throw HubError(.deadlineExceeded, "\(child) was not read in time", outcome: .unknown)
         }
-        throw HubError(.notStored, "\(child) cannot be read: \(why)", outcome: .unknown)
     }
 
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState {
@@ -76,7 +87,9 @@ extension Records {
     func expectStop(of children: [ChildID], _ request: UInt64) async -> RecordMessage {
         var (absent, open) = ([ChildID](), [(child: ChildID, record: ProcessRecord)]())
         for child in children {
-            guard let instance = instance(of: child), instance.husk == nil, !instance.isEnding else {
+            guard let instance = instance(of: child), instance.husk == nil, !instance.isEnding,
+                isStopAnnounced(of: child)
+            else {
                 absent.append(child)
                 continue
             }

@@ -22,14 +22,19 @@ extension Records {
             state.withLock { $0.publishers[child] }?.state.withLock { $0.publisher?.unfollow(feed, of: peer) }
         case .events(let child, let slice): heard(slice, of: child, from: peer)
         case .journalAsked(let child, let request, let position):
-            // The task ends with the answer. Copying a large journal must not block the connection's thread.
-            Task.detached {
+            // Copying a large journal must not block the connection's thread.
+            questions.answer(atMost: Limits.operations) {
                 self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
             }
         case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
-        case .stopComing(let children, let request):
-            // The task ends with the answer, which does not wait long.
-            Task.detached { self.send(await self.expectStop(of: children, request), to: peer) }
+        case .stopComing(let children, let request, let stop, let time):
+            if announced.withLock({ $0.add(children, to: stop) }) {
+                LoopTimer.after(min(max(time, .zero), Limits.stopAnnounced)) { [weak self] in self?.endStop(stop) }
+            }
+            questions.answer(atMost: Limits.operations) {
+                self.send(await self.expectStop(of: children, request), to: peer)
+            }
+        case .stopOver(let stop): endStop(stop)
         case .giveUp(let child, let id, let request):
             let isOwed = instance(of: child).map { $0.info.record?.change { $0.agenda.giveUp(send: id) } ?? false }
             send(

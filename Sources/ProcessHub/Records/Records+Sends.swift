@@ -8,7 +8,7 @@ internal import Synchronization
 
 extension Records {
     func deliver(_ send: KeptSend, of child: ChildID, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await hold.attempt(from: child) {
+        let delivery = await hold.attempt(from: child, toHeir: send.receiver.kind == .heir) {
             await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
         }
         let (wall, key) = (wall, ObjectIdentifier(record))

@@ -20,6 +20,8 @@ final class Records: Sendable {
         let takesChildren: @Sendable () -> Bool
         let durability: Durability
         let isInformed: @Sendable () -> Bool
+        /// See ``HubNote/debtsDue(_:since:isRunning:)``.
+        let settle: @Sendable (ChildID, Stamp, Bool) -> Void
     }
 
     struct State {
@@ -46,6 +48,7 @@ final class Records: Sendable {
     let alarms: Alarms
     let hold = DeliveryHold()
     let state = Mutex(State())
+    let announced = Mutex(AnnouncedStops())
     let questions = Questions<RecordMessage>()
     let hooks: HookDispatcher
     let logger: Logger
@@ -154,14 +157,16 @@ extension Records: RecordKeeper {
             let action: @Sendable () -> Void = { record.change { if $0.wake == wake { $0.wake = nil } } }
             LoopTimer.after(work.now.duration(to: wake), action)
         }
-        // These tasks end by the deadlines of their calls.
+        // The agenda counts these tasks until they report back, and allows `Limits.sendsUnderWay`. They end by the deadlines
+        // of their calls and hooks, and `end()` frees those that a backup holds.
         let end = work.now.advanced(by: calls.callDeadline)
         for send in step.sends { Task.detached { await self.deliver(send, of: work.id.child, by: end, for: record) } }
         for sends in step.abandoned { Task.detached { await self.report(sends, of: work.id.child, for: record) } }
         for send in step.ended { Task.detached { await self.tellToForget(send, for: record) } }
         guard let instance = work.instance else { return }
         warn(of: step.warnings, instance)
-        if step.stops { instance.info.requestStop(always: true) }
+        // One that has moved during a stop must leave its end to that stop, which would not find it otherwise.
+        if step.stops, !isStopAnnounced(of: instance.child) { instance.info.requestStop(always: true) }
         for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
         if step.touches { inTask { await self.touch(instance, for: record, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: record) } }

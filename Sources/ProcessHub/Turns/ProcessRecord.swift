@@ -15,6 +15,10 @@ protocol RecordKeeper: AnyObject, Sendable {
     func catchUp(_ instance: Instance) async
     /// `nil` if the process can have none.
     func heir(of child: ChildID) -> Clerk?
+    /// Whether any member would start an heir now.
+    var mayStartHeirs: Bool { get }
+    /// See ``AnnouncedStops``. It may be asked under a record's lock.
+    func isStopAnnounced(of child: ChildID) -> Bool
     /// The record of a process's heir; empty if it has none.
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState
     /// Gives a record the keys and receipts of its stopped predecessor.
@@ -25,6 +29,8 @@ protocol RecordKeeper: AnyObject, Sendable {
 /// Holds an instance's timers, keys, sends, events and journal under one lock, and has its hub do what they ask. It
 /// decides nothing. An instance gets one when it first needs it.
 final class ProcessRecord: Sendable {
+    typealias Reply = @Sendable (CopyLoss?) -> Void
+
     struct Work {
         let id: ProcessID
         /// `nil` once it has ended.
@@ -36,6 +42,8 @@ final class ProcessRecord: Sendable {
         var compacts = false
         /// The instance has ended, and none of its sends is left.
         var isDone = false
+        /// The replies that wait no longer, and why they fail.
+        fileprivate var replies: (all: [Reply], loss: CopyLoss?) = ([], nil)
     }
 
     struct State {
@@ -63,6 +71,12 @@ final class ProcessRecord: Sendable {
         fileprivate var isProceeding = false
         fileprivate var proceedsAgain = false
         fileprivate var lastWork = Instant.zero
+        /// They wait for the heir. The stop bounds them, because it ends the instance or is called off.
+        fileprivate var replies: [Reply] = []
+
+        fileprivate var holdsReplies: Bool {
+            agenda.holdsReplies(isStopAnnounced: home.map { $0.keeper.isStopAnnounced(of: $0.id.child) } ?? false)
+        }
 
         var agenda: Agenda {
             _read { yield writer.agenda }
@@ -158,10 +172,14 @@ extension ProcessRecord {
     /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
     func end(_ instance: Instance, isStopped: Bool, goesOn: Bool) {
         begin(instance, isFirst: false)
+        let (keeper, owes) = (instance.owner.records, goesOn && state.withLock { $0.agenda.hasDebts })
+        let isKept = owes && instance.role == .active && instance.copies?.hasState == true
+        let heir = isKept && keeper?.mayStartHeirs == true ? keeper?.heir(of: instance.child) : nil
         let home = state.withLock { state in
             (state.phase, state.instance, state.isClosed) = (.ended(isStopped: isStopped, goesOn: goesOn), nil, true)
             state.writer.forgetJournal()
             if goesOn { state.agenda.orphan(isAlone: isStopped || instance.kind.handover == nil) }
+            if let heir { state.agenda.expectStop(heir: heir, at: Clock.elapsed()) }
             return state.home
         }
         if let home { home.keeper.ended(self, of: home.id, isStopped: isStopped) }
@@ -190,6 +208,16 @@ extension ProcessRecord {
         proceed()
     }
 
+    /// Lets a reply go once no stop can erase a send that it acknowledges.
+    func whenSafe(_ reply: @escaping Reply) {
+        let waits = state.withLock { state in
+            guard state.holdsReplies else { return false }
+            state.replies.append(reply)
+            return true
+        }
+        if waits { proceed() } else { reply(nil) }
+    }
+
     /// Does what is due. One thread at a time does, so that events leave in order.
     func proceed() {
         var next = state.withLock { state -> (keeper: any RecordKeeper, instance: Instance?)? in
@@ -203,6 +231,7 @@ extension ProcessRecord {
             let wall = keeper.wall
             if let work = state.withLock({ Self.work(&$0, wall: wall, isInTurn: isInTurn) }) {
                 keeper.perform(work, for: self)
+                for reply in work.replies.all { reply(work.replies.loss) }
             }
             next = state.withLock { state in
                 (state.isProceeding, state.proceedsAgain) = (state.proceedsAgain, false)
@@ -223,6 +252,9 @@ extension ProcessRecord {
         if acts { state.agenda.passOnDebts(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts { work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts, state.instance == nil { work.isDone = state.agenda.isDone }
+        if !state.replies.isEmpty, case let isHeld = state.holdsReplies, work.isDone || (acts && !isHeld) {
+            work.replies = (exchange(&state.replies, with: []), isHeld ? .ended : nil)
+        }
         if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
         if let wake = work.step.wake, state.wake.map({ $0 <= wake }) == true { work.step.wake = nil }
         Instant.lower(&state.wake, to: work.step.wake)
@@ -257,6 +289,16 @@ extension ProcessRecord {
             state.holds -= holds
             return state.holds == 0 ? state.released.take() : nil
         }?.open()
+    }
+}
+
+extension Instance {
+    /// Calls `reply` once the copies have all changes so far, and no stop can erase a send among them.
+    func whenSafe(_ copies: CopyFlow, by deadline: Instant?, _ reply: @escaping ProcessRecord.Reply) {
+        copies.afterHeld(by: deadline) { loss in
+            guard loss == nil, let record = self.info.record else { return reply(loss) }
+            record.whenSafe(reply)
+        }
     }
 }
 

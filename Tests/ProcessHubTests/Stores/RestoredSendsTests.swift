@@ -4,6 +4,7 @@ import Distributed
 import Foundation
 import HubCore
 import HubTesting
+import HubWire
 import Synchronization
 import TestSupport
 import Testing
@@ -109,6 +110,31 @@ extension RestoredSendsTests {
         }
     }
 
+    @Test(
+        "payers are stopped during a backup, before and after it reads them, and its restore adds up",
+        arguments: [TestStore.shared, .perNode])
+    func stopped(store: TestStore) async throws {
+        try await withBank(store) { cluster, hub in
+            try await account("m", hub).add(100)
+            let site = WatchedSite(hub) { [self] step in
+                guard step == "after a" else { return }
+                try await account("a", hub).pay(1, to: "z")
+                try await account("m", hub).pay(10, to: "z")
+                for id in ["a", "m"] as [ChildID] { try await hub.stop(id) }
+            }
+            try await site.backUp(hub.id, to: file)
+            try await expect([0, 111], in: cluster)
+
+            // Release 1.0.0 reads only the first list of a batch.
+            let batch = try #require(try await hub.backupSite.page(of: hub.id, after: nil).batches.first)
+            #expect(try StoredForm.states(in: batch).allSatisfy { !$0.child.isClerk })
+            #expect(try BackupEntry.entries(in: batch).count { $0.child.kind == .heir } == 2)
+
+            try await hub.restore(from: file, options: overwrite)
+            try await expect([100, 110], in: cluster)
+        }
+    }
+
     @Test("a receiver forgets no send that the backup has in an outbox")
     func forgetting() async throws {
         try await withBank { cluster, hub in
@@ -188,8 +214,7 @@ extension RestoredSendsTests {
             try await account("a", hub).pay(1, to: "z")
             try await account("new", hub).pay(10, to: "z")
             try await account("gone", hub).pay(20, to: "z")
-            // Without an heir, which the hold would keep waiting.
-            try await hub.runtime.stop(["gone"], StopOptions()).outcome().check()
+            try await hub.stop("gone")
             try await hub.restore(from: file, options: .init(existing: .overwrite, removesOthers: removes))
             try await expect([100, removes ? 100 : 130], in: cluster)
             #expect(try await hub.stored().map(\.id) == (removes ? ["a", "z"] : ["a", "new", "young", "z"]))

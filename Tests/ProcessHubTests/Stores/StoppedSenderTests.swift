@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubCore
+import HubTesting
+import TestSupport
+import Testing
+
+@testable import ProcessHub
+
+@Suite("Acknowledged sends outlive every stop", .live)
+struct StoppedSenderTests {
+    /// Refuses money until it is opened, so that sends stay in their outbox.
+    distributed actor Trader: Replicated {
+        struct Shut: Error {}
+        static var replication: CopyPace { .synchronous }
+        private var coins: [Int] = []
+        private var fails = false
+
+        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+
+        distributed var total: Int { coins.reduce(0, +) }
+        distributed func open() { coins.append(0) }
+        distributed func fail() { fails = true }
+        distributed func quit() { context.stop() }
+        distributed func opened(_: SendAnswer<Void>) throws { try add(5) }
+
+        distributed func add(_ amount: Int) throws {
+            if coins.isEmpty { throw Shut() }
+            coins.append(amount)
+        }
+
+        distributed func pay(thenStops: Bool = false) async throws {
+            try await send(to: context.hub.process("shop", as: Trader.self)) { try await $0.add(10) }
+            if thenStops { try await context.hub.stop(id.child) }
+        }
+
+        distributed func ask() async throws {
+            try await send(to: context.hub.process("shop", as: Trader.self)) {
+                try await $0.open()
+            } then: {
+                try await $0.opened($1)
+            }
+        }
+
+        func run() async throws {
+            while id.child == "fragile" {
+                if fails { throw Shut() }
+                try await Task.sleep(for: .milliseconds(20))
+            }
+        }
+
+        func prepareHandoverState() -> [Int] { coins }
+        func alterHandoverState(_ received: [Int]) { coins = received }
+    }
+
+    private func withShop(
+        _ store: TestStore = .shared, declares: Bool = false, _ body: (TestCluster) async throws -> Void
+    ) async throws {
+        try await withTestCluster(store: store) {
+            ($0.processes, $0.undeclaredChildren) = ([Trader.self], .stop(after: .seconds(1)))
+            if declares { $0.children = [Child(Trader.self, id: "payer")] }
+        } body: { cluster in
+            try await cluster.hub.start(Trader.self, id: "shop")
+            try await body(cluster)
+        }
+    }
+
+    private func trader(_ id: ChildID, _ cluster: TestCluster) throws -> Trader {
+        try cluster.hub.process(id, as: Trader.self, orStart: .init(), idle: .seconds(60))
+    }
+
+    private func expectPaidAfterPowerCut(_ cluster: TestCluster) async throws {
+        try await cluster.restartAll(crashing: true)
+        try await trader("shop", cluster).open()
+        try await eventually {
+            try? await cluster.advance(by: .seconds(5))
+            return (try? await trader("shop", cluster).total) ?? 0 > 0
+        }
+        #expect(try await trader("shop", cluster).total == 10)
+    }
+
+    @Test("a method that is still running at the stop answers once the heir has its send")
+    func running() async throws {
+        try await withShop { cluster in
+            try await trader("payer", cluster).pay(thenStops: true)
+            #expect(try await cluster.hub.runtime.handler.records.estate(of: "payer", by: nil).sendCount == 1)
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
+    @Test("so does an instance that wakes or arrives after the look at its debts", arguments: [true, false])
+    func raced(wakes: Bool) async throws {
+        try await withShop { cluster in
+            let (payer, hub) = (try trader("payer", cluster), cluster.hub)
+            try await payer.open()
+            if wakes { try await cluster.advance(by: .seconds(100)) }
+            let end = Clock.elapsed().advanced(by: .seconds(60))
+            try await hub.runtime.secureDebts(of: ["payer"], before: .init(end: end, lapses: end))
+            if !wakes, case let host = try cluster.host(of: "payer") {
+                try await hub.move("payer", to: #require(cluster.nodes.first { $0 != host }))
+            }
+            let records = hub.runtime.handler.records
+            let call = Task {
+                try await payer.pay()
+                return try await records.estate(of: "payer", by: nil).sendCount
+            }
+            try await eventually { (try? await records.savedRecord(of: "payer", within: .seconds(5)).sendCount) == 1 }
+            try await hub.runtime.stop(["payer"], StopOptions()).outcome().check()
+            #expect(try await call.value == 1)
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
+    @Test(
+        "a temporary process fails, loses its host, or loses all nodes",
+        arguments: [("fails", TestStore.shared), ("host", .perNode), ("all", .shared)])
+    func temporary(end: String, store: TestStore) async throws {
+        try await withShop(store) { cluster in
+            var child = Child(Trader.self, id: "fragile")
+            child.restart = .temporary
+            _ = try await cluster.hub.start([child]).result
+            let (payer, host) = try (cluster.hub.process(child.id, as: Trader.self), cluster.host(of: child.id))
+            try await payer.pay()
+            if end == "fails" { try? await payer.fail() }
+            if end == "host" { try await cluster.crash(host) }
+            if end != "all" { try await eventually { cluster.hub.lookup("fragile") == nil } }
+            if end == "host" { try await cluster.restart(host) }
+            try await expectPaidAfterPowerCut(cluster)
+            try await eventually { cluster.hub.lookup("fragile") == nil }
+        }
+    }
+
+    @Test("a process is no longer declared")
+    func undeclared() async throws {
+        try await withShop(declares: true) { cluster in
+            try await trader("payer", cluster).pay()
+            try await cluster.deploy {
+                ($0.processes, $0.children, $0.undeclaredChildren) = ([Trader.self], [], .stop(after: .seconds(1)))
+            }
+            try await eventually { cluster.hub.lookup("payer") == nil }
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
+    @Test("a stop erases nothing while all nodes are cordoned")
+    func cordoned() async throws {
+        try await withShop { cluster in
+            try await trader("payer", cluster).pay()
+            for node in cluster.nodes { try cluster.hub(on: node).node.cordon() }
+            try await eventually {
+                cluster.nodes.allSatisfy { (try? cluster.hub(on: $0))?.runtime.handler.records.mayStartHeirs == false }
+            }
+            await #expect(throws: HubError.self) {
+                try await cluster.hub.stop("payer", options: .init(deadline: .seconds(1)))
+            }
+            #expect(cluster.hub.lookup("payer") != nil)
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
+    @Test("a state that is out of reach does not count as owing nothing")
+    func outage() async throws {
+        try await withShop { cluster in
+            try await trader("payer", cluster).open()
+            try await cluster.advance(by: .seconds(100))
+            try await cluster.setStore(.unavailable)
+            let end = Clock.elapsed().advanced(by: .seconds(10))
+            let error = await #expect(throws: HubError.self) {
+                try await cluster.hub.runtime.secureDebts(of: ["payer"], before: .init(end: end, lapses: end))
+            }
+            #expect(error?.code == .notStored)
+            try await cluster.setStore(.working)
+        }
+    }
+
+    @Test("a call-back that is due becomes a dead letter, which a successor can take", arguments: [true, false])
+    func callBack(stopsItself: Bool) async throws {
+        try await withShop { cluster in
+            let (payer, hub) = (try trader("payer", cluster), cluster.hub)
+            try await payer.ask()
+            try await eventually { (try? await hub.pending(of: "payer").timers.first?.failures) ?? 0 > 0 }
+            if stopsItself { try await payer.quit() } else { try await hub.stop("payer") }
+            try await eventually { (try? await hub.deadLetters().count) == 1 && hub.lookup("payer") == nil }
+            let letter = try #require(try await hub.deadLetters().first)
+            #expect(letter.failed.send.method == "opened(_:)" && letter.failed.outcome == .notExecuted)
+            try await payer.open()
+            try await hub.retry(deadLetter: letter.id)
+            try await eventually { (try? await payer.total) == 5 }
+        }
+    }
+}
