@@ -70,6 +70,12 @@ package struct OutgoingCall: Hashable, Sendable {
         if case .sent(let node, _, _) = phase { node } else { nil }
     }
 
+    /// Whether the call would go to a route, unless it knows a better one.
+    package func accepts(_ route: Route) -> Bool {
+        guard case .awaitingRoute(let above) = phase else { return route.epoch >= seen }
+        return route.epoch >= seen && (route.epoch > above || route.epoch == early)
+    }
+
     /// When the driver must call `timePassed`.
     package var wakeAt: Instant {
         switch phase {

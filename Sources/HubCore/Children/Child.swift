@@ -81,6 +81,9 @@ extension StartFault {
     /// A start that failed for another reason, such as a trap. Earlier releases can read it as a thrown error.
     package init(_ code: HubError.Code, _ reason: String) { self = .initializerThrew("\(code): \(reason)") }
 
+    /// No failure of the process: whoever asked for it looks for its stored specification, and asks again.
+    package static let wrongGuess = StartFault(.startFailed, "its stored specification is needed")
+
     /// The code and the reason, if the start failed because of a trap.
     package var trap: (code: HubError.Code, reason: String)? {
         refusal.flatMap { [.trapped, .quarantined].contains($0.code) ? $0 : nil }

@@ -23,7 +23,9 @@ extension HubContext {
         )
         var failures = hosts.isEmpty ? failures(of: slot) : 0
         if !traps.holds.isEmpty { failures = max(failures, traps.holds.children[id]?.count ?? 0) }
-        step.publish(ReadRow(child: id, content: content, isComing: isComing, failures: failures))
+        var row = ReadRow(child: id, content: content, isComing: isComing, failures: failures)
+        row.isUnlisted = !registry.isListed(slot)
+        step.publish(row)
         return hosts.isEmpty || isComing
     }
 

@@ -14,6 +14,7 @@ struct HubContext: Equatable, Sendable {
     var memberIncarnations: Set<Incarnation> = []
     var otherMembers = 0
     var candidates: Candidates
+    var shares: Shares
     /// The cached answers of a custom strategy for children without a recorded placement.
     var namedOwners = NamedOwners()
     /// The operations that this node decided as an owner.
@@ -56,6 +57,7 @@ struct HubContext: Equatable, Sendable {
         self.settings = settings
         registry = Registry(node: node, incarnation: incarnation, at: .zero, settings: settings.registry, clock: clock)
         candidates = Candidates(settings.distribution, node: node)
+        shares = Shares(node: node)
         quorum = QuorumWatch(settings.partition, minimumMembers: settings.minimumMembers)
         random = SeededGenerator(seed: seed)
     }
@@ -74,9 +76,9 @@ struct Intake: Equatable, Sendable {
         case .registry(let message): message.rows
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
-        case .sought(_, let children), .listed(_, let children): children.count
+        case .sought(_, let children), .listed(_, let children), .follows(let children): children.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
-            .unknown:
+            .share, .unknown:
             1
         }
     }
@@ -99,6 +101,10 @@ enum Due: Equatable, Sendable {
     case lacking(Int)
     /// Repeat that this node is stranded, and expire the reports of others.
     case stranding
+    /// Repeat this node's share to those that have not answered.
+    case share
+    /// Repeat which processes this node follows, and expire those of others.
+    case follows
 }
 
 /// The progress of moving all children off this node.

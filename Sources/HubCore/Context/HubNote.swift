@@ -40,6 +40,8 @@ package enum HubNote: Equatable, Sendable {
     case searched(UInt64, SearchResult)
     /// Pass what the child owes to its heir, and answer with ``HubEvent/debtsTried(_:since:areSafe:)``.
     case debtsDue(ChildID, since: Stamp, isRunning: Bool)
+    /// Another member may run children that no registry lists.
+    case unlistedExpected
     /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
     /// A member's load from 0 to 1, and its previous value.

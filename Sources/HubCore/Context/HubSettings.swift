@@ -31,6 +31,11 @@ package struct HubSettings: Sendable {
     package var sharesStore = false
     /// Whether replicas or a store keep states, and the driver answers ``HubNote/debtsDue(_:since:isRunning:)``.
     package var hasHeirs = false
+    /// The kinds that only their hosts list while members stay the same. They need a shared store, no replicas and
+    /// placement by hashing.
+    package var unlisted: Set<ProcessKind> = [] {
+        didSet { registry.hasShare = !unlisted.isEmpty }
+    }
     /// When and how children move.
     package var migration: any MigrationStrategy = HotSwap()
     /// Which side of a partition keeps running.
@@ -71,6 +76,7 @@ extension HubSettings: Hashable {
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
             && left.sharesStore == right.sharesStore && left.entities == right.entities
             && left.hasHeirs == right.hasHeirs
+            && left.unlisted == right.unlisted
     }
 
     package func hash(into hasher: inout Hasher) {

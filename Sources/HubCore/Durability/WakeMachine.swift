@@ -3,6 +3,8 @@
 package enum WakeEvent<Fault: Sendable>: Sendable {
     /// - Parameter origin: how to start the child if it is not asleep.
     case called(ChildID, origin: Child?)
+    /// Like `called`, but the owner searches for the state, and nobody before it.
+    case guessed(Child)
     /// The copy is `nil` if the stores have none.
     case lookedUp(ChildID, FoundCopy?)
     case lookupFailed(ChildID, Fault)
@@ -10,6 +12,9 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     case searched(ChildID, since: Instant, SearchResult)
     /// The start of this number is decided for the child. It may be reported more than once.
     case started(UInt64, ChildID, Fault?)
+    /// Like `started`, for a child that only its host lists.
+    case located(UInt64, ChildID, Route)
+    case membersChanged(Set<NodeName>)
     case timePassed
 }
 
@@ -20,6 +25,8 @@ package enum WakeEffect<Fault: Sendable>: Sendable {
     case start(UInt64, [Child], StartOptions)
     /// The child's calls may look for it again. Follows every `called`.
     case ended(ChildID, Fault?)
+    /// All waiting calls must look for their children again.
+    case routesLost
 }
 
 /// Starts the children that calls find no process for: those that sleep in a store, and those that a caller says how to
@@ -44,6 +51,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case searching(since: Instant)
         /// The number is 0 until a round begins. → failed, or gone
         case starting(UInt64, hadOrigin: Bool)
+        /// The owner is asked to start this origin. → lookingUp, failed, or gone
+        case guessing(UInt64, Child)
+        /// The owner has just named a route that a call could not use. → gone
+        case resting(until: Instant)
         /// → lookingUp, or gone
         case failed(Fault, hadOrigin: Bool, until: Instant)
     }
@@ -54,6 +65,8 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     /// What the last search for each child found, and when. That says nothing to a call that began later.
     private var misses: [ChildID: (failure: Failure, at: Instant, until: Instant)] = [:]
     private var unlooked: [ChildID] = []
+    private var guesses: [Child] = []
+    private var routes = RecentRoutes()
     private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
     /// The children that the current round waits for, and until when.
     private var round: (number: UInt64, left: Set<ChildID>, end: Instant) = (0, [], .zero)
@@ -70,7 +83,13 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         return next
     }
 
-    private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty) }
+    private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty && guesses.isEmpty) }
+
+    /// Where an unlisted child ran when this node last asked.
+    package func route(of child: ChildID, calledAt: Instant, isCast: Bool = false) -> Route? {
+        guard let entry = routes.route(of: child, at: calledAt) else { return nil }
+        return isCast && entry.learned.duration(to: calledAt) > Limits.castRouteAge ? nil : entry.route
+    }
 
     /// A failure stands for a while, but a caller with an origin may follow an attempt that had none.
     package func failure(of child: ChildID, hasOrigin: Bool, calledAt: Instant) -> Failure? {
@@ -92,6 +111,13 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     package mutating func handle(_ event: WakeEvent<Fault>, at now: Instant, into effects: inout [WakeEffect<Fault>]) {
         switch event {
         case .called(let child, let origin): called(child, origin, &effects)
+        case .guessed(let origin): guessed(origin, at: now, &effects)
+        case .located(let number, let child, let route):
+            guard case .guessing(number, let origin)? = wakes[child] else { break }
+            let time = min(max(origin.idle ?? .zero, Limits.routeLifetime.lowerBound), Limits.routeLifetime.upperBound)
+            routes[child] = isListed(child) ? nil : .init(route: route, learned: now, until: now.advanced(by: time))
+            end(child, nil, at: now, &effects)
+        case .membersChanged(let names): if routes.see(names) { effects.append(.routesLost) }
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
         case .lookupFailed(let child, let fault):
             if case .lookingUp? = wakes[child] { end(child, fault, at: now, &effects) }
@@ -105,10 +131,11 @@ package struct WakeMachine<Fault: Sendable>: Machine {
                 unlooked.append(child)
             }
         case .started(let number, let child, let fault):
-            if case .starting(number, _)? = wakes[child] { end(child, fault, at: now, &effects) }
+            started(child, as: number, fault, at: now, &effects)
         case .timePassed:
             while let child = failures.popDue(at: now) {
                 if case .failed(_, _, let until)? = wakes[child], until <= now { wakes[child] = nil }
+                if case .resting(let until)? = wakes[child], until <= now { end(child, nil, at: now, &effects) }
                 if let miss = misses[child], miss.until <= now { misses[child] = nil }
             }
         }
@@ -118,12 +145,37 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
         switch wakes[child] {
         case .lookingUp(nil, _) where origin != nil: wakes[child] = .lookingUp(origin: origin)
-        case .lookingUp, .starting: break
+        case .lookingUp, .starting, .guessing, .resting: break
         case .searching where origin == nil: break
         case .failed(_, let hadOrigin, _) where hadOrigin || origin == nil: effects.append(.ended(child, nil))
         case .searching, .failed, nil:
             wakes[child] = .lookingUp(origin: origin)
             unlooked.append(child)
+        }
+    }
+
+    private mutating func guessed(_ origin: Child, at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
+        guard wakes[origin.id] == nil else { return called(origin.id, origin, &effects) }
+        if let until = routes[origin.id]?.learned.advanced(by: Limits.routePause), now < until {
+            wakes[origin.id] = .resting(until: until)
+            return failures.add(origin.id, at: until)
+        }
+        wakes[origin.id] = .guessing(0, origin)
+        guesses.append(origin)
+    }
+
+    private mutating func started(
+        _ child: ChildID, as number: UInt64, _ fault: Fault?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
+    ) {
+        switch wakes[child] {
+        case .starting(number, _)?: end(child, fault, at: now, &effects)
+        case .guessing(number, let origin)?:
+            routes[child] = nil
+            if fault != nil || isListed(child) { return end(child, fault, at: now, &effects) }
+            wakes[child] = .lookingUp(origin: origin)
+            unlooked.append(child)
+            round.left.remove(child)
+        default: break
         }
     }
 
@@ -157,6 +209,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         let (called, found, number) = (unlooked, unstarted, round.number + 1)
         (unlooked, unstarted) = ([], [])
         round = (number, Set(called + found.map(\.child.id)), now.advanced(by: Limits.wakeRound))
+        if !guesses.isEmpty { askOwners(at: now, &effects) }
         var (unlisted, sleepers) = ([ChildID](), [ChildID: Epoch]())
         for child in called {
             if isListed(child) { end(child, nil, at: now, &effects) } else { unlisted.append(child) }
@@ -171,6 +224,21 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         if !found.isEmpty { effects.append(.start(number, found.map(\.child), Self.options(sleepers: sleepers))) }
     }
 
+    private mutating func askOwners(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
+        var (asked, options) = ([Child](), Self.options(sleepers: [:]))
+        options.isGuess = true
+        for origin in exchange(&guesses, with: []) {
+            if isListed(origin.id) {
+                end(origin.id, nil, at: now, &effects)
+                continue
+            }
+            wakes[origin.id] = .guessing(round.number, origin)
+            round.left.insert(origin.id)
+            asked.append(origin)
+        }
+        if !asked.isEmpty { effects.append(.start(round.number, asked, options)) }
+    }
+
     private mutating func end(
         _ child: ChildID, _ fault: Fault?, at now: Instant, _ effects: inout [WakeEffect<Fault>]
     ) {
@@ -179,7 +247,8 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             switch wakes.removeValue(forKey: child) {
             case .lookingUp(let origin, _): origin != nil
             case .starting(_, let hadOrigin): hadOrigin
-            case .searching, .failed, nil: false
+            case .guessing: true
+            case .searching, .failed, .resting, nil: false
             }
         if let fault {
             let until = now.advanced(by: Limits.wakingPause)

@@ -66,11 +66,11 @@ extension HostedChildren {
     /// Mutates a record and updates the counters.
     @inline(__always)
     package mutating func change(_ place: UInt32, _ body: (inout HostedChild) -> Void) {
-        var (before, after) = (Share.none, Share.none)
+        var (before, after) = (Counted.none, Counted.none)
         children.update(place) { child in
-            before = Share(child)
+            before = Counted(child)
             child?.change(body)
-            after = Share(child)
+            after = Counted(child)
         }
         if before != after { counts.move(before, after) }
     }
@@ -79,14 +79,14 @@ extension HostedChildren {
         places.extend(to: slots, with: .none)
         let place = children.insert(child)
         places[child.slot.slot.index] = place
-        counts.move(.none, Share(child))
+        counts.move(.none, Counted(child))
         return place
     }
 
     package mutating func remove(_ place: UInt32) -> HostedChild? {
         guard let child = children.remove(place) else { return nil }
         places[child.slot.slot.index] = .none
-        counts.move(Share(child), .none)
+        counts.move(Counted(child), .none)
         highestEnded = max(highestEnded, child.epoch)
         return child
     }
@@ -101,17 +101,17 @@ extension HostedChild {
 }
 
 /// The counters that a child contributes to.
-private struct Share: OptionSet {
+private struct Counted: OptionSet {
     let rawValue: UInt8
 
-    static let none: Share = []
-    static let starting = Share(rawValue: 1)
-    static let leaving = Share(rawValue: 2)
-    static let arriving = Share(rawValue: 4)
-    static let arrived = Share(rawValue: 8)
-    static let waiting = Share(rawValue: 16)
-    static let takenOver = Share(rawValue: 32)
-    static let retried = Share(rawValue: 64)
+    static let none: Counted = []
+    static let starting = Counted(rawValue: 1)
+    static let leaving = Counted(rawValue: 2)
+    static let arriving = Counted(rawValue: 4)
+    static let arrived = Counted(rawValue: 8)
+    static let waiting = Counted(rawValue: 16)
+    static let takenOver = Counted(rawValue: 32)
+    static let retried = Counted(rawValue: 64)
 
     init(rawValue: UInt8) { self.rawValue = rawValue }
 
@@ -133,7 +133,7 @@ private struct Share: OptionSet {
 }
 
 extension HostedChildren.Counts {
-    mutating func move(_ before: Share, _ after: Share) {
+    mutating func move(_ before: Counted, _ after: Counted) {
         starting += Self.change(.starting, before, after)
         waiting += Self.change(.waiting, before, after)
         leaving += Self.change(.leaving, before, after)
@@ -143,7 +143,7 @@ extension HostedChildren.Counts {
         retried += Self.change(.retried, before, after)
     }
 
-    private static func change(_ part: Share, _ before: Share, _ after: Share) -> Int {
+    private static func change(_ part: Counted, _ before: Counted, _ after: Counted) -> Int {
         (after.contains(part) ? 1 : 0) - (before.contains(part) ? 1 : 0)
     }
 }

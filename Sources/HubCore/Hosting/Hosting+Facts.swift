@@ -54,6 +54,9 @@ extension Hosting {
             movesToOwner: hub.acts && (!isAtHome || isPlaced)
         )
         facts.awaitsCount = hosted?.countedUntil.map { $0 > hub.now } ?? false
+        let verdict = hub.shareVerdict(on: slot)
+        if verdict == .unsettled || verdict == .foreign { facts.serves = false }
+        if verdict == .unsettled { facts.mayGoOn = false }
         facts.isGranted = hub.settings.authority == .asked
         return facts
     }

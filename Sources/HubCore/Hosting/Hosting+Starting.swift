@@ -85,6 +85,9 @@ extension Hosting {
             child: child, epoch: instance.epoch, activation: kept?.activation(at: hub.now) ?? .fresh,
             cause: hosted.cause, deadline: startDeadline(of: child.kind, slot, &hub))
         order.place = place
+        if hub.registry.exposure(of: slot).isGuess {
+            order.guess = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
+        }
         order.isHidden = hosted.arriving != nil
         order.isHusk = hub.barsInstances(of: slot)
         if order.isHusk != hosted.isHusk { children.change(place) { $0.isHusk = order.isHusk } }
@@ -122,6 +125,7 @@ extension Hosting {
         if child.isUnfenced, !isFencedLater { children.change(place) { $0.noteFenced(instance.epoch) } }
         switch child.phase {
         case .starting, .opening:
+            hub.registry.confirmGuess(child.slot.slot, at: hub.now, into: &hub.step.actions)
             becameActive(place, child, &hub)
             forgetPlace(of: child.slot.slot, &hub)
         case .ending where !child.isActivated:
@@ -168,6 +172,12 @@ extension Hosting {
             .running(child, placedOn: []), since: hub.registry.since(of: slot), for: child.id, origin: origin,
             at: hub.now,
             into: &hub.step.actions)
+    }
+
+    mutating func confirmed(_ instance: InstanceID, _ hub: inout HubContext) {
+        if let (_, slot) = find(instance, &hub) {
+            hub.registry.confirmGuess(slot, at: hub.now, into: &hub.step.actions)
+        }
     }
 
     /// Exempts an initializer that waits for the hub from the start limit, because it may depend on a queued child.

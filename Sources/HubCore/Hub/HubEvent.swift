@@ -39,6 +39,8 @@ package enum HubEvent: Equatable, Sendable {
     case searchAsked(UInt64, ChildID?)
     /// Whether the heir of a child that was given up has what that owes. If not, the machine may ask again at once.
     case debtsTried(ChildID, since: Stamp, areSafe: Bool)
+    /// A feed of a child that may be unlisted has begun or ended on this node.
+    case followed(ChildID, Bool)
 
     // MARK: From instances; each order is answered once
 
@@ -49,6 +51,8 @@ package enum HubEvent: Equatable, Sendable {
     case instanceFailed(InstanceID, StartFault)
     /// An initializer is waiting for the hub, possibly for other children to start.
     case instanceWaits(InstanceID)
+    /// See ``InstanceReport/confirmed(_:)``. A start says the same.
+    case guessConfirmed(InstanceID)
     /// A turn is waiting for the stop of its own instance. The instance ends after that turn.
     case instanceLetGo(InstanceID)
     /// No turn runs any more, the body has ended, and this is its state.
@@ -85,6 +89,7 @@ extension HubEvent {
         switch report {
         case .started(let instances): self = .instancesStarted(instances)
         case .waits(let instance): self = .instanceWaits(instance)
+        case .confirmed(let instance): self = .guessConfirmed(instance)
         case .letGo(let instance): self = .instanceLetGo(instance)
         case .made(let instance): self = .instancesMade([instance])
         case .took(let instance): self = .stateTaken(instance)

@@ -180,6 +180,15 @@ extension HubMachine {
         _ request: OperationRequest, _ place: ItemPlace
     ) {
         if refusesStart(place) { return }
+        if let slot = found.slot, !hub.registry.isListed(slot),
+            !request.isGuess || hub.registry.kind(of: slot) != item.child.kind,
+            !list(slot, for: .start([item], existing), of: request)
+        {
+            return
+        }
+        if request.isGuess, needsSearch(found) {
+            return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub)
+        }
         if let slot = found.slot, let desired = hub.registry.desired(of: slot) {
             if desired == .running { return startExisting(slot, item, existing, request, place) }
             if hub.registry.origin(of: slot) == request.operation {
@@ -203,7 +212,8 @@ extension HubMachine {
         let nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let recorded = hub.registry.setDesired(
-            content, since: since, for: item.child.id, at: found, origin: request.operation, hub.now,
+            content, since: since, for: item.child.id, at: found, origin: request.operation, isGuess: request.isGuess,
+            hub.now,
             into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
@@ -223,6 +233,8 @@ extension HubMachine {
         _ item: StartItem, _ found: Registry.Found, _ existing: StartOptions.ExistingPolicy,
         _ request: OperationRequest, _ place: ItemPlace
     ) {
+        // The stored kind may be another.
+        if request.isGuess { return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub) }
         var stamp = Stamp.zero
         let until = hub.now.advanced(by: request.remaining + Limits.decidedTime)
         refusals.note(item.child.id, of: request.operation, until: until, at: hub.now)
@@ -361,6 +373,7 @@ extension HubMachine {
 
     private mutating func change(_ item: ChangeItem, _ request: OperationRequest, _ place: ItemPlace) {
         let slot = hub.registry.slot(of: item.child)
+        if let slot, !list(slot, for: .change(item), of: request) { return }
         guard let slot, let desiredEntry = hub.registry.desiredEntry(of: slot),
             case .running(var child, let placedOn) = desiredEntry.content
         else {

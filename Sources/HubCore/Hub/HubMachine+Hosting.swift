@@ -21,6 +21,11 @@ extension HubMachine {
         guard let (place, slot) = hosting.find(instance, &hub) else { return }
         if fault == .unknownKind, let kind = hub.registry.kind(of: slot) { lack(kind) }
         guard hosting.startFailed(place, &hub) else { return }
+        if fault == .wrongGuess {
+            // A member's entry may have taken the place of the guess.
+            return hub.registry.exposure(of: slot).isGuess
+                ? refuteGuess(slot) : hosting.restart(place, because: .start, &hub)
+        }
         if fault == .unknownKind {
             hosting.drop(place, &hub)
             return failStarts(slot, fault, isElsewhere: isOwnedElsewhere(slot))

@@ -6,10 +6,14 @@ extension HubMachine {
     mutating func look(at slot: Slot) {
         hub.budget -= 1
         endReunionIfAlive(slot)
+        if !hub.registry.isListed(slot) { listIfNeeded(slot) }
+        if !listing.parked.isEmpty { unpark(slot) }
         reconcile(slot)
         if !hub.traps.holds.isEmpty { failStarts(ifHeld: slot) }
-        // A child that is withheld from peers is also hidden from local readers.
-        if !hub.registry.isWithheld(slot) { note(slot, isUnstarted: hub.publish(slot)) }
+        // A child that is withheld from peers, or guessed, is hidden from local readers.
+        if !hub.registry.isWithheld(slot) {
+            note(slot, isUnstarted: hub.registry.exposure(of: slot).isGuess || hub.publish(slot))
+        }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }
         hosting.mergeWaiting(slot, &hub)
@@ -72,6 +76,7 @@ extension HubMachine {
 
     /// Starts a full pass from the current position. The extra step is for the wraparound.
     mutating func beginSweep() {
+        seeShare()
         sweep.slots = hub.registry.slotCapacity
         sweep.left = sweep.slots + 1
     }
@@ -102,7 +107,7 @@ extension HubMachine {
     mutating func concerns(_ slot: Slot) -> Bool {
         if hosting.children.place(of: slot) != nil || hub.decided.isWatched(slot) || isOnNewcomer(slot) { return true }
         guard hub.registry.desired(of: slot) == .running else { return false }
-        return hub.supervisor(of: slot) == hub.node || hub.isGivenToThisNode(slot)
+        return !hub.registry.isListed(slot) || hub.supervisor(of: slot) == hub.node || hub.isGivenToThisNode(slot)
             || (hub.candidates.isAsked && placer.isToPlace(slot, hosting.children, &hub))
     }
 

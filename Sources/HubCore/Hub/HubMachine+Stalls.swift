@@ -41,6 +41,9 @@ extension HubMachine {
         if hub.hold(of: slot) != nil { return "the end of its hold after a trap" }
         guard let child = hosting.children[slot] else {
             if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }
+            if hub.shareVerdict(on: slot) == .unsettled, let member = hub.shares.awaited.first {
+                return "\(member) to say which entities it runs"
+            }
             return hub.doubt(about: .takingOver)?.awaited ?? "another node that has it, or had it last"
         }
         if hub.isHalted, let doubt = hub.doubt(about: .resuming) { return doubt.awaited }

@@ -50,6 +50,7 @@ extension HubMachine {
         if isInformed, !hub.hasHeard() { tellInformed(false) }
         requests.wakeOperations(&hub)
         requests.askAgainElsewhere(&hub)
+        listing.follows.tellAll()
         hub.announceLacking(Limits.lackingRepeats)
     }
 
@@ -75,6 +76,7 @@ extension HubMachine {
         hub.tellCluster(to: node)
         hub.tellLacking(to: node)
         hub.tellDeclared(to: node)
+        listing.follows.tellAll()
         if !hub.traps.isEmpty { hub.tellTraps(to: node) }
     }
 

@@ -36,6 +36,7 @@ extension HubMachine {
                 hub.registry.work(&hub.budget, at: hub.now, into: &hub.step.actions)
                 isIdle = false
             }
+            if listing.hasWork, workOnListing() { isIdle = false }
             if searches.hasWork {
                 for search in searches.work(&hub) { tell(search) }
                 isIdle = false
@@ -82,7 +83,7 @@ extension HubMachine {
             hub.registry.hasWork || (isBorn && (hub.registry.hasDirty || hub.intake.count > 0))
             || requests.runnable.count > 0
             || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
-            || hosting.canTakeMore || searches.hasWork
+            || hosting.canTakeMore || searches.hasWork || (hub.budget <= 0 && isBorn && listing.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
         return isContinued
@@ -129,6 +130,8 @@ extension HubMachine {
         case .stranded(let isStranded): heard(isStranded: isStranded, from: next.node)
         case .sought(let number, let children): searches.answer(number, children, to: next.node, &hub)
         case .listed(let number, let children): searches.heard(number, children, from: next.node, &hub)
+        case .share(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
+        case .follows(let children): followed(children)
         case .copy, .record, .unknown: break  // copies and records are handled outside the machine
         }
         return true
@@ -157,6 +160,7 @@ extension HubMachine {
             hub.tellCluster(to: node)
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
+            exchangedShares()
             openIfConfirmed()
             endWaitForReports()
         case .continueWork: break
@@ -185,6 +189,8 @@ extension HubMachine {
             case .declared: hub.renewStops()
             case .undeclared: findUndeclared()
             case .stranding: strandingDue()
+            case .share: shareDue()
+            case .follows: followsDue()
             case .lacking(let repeats): hub.announceLacking(repeats)
             }
         }

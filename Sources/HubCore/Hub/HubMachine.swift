@@ -24,6 +24,7 @@ package struct HubMachine: Machine, Equatable {
     var refusals = Refusals()
     var passedStarts = PassedStarts()
     var searches = Searches()
+    var listing = Listing()
     /// Since when each child has had no instance, of those that this node is to start.
     var unstarted: [ChildID: Instant] = [:]
 
@@ -134,6 +135,8 @@ package struct HubMachine: Machine, Equatable {
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)
+        case .followed(let child, let isFollowed): listing.follows.set(child, isFollowed)
+        case .guessConfirmed(let instance): hosting.confirmed(instance, &hub)
         case .instanceWaits(let instance): hosting.startWaits(instance, &hub)
         case .instanceLetGo(let instance):
             if let slot = hosting.letGo(instance, &hub) { acknowledgements.settle(slot, hosting.children, &hub) }

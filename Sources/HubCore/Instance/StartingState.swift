@@ -52,3 +52,15 @@ extension StartOrder {
     /// Whether the copies are asked before the actor is made, because a predecessor may have left a state.
     package var recovers: Bool { !isHidden && (cause != .start || child.idle != nil) }
 }
+
+extension StartOrder {
+    /// Whether the child was guessed, and the search has not shown that it may start so.
+    package func isRefuted(by recovery: Recovery) -> Bool {
+        guard let guess else { return false }
+        if case .unreachable = recovery { return true }
+        guard case .run(let copy, _, _) = recovery, var stored = copy?.child else { return false }
+        stored.nodes = child.nodes
+        if guess == .butForIdleTime { stored.idle = child.idle }
+        return stored != child
+    }
+}

@@ -23,6 +23,9 @@ package enum HubMessage: Equatable, Sendable {
     case sought(UInt64, [ChildID])
     /// Those of them that are.
     case listed(UInt64, [ChildID])
+    indirect case share(ShareNews)
+    /// The sender has readers of these children, so they must be listed whenever they run.
+    case follows([ChildID])
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
 }

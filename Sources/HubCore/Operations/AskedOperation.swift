@@ -89,6 +89,10 @@ extension AskedOperation.Work {
         if case .start(_, let options) = self { options.onFailure == .rollBack } else { false }
     }
 
+    package var isGuess: Bool {
+        if case .start(_, let options) = self { options.isGuess } else { false }
+    }
+
     package var isDeclared: Bool {
         if case .start(_, let options) = self { options.isDeclared } else { false }
     }

@@ -29,6 +29,8 @@ package struct OperationRequest: Equatable, Sendable {
     /// The children are declared in a configuration: those stopped by a user stay stopped, and failed starts are
     /// retried.
     package var isDeclared = false
+    /// The asker has not looked for stored specifications. The owner answers `unknown` where that is needed after all.
+    package var isGuess = false
     /// The turns that wait for the operation. A stopped process that runs one of them ends after that turn.
     package var chain: [TurnID] = []
     package var work: Work

@@ -60,3 +60,10 @@ package struct ChildAnswer: Equatable, Sendable {
         self.outcome = outcome
     }
 }
+
+extension ChildOutcome {
+    /// Where a started child runs, if no other node's registry will say so.
+    package var unlistedRoute: Route? {
+        if case .started(let route, holders: 0) = self { route } else { nil }
+    }
+}

@@ -17,6 +17,14 @@ package struct StartOrder: Equatable, Sendable {
     /// The state to restore, if any.
     package var state: HandedState?
     package var role = Role.active
+    /// Set if the child is as a caller describes it. Its start fails if another specification is stored.
+    package var guess: Guess?
+
+    package enum Guess: Equatable, Sendable {
+        case exact
+        /// The host goes by the kind's idle time, whatever is stored.
+        case butForIdleTime
+    }
 
     /// The id under which to report the instance.
     package var instance: InstanceID {

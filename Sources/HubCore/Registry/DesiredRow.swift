@@ -22,6 +22,7 @@ struct DesiredRow: Equatable, Sendable {
     var isVacated = false
     /// Whether the entry is waiting to be persisted.
     var isUnrecorded = false
+    var exposure = Exposure.listed
 
     enum State: UInt8, Hashable, Sendable {
         /// Only copies are known. → stopped, running

@@ -8,7 +8,15 @@ extension Registry {
     /// Sets this node's copy of the child in the local slice.
     package mutating func set(_ copy: Copy, of slot: Slot) {
         release(slot)
-        if let place = place(of: slot, in: Slice.own), self.copy(place) == copy { return }
+        let place = place(of: slot, in: Slice.own)
+        if let place, self.copy(place) == copy { return }
+        let isTold = isListed(slot) || exposure(of: slot) == .announced || place.map { !copies[$0].isLoose } == true
+        if isTold { return putListed(copy, of: slot) }
+        put(copy, of: slot, number: 0, in: Slice.own, isLoose: true)
+        touch(slot)
+    }
+
+    mutating func putListed(_ copy: Copy, of slot: Slot) {
         slices[Int(Slice.own)].number += 1
         put(copy, of: slot, number: slices[Int(Slice.own)].number, in: Slice.own)
         touch(slot)
@@ -18,9 +26,10 @@ extension Registry {
     package mutating func removeCopy(of slot: Slot) {
         release(slot)
         guard let place = place(of: slot, in: Slice.own) else { return }
+        touch(slot)
+        if copies[place].isLoose { return erase(copyAt: place) }
         slices[Int(Slice.own)].number += 1
         remove(place, number: slices[Int(Slice.own)].number)
-        touch(slot)
         hasNews = true
     }
 }

@@ -19,13 +19,15 @@ extension Registry {
     /// Writes a desired entry for a child that was just looked up.
     package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
-        scope: StopScope? = nil, _ now: Instant, into actions: inout [RegistryAction]
+        scope: StopScope? = nil, isGuess: Bool = false, _ now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         guard let slot = insert(id, found) else { return nil }
         var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
         desiredEntry.scope = scope
-        guard write(desiredEntry, to: slot, mark: log.last + 1, at: now) else {
+        let exposure: Exposure =
+            isGuess ? .guessed : !isListed(slot) && desiredEntry.stopReason == .sleep ? .unlisted : .listed
+        guard write(desiredEntry, to: slot, mark: log.last + 1, as: exposure, at: now) else {
             free(slot)
             return nil
         }
@@ -62,7 +64,10 @@ extension Registry {
         _ desiredEntry: DesiredChild, from node: NodeName, at now: Instant, into actions: inout [RegistryAction]
     ) -> Taken {
         let found = find(desiredEntry.id)
-        if let slot = found.slot, desiredEntries[slot.index].state != .none {
+        if let slot = found.slot, !isListed(slot) {
+            if desiredEntry.since <= horizon { return .covered }
+            if outlasts(desiredEntry, slot, at: now, into: &actions) { return .older(slot) }
+        } else if let slot = found.slot, desiredEntries[slot.index].state != .none {
             let version = version(of: slot)
             if version >= desiredEntry.version { return version == desiredEntry.version ? .same(slot) : .older(slot) }
         } else if desiredEntry.since <= horizon {
@@ -146,7 +151,7 @@ extension Registry {
     ///
     /// - Returns: whether the entry is withheld.
     package mutating func withhold(_ slot: Slot) -> Bool {
-        guard desiredEntries[slot.index].state == .running,
+        guard desiredEntries[slot.index].state == .running, isListed(slot),
             desiredEntries[slot.index].stamp.incarnation == clock.incarnation,
             place(of: slot, in: Slice.own) == nil
         else { return false }
@@ -223,21 +228,26 @@ extension Registry {
     }
 
     private mutating func enter(_ slot: Slot) -> DesiredMark {
+        guard isListed(slot) else { return DesiredMark(0) }
         hasNews = true
         defer { log.trim(upTo: log.last - min(log.last, UInt64(settings.logRows))) }
         return DesiredMark(log.append(slot.index))
     }
 
     /// - Returns: whether there was room for it.
-    private mutating func write(_ desiredEntry: DesiredChild, to slot: Slot, mark: UInt64, at now: Instant) -> Bool {
+    private mutating func write(
+        _ desiredEntry: DesiredChild, to slot: Slot, mark: UInt64, as exposure: Exposure = .listed, at now: Instant
+    ) -> Bool {
         var kind = desiredEntries[slot.index].kind
         if case .running(let child, _) = desiredEntry.content {
             guard let number = kinds.number(of: child.kind) else { return false }
             kind = number
         }
         let (shutdown, history) = (shutdown(of: slot), history(after: slot, for: desiredEntry, isOwn: mark != 0))
+        if exposure == .listed, !isListed(slot) { listCopy(of: slot) }
         erase(slot)
         work.count()
+        desiredEntries[slot.index].exposure = exposure
         desiredEntries[slot.index].stamp = desiredEntry.stamp
         desiredEntries[slot.index].origin = desiredEntry.origin
         desiredEntries[slot.index].kind = kind
@@ -307,7 +317,7 @@ extension Registry {
 
     /// Adds the entry to the digests or removes it. With XOR, both are the same operation.
     private mutating func account(_ slot: Slot, bucketCount: Int32) {
-        if isAsleep(slot) { return }
+        if isAsleep(slot) || !isListed(slot) { return }
         let bucket = table.bucket(of: slot)
         let change = DesiredDigest.of(table.hash(of: slot), desiredEntries[slot.index].stamp)
         digests[bucket] ^= change

@@ -15,7 +15,7 @@ extension Registry {
         var summary = Summary(
             round: round, horizon: horizon, isReady: isReady, passesOn: settings.passesOn, digest: digest,
             slices: sliceSummaries)
-        summary.answersSearches = true
+        (summary.answersSearches, summary.takesGuesses, summary.hasShare) = (true, true, settings.hasShare)
         return summary
     }
 
@@ -62,7 +62,7 @@ extension Registry {
     }
 
     func key(of slot: Slot) -> DesiredKey? {
-        guard let desired = desired(of: slot) else { return nil }
+        guard isListed(slot), let desired = desired(of: slot) else { return nil }
         return DesiredKey(id: id(of: slot), version: version(of: slot), desired: desired)
     }
 
@@ -97,7 +97,7 @@ extension Registry {
         var room = MessageRoom(rows: settings.messageRows)
         var desiredEntries: [DesiredChild] = []
         for id in wanted {
-            guard let slot = slot(of: id), let desiredEntry = desiredEntry(of: slot) else { continue }
+            guard let slot = slot(of: id), let desiredEntry = listedEntry(of: slot) else { continue }
             if !room.hasSpace {
                 actions.append(.send(message(.desiredEntries(desiredEntries)), to: peers[place].name))
                 (desiredEntries, room) = ([], MessageRoom(rows: settings.messageRows))

@@ -40,6 +40,7 @@ extension Registry {
     mutating func heard(_ summary: Summary, from place: Int) {
         let passesOn = summary.passesOn
         peers[place].answersSearches = summary.answersSearches
+        (peers[place].takesGuesses, peers[place].hasShare) = (summary.takesGuesses, summary.hasShare)
         if settings.passesOn, (peers[place].passesOn ?? true) != passesOn { (needsChoice, hasNews) = (true, true) }
         peers[place].passesOn = passesOn
     }
@@ -200,7 +201,7 @@ extension Registry {
         var passed: [UInt32] = []
         while room.hasSpace, let index = peers[place].passing.popFirst() {
             room.looked += 1
-            guard table.isUsed(Slot(index)), let desiredEntry = desiredEntry(of: Slot(index)) else { continue }
+            guard table.isUsed(Slot(index)), let desiredEntry = listedEntry(of: Slot(index)) else { continue }
             delta.desiredEntries.append(desiredEntry)
             passed.append(index)
             room.take(desiredEntry.weight)

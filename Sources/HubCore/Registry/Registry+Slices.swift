@@ -227,7 +227,7 @@ extension Registry {
 
     var sliceSummaries: [SliceSummary] {
         // With loose copies, the hash does not correspond to the number.
-        slices.indices.filter { isTellable(UInt16($0)) && slices[$0].loose.head == .none }
+        slices.indices.filter { isTellable(UInt16($0)) && ($0 == Slice.own || slices[$0].loose.head == .none) }
             .map { SliceSummary(hubRun: slices[$0].hubRun, number: slices[$0].number, hash: slices[$0].hash) }
     }
 

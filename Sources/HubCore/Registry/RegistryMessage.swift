@@ -165,6 +165,10 @@ package struct Summary: Equatable, Sendable {
     package var passesOn: Bool
     /// Whether the sender's release knows ``HubMessage/sought(_:_:)``.
     package var answersSearches = false
+    /// Whether the sender's release knows ``OperationRequest/isGuess``.
+    package var takesGuesses = false
+    /// Whether the sender may run unlisted children.
+    package var hasShare = false
     /// The digest of all desired entries.
     package var digest: UInt64
     package var slices: [SliceSummary]

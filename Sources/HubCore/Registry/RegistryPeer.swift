@@ -34,6 +34,9 @@ struct RegistryPeer: Equatable, Sendable {
     var passesOn: Bool?
     /// Assumed until the peer's first summary.
     var answersSearches = true
+    /// `nil` until its first summary.
+    var takesGuesses: Bool?
+    var hasShare: Bool?
     /// Whether the strategy lists the peer as a recipient of this node.
     var isRecipient = false
     /// The members to which this node relays the peer's changes.

@@ -50,11 +50,16 @@ extension Acknowledgements {
         if hub.registry.desired(of: slot) != .running {
             // The child was stopped while it was starting.
             hub.decided.unwatch(slot, place)
+            if !hub.registry.isListed(slot) { return say(.outdated(hub.registry.stamp(of: slot)), place, &hub) }
             return say(.decided(.failed(.unknown), stamp: hub.registry.stamp(of: slot)), place, &hub)
         }
         guard let route = hub.activation(of: slot), !isToRestart(slot, after: route, hosted, &hub) else { return }
         hub.decided.unwatch(slot, place)
-        hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        if !hub.registry.isListed(slot) { return say(.decided(.started(route, holders: 0), stamp: .zero), place, &hub) }
+        // Without a mark, it was listed after the request.
+        hold(
+            .started(route, holders: 1), stamp, DesiredMark(mark == 0 ? hub.registry.log.last : mark), slot, place, &hub
+        )
     }
 
     /// Whether the route points to a local instance that a restart is replacing.

@@ -84,7 +84,7 @@ extension Requests {
     private mutating func shows(
         _ outcome: ChildOutcome, _ stamp: Stamp, of id: ChildID, askedAt: Stamp, _ hub: inout HubContext
     ) -> Bool {
-        if outcome.isFailure { return true }
+        if outcome.isFailure || outcome.unlistedRoute != nil { return true }
         guard let slot = hub.registry.slot(of: id), hub.registry.desired(of: slot) != nil else { return stamp == .zero }
         // A late decision is ordered by its request time, so a record with a lower stamp can supersede it.
         let isOvertaken = stamp.isLate(for: askedAt) && hub.registry.since(of: slot) > askedAt
@@ -212,7 +212,7 @@ extension Requests {
 
     mutating func giveUpAll(_ hub: inout HubContext) {
         for number in asked.keys.sorted() {
-            giveUp(number, &hub)
+            if let work = asked[number]?.work, !outlastsDrain(work, &hub) { giveUp(number, &hub) }
         }
     }
 }

@@ -10,7 +10,7 @@ extension Requests {
         if asked.count >= Limits.operations || asked.keys.contains(id.number) {
             return refuse(id.number, work, .overloaded, &hub)
         }
-        if hub.drain?.asksNoMore ?? false || hub.view?.standing == .left {
+        if (hub.drain?.asksNoMore == true && !outlastsDrain(work, &hub)) || hub.view?.standing == .left {
             return refuse(id.number, work, .leaving, &hub)
         }
         let end = hub.now.advanced(by: deadline)
@@ -19,6 +19,11 @@ extension Requests {
         operation.chain = chain
         if case .start = work, hub.candidates.places { operation.phase = .unplaced }
         begin(operation, &hub)
+    }
+
+    /// A node that has been drained still makes calls, for which it must find unlisted children.
+    func outlastsDrain(_ work: AskedOperation.Work, _ hub: inout HubContext) -> Bool {
+        work.isGuess && !hub.candidates.isEmpty
     }
 
     /// Rejects an operation by failing all its children.
@@ -130,6 +135,7 @@ extension Requests {
                 stamp: operation.work.isUndo ? operation.firstStamp : operation.stamp,
                 remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
             request.isDeclared = operation.work.isDeclared
+            request.isGuess = operation.work.isGuess
             request.chain = operation.chain
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
             hub.send(.asked(request), to: owner)

@@ -56,7 +56,7 @@ struct Searches: Equatable, Sendable {
     func answer(_ number: UInt64, _ children: [ChildID], to peer: NodeName, _ hub: inout HubContext) {
         guard hub.registry.isReady else { return }
         var listed: [ChildID] = []
-        for child in children where hub.isRunning(hub.registry.find(child)) { listed.append(child) }
+        for child in children where hub.list(child) { listed.append(child) }
         hub.step.send(.listed(number, listed), to: peer)
     }
 
@@ -96,8 +96,7 @@ struct Searches: Equatable, Sendable {
                 round.searches.append(search)
                 continue
             }
-            let found = hub.registry.find(child)
-            let isRunning = hub.isRunning(found)
+            let (isRunning, found) = (hub.list(child), hub.registry.find(child))
             if isRunning, let slot = found.slot, !hub.registry.isWithheld(slot) {
                 search.result = .listed
             } else if doubt == nil, !isRunning, !round.listed.contains(child) {

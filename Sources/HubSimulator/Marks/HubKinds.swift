@@ -35,7 +35,7 @@ extension HubEvent {
         case .instancesStarted: .instancesStarted
         case .instancesMade: .instancesMade
         case .instanceFailed: .instanceFailed
-        case .instanceWaits, .instanceLetGo: .instanceWaits
+        case .instanceWaits, .instanceLetGo, .guessConfirmed: .instanceWaits
         case .instanceSealed: .instanceSealed
         case .instanceNotSealed: .instanceNotSealed
         case .stateTaken: .stateTaken
@@ -118,7 +118,7 @@ extension HubMessage {
         case .sought: .sought
         case .listed: .listed
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
-        case .load, .declares, .stranded, .unknown: nil
+        case .load, .declares, .stranded, .share, .follows, .unknown: nil
         case .traps: nil  // No simulated process traps.
         case .copy, .record: nil  // They have marks of their own.
         }

@@ -49,6 +49,13 @@ extension HubMessage {
                 writer.u64(number)
                 try writer.rowCount(children.count)
                 try writer.names(children)
+            case .share(let news):
+                writer.u8(13)
+                try news.encode(into: &writer)
+            case .follows(let children):
+                writer.u8(14)
+                try writer.rowCount(children.count)
+                try writer.names(children)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -69,7 +76,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 12
+    private static let lastTag: UInt8 = 14
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -92,7 +99,33 @@ extension HubMessage {
         case 10: return .stranded(try fields.u8() != 0)
         case 11: return .sought(try fields.u64(), try fields.names(try fields.rowCount()))
         case 12: return .listed(try fields.u64(), try fields.names(try fields.rowCount()))
+        case 13: return .share(try ShareNews(from: &fields))
+        case 14: return .follows(try fields.names(try fields.rowCount()))
         default: return nil
         }
+    }
+}
+
+extension ShareNews {
+    fileprivate func encode(into writer: inout ByteWriter) throws(WireFault) {
+        try writer.rowCount(share.candidates.count)
+        try writer.names(share.candidates.map(\.name))
+        // Swapped, the usual weights take two or three bytes.
+        for candidate in share.candidates { writer.varint(candidate.weight.bitPattern.byteSwapped) }
+        writer.stamp(stamp)
+        writer.stamp(heard)
+        writer.varint(slice)
+        writer.u8(wantsAnswer ? 1 : 0)
+    }
+
+    fileprivate init(from reader: inout ByteReader) throws(WireFault) {
+        var candidates: [PlacementView.Candidate] = []
+        for name in try reader.names(try reader.rowCount()) as [NodeName] {
+            let weight = Double(bitPattern: try reader.varint().byteSwapped)
+            candidates.append(PlacementView.Candidate(name: name, weight: weight.isFinite ? weight : 0))
+        }
+        self.init(
+            Share(candidates), stamp: try reader.stamp(), heard: try reader.stamp(), slice: try reader.varint(),
+            wantsAnswer: try reader.u8() != 0)
     }
 }

@@ -173,7 +173,8 @@ extension Summary {
         try writer.fields { writer throws(WireFault) in
             writer.varint(round)
             writer.stamp(horizon)
-            writer.u8((isReady ? 1 : 0) | (passesOn ? 2 : 0) | (answersSearches ? 4 : 0))
+            let flags = [isReady, passesOn, answersSearches, takesGuesses, hasShare]
+            writer.u8(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
             writer.u64(digest)
             try writer.rowCount(slices.count)
             try writer.column(slices) { writer, slice throws(WireFault) in
@@ -198,6 +199,8 @@ extension Summary {
             round: round, horizon: horizon, isReady: flags & 1 != 0, passesOn: flags & 2 != 0, digest: digest,
             slices: slices)
         answersSearches = flags & 4 != 0
+        takesGuesses = flags & 8 != 0
+        hasShare = flags & 16 != 0
     }
 }
 

@@ -99,6 +99,9 @@ final class HubCluster {
     private var nextOperation: UInt64 = 1
     private var epochs: Set<InstanceID> = []
     private(set) var delivered = 0
+    private(set) var sent = 0
+    /// The children that got an instance while they had one, other than by a move.
+    private(set) var doubled: [ChildID] = []
     private(set) var faults: [String] = []
     /// What the strategy was asked.
     private(set) var questions: [PlacementQuestion] = []
@@ -354,7 +357,7 @@ final class HubCluster {
             answers[id]?[answer.child] = answer.outcome
         }
         // Read your writes: the asking node's readers see what its caller is told (S12).
-        guard case .started(let route, _) = answer.outcome else { return }
+        guard case .started(let route, _) = answer.outcome, answer.outcome.unlistedRoute == nil else { return }
         if case .desired(_, _, _, let hosts) = node.rows[answer.child],
             hosts.contains(where: { $0.epoch >= route.epoch })
         {
@@ -365,6 +368,7 @@ final class HubCluster {
 
     private func send(_ message: HubMessage, from node: Node, to target: NodeName) {
         guard let peer = nodes[target], peer.isUp, !cuts.contains([node.name, target].sorted()) else { return }
+        sent += 1
         for _ in 0..<(chance(weather.duplication) ? 2 : 1) where !chance(weather.loss) {
             let delay = Int64.random(in: weather.delay, using: &random)
             post(.received(message, from: node.name, node.incarnation), to: target, after: delay)
@@ -437,6 +441,12 @@ final class HubCluster {
         for order in orders {
             let instance = order.instance
             note(instance)
+            if !settings.unlisted.isEmpty, !order.isHidden,
+                live.contains(where: { $0.instances.contains { $0.key.child == instance.child && $0.value != .ending } }
+                )
+            {
+                doubled.append(instance.child)
+            }
             node.instances[instance] = .made
             if order.isHusk { node.husks.insert(instance) }
             if let state = order.state { node.counts[instance] = state.bytes.count }

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Where the unlisted processes ran that this node has called last. Its size is fixed.
+///
+/// A call names the epoch that it expects, so a wrong route costs one refusal, and a resent call still runs once.
+struct RecentRoutes: Sendable {
+    struct Entry: Sendable {
+        let route: Route
+        let learned: Instant
+        let until: Instant
+    }
+
+    private var young: [ChildID: Entry] = [:]
+    private var old: [ChildID: Entry] = [:]
+    private var members: Set<NodeName> = []
+    /// The nodes that left last. Their answers may still be on the way.
+    private var gone: Set<NodeName> = []
+
+    subscript(child: ChildID) -> Entry? {
+        get { young.isEmpty && old.isEmpty ? nil : young[child] ?? old[child] }
+        set {
+            if young.count >= Limits.recentRoutes { old = exchange(&young, with: [:]) }
+            young[child] = newValue
+            if newValue == nil { old[child] = nil }
+        }
+    }
+
+    func route(of child: ChildID, at now: Instant) -> Entry? {
+        self[child].flatMap { now < $0.until && (gone.isEmpty || !gone.contains($0.route.node)) ? $0 : nil }
+    }
+
+    /// - Returns: whether a node has left.
+    mutating func see(_ names: Set<NodeName>) -> Bool {
+        let left = exchange(&members, with: names).subtracting(names)
+        gone.subtract(names)
+        if left.isEmpty { return false }
+        (young, old, gone) = (young.filter { names.contains($1.route.node) }, [:], left)
+        return true
+    }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A child that a call wakes begins as a guess, which only its owner knows. An entity then stays unlisted for as long as
+// it simply runs there. Anything else lists it first, so that moves, failures and operations need no second way.
+
+/// What the machine keeps for children that are not listed.
+struct Listing: Equatable, Sendable {
+    var follows = Follows()
+    /// The operations that wait until a guess is decided.
+    var parked: [Slot: [OperationRequest]] = [:]
+    /// Shares may be on their way, or owed.
+    var isExchanging = false
+    var isRepeatScheduled = false
+    var hasToldOfShares = false
+
+    var hasWork: Bool { isExchanging || follows.hasWork }
+}
+
+extension HubMachine {
+    mutating func listIfNeeded(_ slot: Slot) {
+        guard hub.registry.desired(of: slot) == .running, let kind = hub.registry.kind(of: slot) else { return }
+        let (child, isOwner) = (hosting.children[slot], hub.owner(of: slot) == hub.node)
+        let isTroubled = child.map { $0.history.failures > 0 || $0.isHusk } ?? false || hub.hold(of: slot) != nil
+        if hub.registry.exposure(of: slot).isGuess, child?.hasNoInstance ?? true {
+            // Its askers ask again.
+            if !isOwner { return hub.stopDesiring(of: slot, because: .sleep) }
+            if isTroubled || hub.shareVerdict(on: slot) == .foreign { return refuteGuess(slot) }
+        }
+        let mayStay =
+            isOwner && !isTroubled && hub.settings.unlisted.contains(kind)
+            && !hub.registry.hasForeignCopy(slot) && !listing.follows.contains(hub.registry.id(of: slot))
+            && hub.shares.mayKeep(hub.registry.hash(of: slot)) { !hub.candidates.lacks(kind, $0) }
+        if !mayStay { hub.registry.list(slot, at: hub.now, into: &hub.step.actions) }
+    }
+
+    /// Whether a guess cannot take the place of what the registry has. Peers must hear what follows a stop.
+    mutating func needsSearch(_ found: Registry.Found) -> Bool {
+        guard hub.settings.registry.isRecorded, !hub.candidates.places else { return true }
+        guard let slot = found.slot, !hub.isRunning(found) else { return false }
+        return hosting.children.place(of: slot) != nil || hub.registry.stopReason(of: slot) ?? .sleep != .sleep
+    }
+
+    /// Puts a guess without an instance to sleep. Its askers look for the stored specification, and start that.
+    mutating func refuteGuess(_ slot: Slot) {
+        for item in hub.decided.watchers(of: slot) {
+            hub.decided.unwatch(slot, item)
+            acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), item, &hub)
+        }
+        if let place = hosting.children.place(of: slot) { hosting.drop(place, &hub) }
+        hub.stopDesiring(of: slot, because: .sleep)
+    }
+
+    /// Lists a child for an operation.
+    ///
+    /// - Returns: `false` if the operation waits for a guess.
+    mutating func list(_ slot: Slot, for work: OperationRequest.Work, of request: OperationRequest) -> Bool {
+        hub.registry.list(slot, at: hub.now, into: &hub.step.actions)
+        guard hub.registry.exposure(of: slot).isGuess else { return true }
+        var request = request
+        request.work = work
+        if listing.parked[slot]?.count ?? 0 < Limits.parkedRequests {
+            listing.parked[slot, default: []].append(request)
+        }
+        return false
+    }
+
+    mutating func unpark(_ slot: Slot) {
+        guard !hub.registry.exposure(of: slot).isGuess else { return }
+        for request in listing.parked.removeValue(forKey: slot) ?? [] { hub.send(.asked(request), to: hub.node) }
+    }
+
+    mutating func followed(_ children: [ChildID]) { listing.follows.heard(children, &hub) }
+
+    mutating func followsDue() { listing.follows.periodEnded(&hub) }
+}
+
+// MARK: - Shares
+
+extension HubMachine {
+    /// A sweep must follow.
+    mutating func seeShare() {
+        guard !hub.settings.unlisted.isEmpty, let view = hub.view else { return }
+        var others: [NodeName: Incarnation] = [:]
+        for member in view.members where member.name != hub.node && hub.registry.hasShare(member.incarnation) != false {
+            others[member.name] = member.incarnation
+        }
+        let share = hub.registry.needsAllListed ? .empty : Share(hub.candidates.view.members)
+        hub.shares.see(
+            share, members: Set(view.members.map(\.name)), others: others, fresh: hub.registry.mint(at: hub.now))
+        listing.isExchanging = true
+    }
+
+    /// An exchange tells whether a member has a share.
+    mutating func exchangedShares() {
+        if !listing.hasToldOfShares, hub.registry.hasPeersWithShares {
+            listing.hasToldOfShares = true
+            hub.step.announce(.unlistedExpected)
+        }
+        let before = hub.shares
+        seeShare()
+        if hub.shares != before { beginSweep() }
+    }
+
+    mutating func heard(_ news: ShareNews, from peer: NodeName, _ incarnation: Incarnation) {
+        guard hub.registry.observe(news.stamp, from: peer, at: hub.now, into: &hub.step.actions) else { return }
+        hub.shares.hear(news, from: peer, incarnation)
+        listing.isExchanging = true
+    }
+
+    mutating func shareDue() {
+        listing.isRepeatScheduled = false
+        hub.shares.askAgain()
+    }
+
+    /// - Returns: whether there may be more to do.
+    mutating func workOnListing() -> Bool {
+        guard isBorn else { return false }
+        let hasFollows = listing.follows.hasWork
+        if hasFollows { listing.follows.work(&hub) }
+        return (listing.isExchanging && exchangeShares()) || hasFollows
+    }
+
+    private mutating func exchangeShares() -> Bool {
+        var shares = hub.shares
+        let hasChanged = shares.takeNews { hub.registry.hasSlice(of: $0, upTo: $1) }
+        // A silent member runs its share until it knows that it has no quorum.
+        let hasSettled = !hub.registry.isViewPartial && hub.isPastMargin() && shares.settle()
+        hub.shares = shares
+        if hasChanged || hasSettled {
+            beginSweep()
+            if hasSettled { listing.follows.tellAll() }
+            return true
+        }
+        guard sweep.left == 0, !hub.registry.hasDirty else { return false }
+        for (news, peer) in hub.shares.tell(slice: hub.registry.ownSliceNumber) {
+            hub.registry.tellDirectly(peer, at: hub.now)
+            hub.step.send(.share(news), to: peer)
+        }
+        listing.isExchanging = !hub.shares.isAtRest
+        if listing.isExchanging, !exchange(&listing.isRepeatScheduled, with: true) {
+            hub.due.add(.share, at: hub.now.advanced(by: Limits.shareRepeat))
+        }
+        return false
+    }
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Says where a process may wake that no registry lists, so that it does not wake twice while views differ.
+///
+/// 1. A node lists what it may no longer keep, and only then tells its share.
+/// 2. A share counts once those listings have arrived.
+/// 3. A node wakes nothing in the ids that it gained until each member has answered its share, or is gone.
+/// 4. An answer does not count while it names a candidate that this node has not met.
+/// 5. Where two shares overlap, the node with the lower name has the id.
+///
+/// This only keeps calls from failing. Fences and claims keep a state safe whatever the views are.
+package struct Shares: Hashable, Sendable {
+    package enum Verdict: Sendable {
+        /// No member can run it unseen, and this node may.
+        case own
+        /// It is in nobody's share, so it is listed wherever it runs.
+        case free
+        /// A member has yet to answer.
+        case unsettled
+        /// A member may run it unseen.
+        case foreign
+    }
+
+    private struct Peer: Hashable, Sendable {
+        let incarnation: Incarnation
+        var news: ShareNews?
+        /// News whose listings are still on the way.
+        var early: ShareNews?
+        var isOwed = true
+    }
+
+    private struct Group: Hashable, Sendable {
+        let share: Share
+        var nodes: Set<NodeName>
+    }
+
+    private let node: NodeName
+    private var share = Share.empty
+    private var stamp = Stamp.zero
+    /// This node's other shares, back to the last one that all members answered.
+    private var earlier: Set<Share> = []
+    private var members: Set<NodeName> = []
+    private var peers: [NodeName: Peer] = [:]
+    /// The peers by their shares. Where views agree, there is one group.
+    private var groups: [Group] = []
+
+    package init(node: NodeName) { self.node = node }
+
+    /// Whether all have answered, and nothing is left to tell.
+    package var isAtRest: Bool {
+        earlier.isEmpty && peers.values.allSatisfy { !$0.isOwed && $0.early == nil && $0.news?.heard == stamp }
+    }
+
+    /// The members for whose answers wakes wait.
+    package var awaited: [NodeName] { earlier.isEmpty ? [] : peers.filter { !hasAnswered($1) }.keys.sorted() }
+
+    /// - Parameter runs: whether a member can run the process's kind.
+    package func verdict(on hash: UInt64, runs: (NodeName) -> Bool = { _ in true }) -> Verdict {
+        guard earlier.allSatisfy({ $0.owner(ofHash: hash) == node }) else { return .unsettled }
+        if mayKeep(hash, runs: runs) { return .own }
+        return holders(of: hash).contains(where: runs) ? .foreign : .free
+    }
+
+    /// Whether a process that runs here may stay unlisted.
+    package func mayKeep(_ hash: UInt64, runs: (NodeName) -> Bool = { _ in true }) -> Bool {
+        share.owner(ofHash: hash) == node && !holders(of: hash).contains { $0 < node && runs($0) }
+    }
+
+    /// The other members that have an id in their shares.
+    package func holders(of hash: UInt64) -> [NodeName] {
+        groups.compactMap { group in group.share.owner(ofHash: hash).flatMap { group.nodes.contains($0) ? $0 : nil } }
+    }
+
+    /// - Parameters:
+    ///   - others: the other members that have shares.
+    ///   - fresh: above all earlier stamps of this node.
+    package mutating func see(_ new: Share, members: Set<NodeName>, others: [NodeName: Incarnation], fresh: Stamp) {
+        // A node that was alone, or declared dead, knows nothing of what the others run.
+        let isNewcomer = (peers.isEmpty && !others.isEmpty) || fresh.incarnation != stamp.incarnation
+        self.members = members
+        peers = peers.filter { others[$0] == $1.incarnation }
+        for (name, incarnation) in others where peers[name] == nil { peers[name] = Peer(incarnation: incarnation) }
+        regroup()
+        guard isNewcomer || new != share else { return }
+        if isNewcomer || earlier.count >= Limits.earlierShares { earlier = [.empty] } else { earlier.insert(share) }
+        (share, stamp) = (new, fresh)
+        askAgain()
+    }
+
+    package mutating func hear(_ news: ShareNews, from name: NodeName, _ incarnation: Incarnation) {
+        guard let peer = peers[name], peer.incarnation == incarnation else { return }
+        if let known = peer.early ?? peer.news, (news.stamp, news.heard) < (known.stamp, known.heard) {
+            if news.wantsAnswer { peers[name]?.isOwed = true }
+        } else {
+            peers[name]?.early = news
+        }
+    }
+
+    /// Takes the news whose listings have arrived.
+    ///
+    /// - Returns: whether a share has changed, so that all processes must be looked at.
+    package mutating func takeNews(hasSlice: (Incarnation, UInt64) -> Bool) -> Bool {
+        var hasChanged = false
+        for (name, var peer) in peers {
+            guard let news = peer.early.take(), hasSlice(peer.incarnation, news.slice) else { continue }
+            if news.share != peer.news?.share { hasChanged = true }
+            if news.wantsAnswer || news.heard != stamp { peer.isOwed = true }
+            peer.news = news
+            peers[name] = peer
+        }
+        if hasChanged { regroup() }
+        return hasChanged
+    }
+
+    /// - Returns: whether wakes that have waited may go on.
+    package mutating func settle() -> Bool {
+        guard !earlier.isEmpty, peers.values.allSatisfy(hasAnswered) else { return false }
+        earlier = []
+        return true
+    }
+
+    /// The messages to send. Call this only when all is listed that may not be kept.
+    package mutating func tell(slice: UInt64) -> [(news: ShareNews, to: NodeName)] {
+        peers.filter(\.value.isOwed).sorted { $0.key < $1.key }.map { name, peer in
+            peers[name]?.isOwed = false
+            let (heard, wantsAnswer) = (peer.news?.stamp ?? .zero, peer.news?.heard != stamp)
+            return (ShareNews(share, stamp: stamp, heard: heard, slice: slice, wantsAnswer: wantsAnswer), name)
+        }
+    }
+
+    /// Repeats the share to those that have not answered it.
+    package mutating func askAgain() {
+        for (name, peer) in peers where peer.news?.heard != stamp { peers[name]?.isOwed = true }
+    }
+
+    private func hasAnswered(_ peer: Peer) -> Bool {
+        guard let news = peer.news, news.heard == stamp else { return false }
+        return news.share.candidates.allSatisfy { members.contains($0.name) }
+    }
+
+    private mutating func regroup() {
+        groups = []
+        for (name, peer) in peers.sorted(by: { $0.key < $1.key }) {
+            guard let share = peer.news?.share else { continue }
+            if let place = groups.firstIndex(where: { $0.share == share }) {
+                groups[place].nodes.insert(name)
+            } else {
+                groups.append(Group(share: share, nodes: [name]))
+            }
+        }
+    }
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// Rows that no peer is told of. They are in no log, digest or exchange, and their copies are loose.
+
+/// How much of a row the peers get.
+package enum Exposure: UInt8, Hashable, Sendable {
+    /// → guessed, once it sleeps
+    case listed
+    /// The specification is a caller's, and the stored one may differ. → announced, unlisted, listed
+    case guessed
+    /// A guess whose copy the peers get. → listed, or unlisted and asleep
+    case announced
+    /// → listed, guessed
+    case unlisted
+
+    package var isGuess: Bool { self == .guessed || self == .announced }
+}
+
+extension Registry {
+    @inline(__always)
+    package func exposure(of slot: Slot) -> Exposure { desiredEntries[slot.index].exposure }
+
+    @inline(__always)
+    package func isListed(_ slot: Slot) -> Bool { exposure(of: slot) == .listed }
+
+    /// The entry as peers may get it.
+    func listedEntry(of slot: Slot) -> DesiredChild? { isListed(slot) ? desiredEntry(of: slot) : nil }
+
+    /// Tells the peers of a running child: of a guess only its copy, and the rest when it is confirmed.
+    package mutating func list(_ slot: Slot, at now: Instant, into actions: inout [RegistryAction]) {
+        switch exposure(of: slot) {
+        case .listed, .announced: break
+        case .guessed:
+            desiredEntries[slot.index].exposure = .announced
+            listCopy(of: slot)
+        case .unlisted:
+            guard let entry = desiredEntry(of: slot), entry.isRunning else { return }
+            // Under a new stamp. A peer would take one below its horizon for a child that was stopped long ago.
+            _ = setDesired(entry.content, for: entry.id, origin: entry.origin, at: now, into: &actions)
+        }
+    }
+
+    /// No other specification is stored.
+    mutating func confirmGuess(_ slot: Slot, at now: Instant, into actions: inout [RegistryAction]) {
+        let exposure = exposure(of: slot)
+        guard exposure.isGuess else { return }
+        desiredEntries[slot.index].exposure = .unlisted
+        touch(slot)
+        if exposure == .announced { list(slot, at: now, into: &actions) }
+    }
+
+    mutating func listCopy(of slot: Slot) {
+        guard let place = place(of: slot, in: Slice.own), copies[place].isLoose else { return }
+        putListed(copy(place), of: slot)
+    }
+
+    /// Sets a peer's entry against a row that the peer has not seen.
+    ///
+    /// - Returns: whether the row stands.
+    mutating func outlasts(
+        _ entry: DesiredChild, _ slot: Slot, at now: Instant, into actions: inout [RegistryAction]
+    ) -> Bool {
+        // A sleep is that of another instance.
+        if entry.stopReason == .sleep { return true }
+        if isAsleep(slot) || (entry.isRunning && exposure(of: slot).isGuess) { return false }
+        if entry.version > version(of: slot) { return false }
+        list(slot, at: now, into: &actions)
+        return true
+    }
+
+    /// The number that the last change of this node's slice has.
+    var ownSliceNumber: UInt64 { slices[Int(Slice.own)].number }
+
+    func hasSlice(of incarnation: Incarnation, upTo number: UInt64) -> Bool {
+        guard let place = peer(incarnation), peers[place].isExchanged else { return false }
+        return hasSlice(of: place, upTo: number)
+    }
+
+    /// Whether the node is known to check a guessed specification.
+    func takesGuesses(_ name: NodeName) -> Bool {
+        let named = peers.indices.filter { peers[$0].name == name }
+        return !named.isEmpty && named.allSatisfy { peers[$0].takesGuesses == true }
+    }
+
+    /// Whether a member runs a release that finds only listed children.
+    var needsAllListed: Bool { peers.indices.contains { peers[$0].isMember && peers[$0].takesGuesses == false } }
+
+    /// Whether the node may run unlisted children; `nil` until it has said.
+    func hasShare(_ incarnation: Incarnation) -> Bool? { peer(incarnation).flatMap { peers[$0].hasShare } }
+
+    var hasPeersWithShares: Bool { peers.indices.contains { peers[$0].hasShare == true } }
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: Apache-2.0
+
+extension Limits {
+    /// After this many changes of members without an answer from all, every wake waits.
+    package static let earlierShares = 16
+    /// How often a share is repeated to a member that has not answered.
+    package static let shareRepeat: Duration = .milliseconds(250)
+    /// How often readers' nodes repeat which processes they follow. Owners forget after twice that, at the earliest.
+    package static let followsRepeat: Duration = .seconds(20)
+    /// The operations that may wait for one guess. Further ones are repeated by their askers.
+    package static let parkedRequests = 256
+    /// A node remembers the routes of up to twice this many unlisted processes that it has called.
+    package static let recentRoutes = 4_096
+    /// A route is used for the process's idle time, within these bounds.
+    package static let routeLifetime: ClosedRange<Duration> = .seconds(1) ... .seconds(120)
+    /// A cast gets no refusal, so it takes only a route that is this young.
+    package static let castRouteAge: Duration = .milliseconds(100)
+    /// The least time between two questions for one route.
+    package static let routePause: Duration = .milliseconds(5)
+}

@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import HubCore
+import Testing
+
+@Suite("Processes that only their hosts list")
+struct UnlistedTests {
+    private func cluster(_ names: [NodeName], seed: UInt64 = 1, _ change: (inout HubSettings) -> Void = { _ in })
+        -> HubCluster
+    {
+        let cluster = HubCluster(seed: seed)
+        (cluster.settings.unlisted, cluster.settings.handovers) = (["cart"], ["cart"])
+        (cluster.settings.sharesStore, cluster.settings.registry.isRecorded) = (true, true)
+        change(&cluster.settings)
+        for name in names { cluster.boot(name) }
+        cluster.view(of: names)
+        cluster.run(.milliseconds(200))
+        return cluster
+    }
+
+    /// An id that hashes to these members, in this order.
+    private func id(_ ranking: [NodeName], among names: [NodeName]? = nil) -> ChildID {
+        let view = PlacementView(version: 0, node: "a", members: (names ?? ranking).sorted().map { .init(name: $0) })
+        return (0...).lazy.map { ChildID("cart:\($0)") }
+            .first { RendezvousHashing().owners(of: [$0], copies: ranking.count, in: view) == [ranking] } ?? ""
+    }
+
+    @discardableResult
+    private func wake(
+        _ id: ChildID, _ kind: ProcessKind = "cart", from node: NodeName, in cluster: HubCluster, guesses: Bool = true
+    ) -> UInt64 {
+        var (child, options) = (Child(id: id, kind: kind), StartOptions(existing: .keep))
+        (child.idle, options.isGuess) = (.seconds(60), guesses)
+        return cluster.start([child], on: node, options)
+    }
+
+    @Test("a wake and a sleep take two messages, and leave nothing on other nodes", arguments: [3, 50])
+    func messages(count: Int) throws {
+        let names = (0..<count).map { NodeName("n\($0)") }
+        let (cluster, id) = (cluster(names), id(["n1"], among: names))
+        let (before, wake) = (cluster.sent, wake(id, from: "n0", in: cluster))
+        cluster.run(.milliseconds(20))
+        #expect(cluster.answers[wake]?[id]?.unlistedRoute?.node == "n1")
+        cluster.post(.instanceSlept(try #require(cluster["n1"].instances.keys.first)), to: "n1")
+        cluster.run(.milliseconds(20))
+        #expect(cluster.sent - before == 2)
+        #expect(cluster.live.filter { $0.machine.registry.peek(id) != nil }.map(\.name) == ["n1"])
+    }
+
+    @Test("exchanges leave it unlisted, and a horizon that has passed its wake does not stop it")
+    func horizon() {
+        let (cluster, id) = (cluster(["a", "b"]) { $0.registry.tombstoneLifetime = .seconds(5) }, id(["b", "a"]))
+        wake(id, from: "a", in: cluster)
+        cluster.start([Child(id: "other", kind: "exit")], on: "a")
+        cluster.run(.seconds(90))
+        #expect(cluster["a"].rows[id] == nil && cluster["a"].machine.registry.horizon > .zero)
+        cluster.post(.searchAsked(1, id), to: "a")
+        cluster.run(.seconds(90))
+        #expect(cluster["a"].notes.contains(.searched(1, .listed)))
+        #expect(cluster.runsOnceEverywhere([id]) && cluster["b"].stops.isEmpty)
+    }
+
+    @Test("it is listed for a reader, also one that came long before, and another kind always is")
+    func listed() {
+        let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
+        cluster.post(.followed(id, true), to: "a")
+        cluster.run(.seconds(200))
+        wake(id, from: "b", in: cluster)
+        wake("worker", "ok", from: "a", in: cluster)
+        #expect(cluster.run { cluster.runsOnceEverywhere([id, "worker"]) })
+    }
+
+    @Test("a wrong guess reaches no reader, and a start that has waited for it goes on")
+    func wrongGuess() throws {
+        let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
+        let guess = wake(id, "hang", from: "a", in: cluster)
+        cluster.run(.milliseconds(20))
+        let start = wake(id, "ok", from: "a", in: cluster, guesses: false)
+        cluster.run(.milliseconds(20))
+        #expect(cluster.live.allSatisfy { $0.rows[id] ?? .gone == .gone })
+        cluster.post(.instanceFailed(try #require(cluster["b"].instances.keys.first), .wrongGuess), to: "b")
+        cluster.run(.milliseconds(20))
+        #expect(cluster.answers[guess]?[id] == .failed(.unknown))
+        #expect(HubCluster.started(cluster.answers[start]?[id]) && cluster["b"].erased.isEmpty)
+    }
+
+    @Test("a paused member holds back only the ids that have changed owners, until it is declared dead")
+    func paused() {
+        let (cluster, gained, kept) = (cluster(["a", "b"]), id(["c", "b", "a"]), id(["a", "b", "c"]))
+        wake(gained, from: "a", in: cluster)
+        cluster.run(.milliseconds(20))
+        cluster.boot("c")
+        for other in ["a", "c"] as [NodeName] { cluster.cut("b", other) }
+        cluster.view(of: ["a", "b", "c"], for: ["a", "c"])
+        cluster.run(.seconds(1))
+        for id in [gained, kept] { wake(id, from: "a", in: cluster) }
+        cluster.run(.seconds(5))
+        #expect(cluster.hosts(of: gained) == ["b"] && cluster.hosts(of: kept) == ["a"])
+        cluster.view(of: ["a", "c"])
+        #expect(cluster.run(.seconds(1)) { cluster.hosts(of: gained).contains("c") })
+        cluster.heal()
+        cluster.renew("b")
+        cluster.view(of: ["a", "b", "c"])
+        #expect(cluster.run { cluster.runsOnceEverywhere([gained]) })
+    }
+
+    private static func orders(_ steps: [Int]) -> [[Int]] {
+        steps.isEmpty ? [[]] : steps.flatMap { first in orders(steps.filter { $0 != first }).map { [first] + $0 } }
+    }
+
+    @Test(
+        "in every order of three views and two wakes, whole hubs make one instance", arguments: [true, false],
+        [100, 5_000])
+    func orders(joins: Bool, microseconds: Int) async {
+        let all: [NodeName] = ["a", "b", "c"]
+        let ids = [id(["b", "a", "c"]), id(["b", "c", "a"])]
+        for (seed, order) in Self.orders(Array(0..<5)).enumerated() {
+            let cluster = cluster(joins ? ["a", "c"] : all, seed: UInt64(seed))
+            cluster.weather.duplication = 0.2
+            if joins { cluster.boot("b") }
+            var wakes: [(number: UInt64, id: ChildID)] = []
+            for step in order {
+                if step < 3 {
+                    cluster.view(of: all, for: [all[step]], cordoned: joins ? [] : ["b"])
+                } else {
+                    wakes += ids.map { (wake($0, from: step == 3 ? "a" : "c", in: cluster), $0) }
+                }
+                cluster.run(.microseconds(microseconds))
+                for (place, (number, id)) in wakes.enumerated() where cluster.answers[number]?[id] == .failed(.unknown)
+                {
+                    wakes[place].number = wake(id, from: "a", in: cluster, guesses: false)
+                }
+            }
+            #expect(cluster.run(.seconds(3)) { wakes.allSatisfy { cluster.finished[$0.number] != nil } }, "\(order)")
+            for id in ids { wake(id, from: "c", in: cluster) }
+            let hosts: [[NodeName]] = joins ? [["b"], ["b"]] : [["a"], ["c"]]
+            #expect(cluster.run(.seconds(5)) { ids.map(cluster.hosts) == hosts }, "\(order)")
+            #expect(cluster.doubled == [] && cluster.faults == [], "\(order)")
+            await Task.yield()
+        }
+    }
+}
