@@ -33,8 +33,13 @@ struct OverviewRoutes: Sendable {
 
     private func overview(for access: AdminAccess?) async -> OverviewAnswer {
         async let stuck = node.hubs.stuckSends()
+        async let counted = node.countChildren()
         let reports = await node.reports()
-        let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), node.childCounts)
+        let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), await counted)
+        for hub in node.hubs {
+            let stalled = all.flatMap { $0.stalled ?? [] }.filter { $0.hub == hub.id.rawValue }
+            await hub.list(stalled.prefix(ObservationLimits.shownFailures).map { ChildID($0.id) })
+        }
         let (living, dead) = node.shownMembers(counts, dead: all.flatMap(\.dead))
         let failing = failing(all.flatMap(\.failing), all.flatMap { $0.stalled ?? [] })
         return OverviewAnswer(

@@ -13,7 +13,7 @@ struct NodeRoutes: Sendable {
         [
             .get("/live", isOpen: true) { _ in .text("live\n") },
             .get("/ready", isOpen: true) { _ in try ready() },
-            .get("/v1/nodes") { .json(nodes(for: $0.access)) },
+            .get("/v1/nodes") { .json(await nodes(for: $0.access)) },
             .delete("/v1/nodes/{name}") { try await dismiss($0) },
         ]
             + ["/v1/node", "/v1/nodes/{name}"].flatMap { path -> [AdminRoute] in
@@ -40,8 +40,8 @@ struct NodeRoutes: Sendable {
         return .text("ready\n")
     }
 
-    private func nodes(for access: AdminAccess?) -> NodesAnswer {
-        let (living, dead) = node.shownMembers(node.childCounts, dead: node.deadMembers)
+    private func nodes(for access: AdminAccess?) async -> NodesAnswer {
+        let (living, dead) = node.shownMembers(await node.countChildren(), dead: node.deadMembers)
         return NodesAnswer(nodes: living, access: access?.rawValue, dead: dead)
     }
 

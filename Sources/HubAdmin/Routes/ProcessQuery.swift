@@ -50,6 +50,13 @@ struct ProcessQuery: Hashable, Sendable {
                 try Task.checkCancellation()
                 await Task.yield()
             }
+            // One that has tags, or fails, is listed.
+            guard tag == nil, state ?? .running == .running else { continue }
+            var query = UnlistedQuery()
+            (query.kind, query.search, query.after, query.limit) = (kind, search, after, limit + 1)
+            let (others, known) = (await hub.unlisted(query, on: node), Set(found.filter { $1 == hub.id }.map(\.0.id)))
+            found += others.entries.filter { !known.contains($0.id) }.map { ($0, hub.id) }
+            total &+= others.total
         }
         return page(of: found, total: total)
     }

@@ -91,11 +91,13 @@ extension HubMachine {
     }
 
     /// An exchange tells whether a member has a share.
-    mutating func exchangedShares() {
+    mutating func exchangedShares(with peer: NodeName) {
         if !listing.hasToldOfShares, hub.registry.hasPeersWithShares {
             listing.hasToldOfShares = true
             hub.step.announce(.unlistedExpected)
         }
+        guard let member = hub.view?[peer], hub.registry.hasShare(member.incarnation) != true || !hub.shares.has(peer)
+        else { return }
         let before = hub.shares
         seeShare()
         if hub.shares != before { beginSweep() }
@@ -121,7 +123,7 @@ extension HubMachine {
     }
 
     private mutating func exchangeShares() -> Bool {
-        var shares = hub.shares
+        var shares = exchange(&hub.shares, with: Shares(node: hub.node))
         let hasChanged = shares.takeNews { hub.registry.hasSlice(of: $0, upTo: $1) }
         // A silent member runs its share until it knows that it has no quorum.
         let hasSettled = !hub.registry.isViewPartial && hub.isPastMargin() && shares.settle()

@@ -160,7 +160,7 @@ extension HubMachine {
             hub.tellCluster(to: node)
             hub.tellLacking(to: node)
             hub.tellDeclared(to: node)
-            exchangedShares()
+            exchangedShares(with: node)
             openIfConfirmed()
             endWaitForReports()
         case .continueWork: break

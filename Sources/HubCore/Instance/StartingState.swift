@@ -55,8 +55,9 @@ extension StartOrder {
 
 extension StartOrder {
     /// Whether the child was guessed, and the search has not shown that it may start so.
-    package func isRefuted(by recovery: Recovery) -> Bool {
+    package func isRefuted(by recovery: Recovery?) -> Bool {
         guard let guess else { return false }
+        guard let recovery else { return true }
         if case .unreachable = recovery { return true }
         guard case .run(let copy, _, _) = recovery, var stored = copy?.child else { return false }
         stored.nodes = child.nodes

@@ -52,7 +52,12 @@ package struct Shares: Hashable, Sendable {
     }
 
     /// The members for whose answers wakes wait.
-    package var awaited: [NodeName] { earlier.isEmpty ? [] : peers.filter { !hasAnswered($1) }.keys.sorted() }
+    package var awaited: [NodeName] {
+        earlier.isEmpty
+            ? [] : peers.filter { $1.news.map { $0.heard != stamp || !isMet($0.share) } ?? true }.keys.sorted()
+    }
+
+    package func has(_ peer: NodeName) -> Bool { peers[peer] != nil }
 
     /// - Parameter runs: whether a member can run the process's kind.
     package func verdict(on hash: UInt64, runs: (NodeName) -> Bool = { _ in true }) -> Verdict {
@@ -80,7 +85,8 @@ package struct Shares: Hashable, Sendable {
         self.members = members
         peers = peers.filter { others[$0] == $1.incarnation }
         for (name, incarnation) in others where peers[name] == nil { peers[name] = Peer(incarnation: incarnation) }
-        regroup()
+        for place in groups.indices { groups[place].nodes = groups[place].nodes.filter { peers[$0]?.news != nil } }
+        groups.removeAll(where: \.nodes.isEmpty)
         guard isNewcomer || new != share else { return }
         if isNewcomer || earlier.count >= Limits.earlierShares { earlier = [.empty] } else { earlier.insert(share) }
         (share, stamp) = (new, fresh)
@@ -101,20 +107,24 @@ package struct Shares: Hashable, Sendable {
     /// - Returns: whether a share has changed, so that all processes must be looked at.
     package mutating func takeNews(hasSlice: (Incarnation, UInt64) -> Bool) -> Bool {
         var hasChanged = false
-        for (name, var peer) in peers {
+        for (name, var peer) in peers.filter({ $1.early != nil }).sorted(by: { $0.key < $1.key }) {
             guard let news = peer.early.take(), hasSlice(peer.incarnation, news.slice) else { continue }
-            if news.share != peer.news?.share { hasChanged = true }
+            if news.share != peer.news?.share {
+                hasChanged = true
+                put(name, under: news.share)
+            }
             if news.wantsAnswer || news.heard != stamp { peer.isOwed = true }
             peer.news = news
             peers[name] = peer
         }
-        if hasChanged { regroup() }
         return hasChanged
     }
 
     /// - Returns: whether wakes that have waited may go on.
     package mutating func settle() -> Bool {
-        guard !earlier.isEmpty, peers.values.allSatisfy(hasAnswered) else { return false }
+        guard !earlier.isEmpty, peers.values.allSatisfy({ $0.news?.heard == stamp }),
+            groups.allSatisfy({ isMet($0.share) })
+        else { return false }
         earlier = []
         return true
     }
@@ -133,20 +143,15 @@ package struct Shares: Hashable, Sendable {
         for (name, peer) in peers where peer.news?.heard != stamp { peers[name]?.isOwed = true }
     }
 
-    private func hasAnswered(_ peer: Peer) -> Bool {
-        guard let news = peer.news, news.heard == stamp else { return false }
-        return news.share.candidates.allSatisfy { members.contains($0.name) }
-    }
+    private func isMet(_ share: Share) -> Bool { share.candidates.allSatisfy { members.contains($0.name) } }
 
-    private mutating func regroup() {
-        groups = []
-        for (name, peer) in peers.sorted(by: { $0.key < $1.key }) {
-            guard let share = peer.news?.share else { continue }
-            if let place = groups.firstIndex(where: { $0.share == share }) {
-                groups[place].nodes.insert(name)
-            } else {
-                groups.append(Group(share: share, nodes: [name]))
-            }
+    private mutating func put(_ name: NodeName, under share: Share) {
+        for place in groups.indices { groups[place].nodes.remove(name) }
+        groups.removeAll(where: \.nodes.isEmpty)
+        if let place = groups.firstIndex(where: { $0.share == share }) {
+            groups[place].nodes.insert(name)
+        } else {
+            groups.append(Group(share: share, nodes: [name]))
         }
     }
 }

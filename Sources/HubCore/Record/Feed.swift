@@ -200,6 +200,10 @@ extension Feed {
         if node == host, !hasEnded { ask(resets: true, at: now) }
     }
 
+    package mutating func readStoreAgain(at now: Instant) {
+        if source == .store, !isStopped { ask(resets: true, at: now) }
+    }
+
     package mutating func stopped(at now: Instant) {
         guard !isStopped else { return }
         // Even a sleeper may have woken and published, without this node hearing of it.

@@ -56,10 +56,9 @@ extension Acknowledgements {
         guard let route = hub.activation(of: slot), !isToRestart(slot, after: route, hosted, &hub) else { return }
         hub.decided.unwatch(slot, place)
         if !hub.registry.isListed(slot) { return say(.decided(.started(route, holders: 0), stamp: .zero), place, &hub) }
-        // Without a mark, it was listed after the request.
-        hold(
-            .started(route, holders: 1), stamp, DesiredMark(mark == 0 ? hub.registry.log.last : mark), slot, place, &hub
-        )
+        // Without a mark, it was listed after the request, perhaps by another node.
+        let (stamp, mark) = mark == 0 ? (hub.registry.stamp(of: slot), hub.registry.log.last) : (stamp, mark)
+        hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
     /// Whether the route points to a local instance that a restart is replacing.

@@ -32,7 +32,8 @@ struct HookBook {
             active[instance.child] = nil
         case .droppedAsStopped(let child): dropped.insert(child)
         case .informed, .quarantined, .conflictResolved, .refusedStamp, .childMoved, .moveFailed, .memberChanged,
-            .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .debtsDue:
+            .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .debtsDue,
+            .unlistedExpected:
             break
         }
     }

@@ -72,6 +72,7 @@ extension HostedHub {
             let number = resident.mint()
             searches[number] = (child, since)
             post(.searchAsked(number, child))
+        case .routesLost: informed(isInformed)
         case .ended(let child, _): routeChanged(of: child)
         }
     }

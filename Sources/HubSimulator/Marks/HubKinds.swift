@@ -30,7 +30,7 @@ extension HubEvent {
         case .workContinued: .workContinued
         case .startAsked: .startAsked
         case .stopAsked, .debtsTried: .stopAsked
-        case .searchAsked: .searchAsked
+        case .searchAsked, .followed: .searchAsked
         case .changeAsked, .restartAsked: .changeAsked
         case .instancesStarted: .instancesStarted
         case .instancesMade: .instancesMade
@@ -186,7 +186,7 @@ extension HubNote {
         case .redistributed: .redistributed
         case .quorumChanged: .quorumChanged
         case .sizeChanged: .sizeChanged
-        case .searched: .searched
+        case .searched, .unlistedExpected: .searched
         }
     }
 }

@@ -53,7 +53,9 @@ extension TraceBytes {
             traced(deadline)
         case .instancesStarted(let instances), .instancesMade(let instances):
             for instance in instances { traced(instance) }
-        case .instanceWaits(let instance), .instanceLetGo(let instance), .stateTaken(let instance),
+        case .followed(let child, _): text(child.rawValue)
+        case .instanceWaits(let instance), .guessConfirmed(let instance), .instanceLetGo(let instance),
+            .stateTaken(let instance),
             .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance),
             .instanceFenced(let instance, _):
             traced(instance)

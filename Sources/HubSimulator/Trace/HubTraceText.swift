@@ -28,6 +28,8 @@ extension HubEvent {
         case .restartAsked(let id, let child, _): "asked \(id.number): restart \(child)"
         case .instancesStarted(let instances): "started: \(instances.words)"
         case .instancesMade(let instances): "made: \(instances.words)"
+        case .followed(let child, let isFollowed): "\(isFollowed ? "follows" : "no longer follows") \(child)"
+        case .guessConfirmed(let instance): "guessed right: \(instance.words)"
         case .instanceWaits(let instance): "waits for the hub: \(instance.words)"
         case .instanceLetGo(let instance): "its stop is waited for by its own turn: \(instance.words)"
         case .instanceSealed(let instance, let state): "sealed: \(instance.words), version \(state.version)"
@@ -105,6 +107,9 @@ extension HubMessage {
         case .load(let load): "load \(load)"
         case .sought(_, let children): "sought \(children.map(\.rawValue))"
         case .listed(_, let children): "listed \(children.map(\.rawValue))"
+        case .share(let news):
+            "share \(news.stamp) among \(news.share.candidates.map(\.name.rawValue)), heard \(news.heard)"
+        case .follows(let children): "follows \(children.map(\.rawValue))"
         case .stranded(let isStranded): "stranded \(isStranded)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
@@ -280,6 +285,7 @@ extension HubNote {
         case .undeclared(let child): "nobody declares \(child) any more"
         case .traps: "traps"
         case .sizeChanged(let size): "the cluster has \(size)"
+        case .unlistedExpected: "members may run unlisted children"
         case .searched(let number, let result): "search \(number): \(result)"
         case .loadSeen(let node, let load, _): "load of \(node): \(load)"
         }

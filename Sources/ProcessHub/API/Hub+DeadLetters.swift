@@ -132,6 +132,7 @@ extension Hub {
         try ChildID(send).validate()
         let end = Clock.elapsed().advanced(by: deadline)
         var wasFound = false
+        await runtime.list([sender])
         while let entry = node.calls.table[ProcessID(hub: id, child: sender)] {
             if let host = entry.route?.node,
                 case .owing(_, let owing, let absent)? = await runtime.handler.records.ask(

@@ -16,11 +16,12 @@ extension Hub {
     /// Returns a child's location, kind, tags and metadata, or `nil` if this node knows no desired child with this id.
     ///
     /// A start awaited on this node is visible immediately. Changes made on other nodes appear after a short delay.
+    /// Only its host may know an entity: use ``locate(_:)``.
     public func lookup(_ id: ChildID) -> RegistryEntry? {
         node.calls.table.listing(ProcessID(hub: self.id, child: id)).map(withActiveReplicas)
     }
 
-    /// All desired children, unordered.
+    /// All desired children, unordered. ``allChildren()`` adds the entities that only other members know.
     public func children() -> [RegistryEntry] {
         asShown(node.calls.table.listings(of: id))
     }

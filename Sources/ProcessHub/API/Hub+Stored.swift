@@ -50,9 +50,11 @@ extension Hub {
         let last = last == "" ? nil : last
         try last?.validate()
         let page = try await runtime.listing(after: last, withStates: false)
+        let awake = Set(await unlisted(among: page.all.filter(\.isAsleep).map(\.child.id)).entries.map(\.id))
         return (
             page.all.filter { !$0.child.kind.isClerk }.map {
-                StoredProcess(child: $0.child, isAsleep: $0.isAsleep, epoch: $0.copy?.epoch)
+                StoredProcess(
+                    child: $0.child, isAsleep: $0.isAsleep && !awake.contains($0.child.id), epoch: $0.copy?.epoch)
             }, page.next
         )
     }

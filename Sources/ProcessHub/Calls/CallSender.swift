@@ -74,7 +74,7 @@ final class CallSender: NodePart, Sendable {
             id, method, arguments, isCast ? .cast(.current) : .call(chain: chain), machine: machine,
             oldestOpen: open.oldest, once: once)
         let known = node.map { Routing.route(Route(node: $0, epoch: .lowest)) }
-        begin(call, known ?? routing(entry, for: call), at: now)
+        begin(call, known ?? routing(entry, for: call, machine), at: now)
         let ticket = caller.map { note(.remote(call), in: $0) }
         defer { waits.remove(ticket) }
         return try await result(of: call)
@@ -105,12 +105,14 @@ final class CallSender: NodePart, Sendable {
     func reroute(_ call: RemoteCall) -> CallAction {
         call.tell { machine in
             if machine.isEnded || machine.sentTo != nil { return .none }
-            return machine.routeChanged(routing(for: call), at: Clock.elapsed())
+            return machine.routeChanged(routing(for: call, machine), at: Clock.elapsed())
         }
     }
 
     /// What this node knows about where a call's process is.
-    func routing(for call: RemoteCall) -> Routing { routing(table[call.id], for: call) }
+    func routing(for call: RemoteCall, _ machine: OutgoingCall) -> Routing {
+        routing(table[call.id], for: call, machine)
+    }
 
     /// The id of a call's process, with what the call starts. Nothing is started only to forget a send.
     private func startable(_ call: RemoteCall) -> ProcessID {
@@ -120,13 +122,18 @@ final class CallSender: NodePart, Sendable {
     }
 
     /// If the process cannot be waited for, the reason is noted now. It may be gone by the time that the call fails.
-    private func routing(_ entry: ReadEntry?, for call: RemoteCall) -> Routing {
+    private func routing(_ entry: ReadEntry?, for call: RemoteCall, _ machine: OutgoingCall) -> Routing {
         func absent(_ reason: HubError?) -> Routing {
             call.absence = reason
             return .unknownProcess
         }
+        if waiting.isHeld(call.id) { return .noHost }
         guard let entry else {
             if isLearning(call.id.hub) { return .noHost }
+            if let route = home?.recentRoute(of: call.id, calledAt: call.missedAt(), isCast: call.isCast) {
+                if machine.accepts(route) { return .route(route) }
+                if case .forget? = call.once { return absent(nil) }
+            }
             switch home?.wakeIfPossible(startable(call), calledAt: call.missedAt()) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)

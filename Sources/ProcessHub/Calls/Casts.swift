@@ -144,7 +144,7 @@ extension CallSender {
         let machine = OutgoingCall(request: mintRequest(), deadline: cast.deadline, seen: epoch)
         let call = RemoteCall(id, cast.method, cast.arguments, .cast(cast.trace), machine: machine, once: cast.once)
         // Begin here, so that casts keep their order.
-        begin(call, routing(for: call), at: Clock.elapsed())
+        begin(call, routing(for: call, machine), at: Clock.elapsed())
         // The task ends when the cast is sent, or at its deadline.
         Task.detached {
             if (try? await self.result(of: call)) == nil { self.meters.count(.droppedCast) }

@@ -139,6 +139,8 @@ protocol Home: AnyObject, Sendable {
     func isLearning(_ hub: HubID) -> Bool
     /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
+    /// Where an unlisted process ran when this node last asked.
+    func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route?
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.

@@ -9,7 +9,8 @@ extension CallSender {
     func publish(_ rows: [ReadRow], of hub: HubID) {
         for row in rows {
             let id = ProcessID(hub: hub, child: row.child)
-            table.publish(row.content, of: id, isComing: row.isComing, failures: row.failures)
+            table.publish(
+                row.content, of: id, isComing: row.isComing, failures: row.failures, isUnlisted: row.isUnlisted)
         }
         // Check after writing, so a call that starts waiting concurrently either sees the row or is notified.
         guard waiting.hasCallersOfProcesses else { return }

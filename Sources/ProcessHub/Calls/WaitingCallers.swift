@@ -8,9 +8,24 @@ final class WaitingCallers: Sendable {
     private struct State {
         var forRoute: [ProcessID: [ObjectIdentifier: RemoteCall]] = [:]
         var forLink: [NodeName: [ObjectIdentifier: RemoteCall]] = [:]
+        var held: [ProcessID: Int] = [:]
     }
 
     private let state = Mutex(State())
+    private let holdsAny = Atomic(false)
+
+    /// Makes calls to a process wait, or ends one such hold.
+    func hold(_ id: ProcessID, _ isHeld: Bool) {
+        state.withLock { state in
+            let count = state.held[id, default: 0] + (isHeld ? 1 : -1)
+            state.held[id] = count > 0 ? count : nil
+            holdsAny.store(!state.held.isEmpty, ordering: .releasing)
+        }
+    }
+
+    func isHeld(_ id: ProcessID) -> Bool {
+        holdsAny.load(ordering: .acquiring) && state.withLock { $0.held[id] != nil }
+    }
 
     func wait(_ call: RemoteCall, forRouteTo id: ProcessID) {
         state.withLock { $0.forRoute[id, default: [:]][ObjectIdentifier(call)] = call }

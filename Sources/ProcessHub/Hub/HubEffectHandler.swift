@@ -20,6 +20,8 @@ final class HubEffectHandler: Sendable {
     let isInformed = Atomic(false)
     /// This node's side of the cluster may run nothing.
     let isPartitioned = Atomic(false)
+    /// Whether some member may run entities that only it lists.
+    let hasUnlisted = Atomic(false)
     /// Whether children are being redistributed.
     let isLocked = Atomic(false)
     /// Opens when every child has moved or stopped. See `drainResult`.
@@ -77,6 +79,7 @@ final class HubEffectHandler: Sendable {
             maySuspend: claimant != nil || !(configuration.partition is Divergence),
             on: instances
         ) { report in
+            if case .failed(_, .wrongGuess) = report { return state.post(HubEvent(report)) }
             hooks.note(report)
             instances.calls.observatory.note(report, in: hub)
             instances.calls.rig?.note(report, in: hub)
@@ -198,6 +201,10 @@ extension HubEffectHandler {
         case .traps(let note): traps.perform(note)
         case .debtsDue(let child, let since, let isRunning): records.callbacks?.settle(child, since, isRunning)
         case .searched(let number, let result): searches.answer(number, result)
+        case .unlistedExpected:
+            hasUnlisted.store(true, ordering: .relaxed)
+            storage?.noteSleepers()
+            durability.recorded()
         case .sizeChanged(let size): durability.post(.sizeChanged(size))
         case .locked(let isLocked): self.isLocked.store(isLocked, ordering: .relaxed)
         case .informed(let isInformed):

@@ -169,6 +169,7 @@ extension HubRuntime {
         if !debtors.isEmpty { callOff(coming, after: record) }
         return prepare(record, within: options.deadline, leads: areListed) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
+            await self.list(accepted)
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }

@@ -12,6 +12,7 @@ extension HubRuntime {
     /// Those of the ids that have a process, awake or asleep.
     func existing(among ids: [ChildID]) async throws(HubError) -> [ChildID] {
         try await checkWritable()
+        await list(ids)
         return try await existing(among: ids, heads(of: ids))
     }
 
@@ -41,6 +42,8 @@ extension HubRuntime {
         for entry in entries { try ChildRules.check(entry.child) }
         try await checkWritable()
         if step != .check { try checkClosed(for: restore) }
+        // One that never changed has no stored state to show that it is awake.
+        if step == .stop || step == .save { await list(entries.map(\.child.id)) }
         switch step {
         case .check: try await checkKinds(of: entries.map(\.child))
         case .stop:

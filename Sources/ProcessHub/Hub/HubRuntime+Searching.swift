@@ -65,7 +65,9 @@ extension HubRuntime {
     func lookUpEvents(of child: ChildID, done: @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) {
         guard storage?.isShared != false || isReunited else { return }
         lookUp([child]) { _, result in
-            guard case .success(nil) = result else { return done(result) }
+            guard case .success(nil) = result, !(self.storage?.isShared == true && self.isOfEntity(child)) else {
+                return done(result)
+            }
             self.search(child) { if $0 == .absent { self.lookUp([child]) { done($1) } } }
         }
     }

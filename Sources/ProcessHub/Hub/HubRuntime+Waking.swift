@@ -29,6 +29,8 @@ final class Wakes: Sendable {
         driver.start()
     }
 
+    func see(_ members: [Member]) { driver.post(.membersChanged(Set(members.map(\.name)))) }
+
     fileprivate func beginSpan(of child: ChildID, _ spans: HubSpans) {
         shared.state.withLock { if $0.spans[child] == nil { $0.spans[child] = spans.beginWake(of: child) } }
     }
@@ -41,6 +43,21 @@ final class Wakes: Sendable {
 extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
+    func recentRoute(of child: ChildID, calledAt: Instant, isCast: Bool) -> Route? {
+        guard hasUnlisted, !isPartitioned else { return nil }
+        return wakes.driver.look { $0.route(of: child, calledAt: calledAt, isCast: isCast) }
+    }
+
+    private func mayGuess(_ origin: Child) -> Bool {
+        if hasUnlisted, origin.idle != nil, calls.kinds.plan(of: origin.kind)?.entity != nil {
+            return origin.tags.isEmpty && origin.metadata.isEmpty
+        }
+        return storage != nil && isHashed && !awaitsReunion
+            && WakeMachine<HubError>.mayGuess(
+                origin, hasState: durability.settings.kinds[origin.kind]?.hasState == true,
+                hasStartHooks: hooks.preparesStarts || hooks.altersChildren)
+    }
+
     func wakeIfPossible(_ process: ProcessID, calledAt: Instant) -> WakeProgress {
         let (child, origin) = (process.child, process.origin)
         switch hold.mark.phase(of: child) {
@@ -52,8 +69,8 @@ extension HubRuntime {
         guard !isOver else { return .unknown }
         // Making a reference to an entity checks nothing.
         do { try origin?.id.validate() } catch { return .failed(error) }
-        // Each member pays for a start, even for one that its host refuses.
-        if durability.memory.refusesWakes, let origin, calls.kinds.plan(of: origin.kind)?.entity != nil {
+        // Each member pays for a listed start, even for one that its host refuses.
+        if durability.memory.refusesWakes, !hasUnlisted, let origin, calls.kinds.plan(of: origin.kind)?.entity != nil {
             return .failed(HubError(.overloaded, "\(calls.name) is short of memory", outcome: .notExecuted))
         }
         switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil, calledAt: calledAt) }) {
@@ -64,7 +81,7 @@ extension HubRuntime {
         }
         if let spans = handler.spans, origin != nil || storage != nil { wakes.beginSpan(of: child, spans) }
         // Not at once, because the caller may hold the lock of a call.
-        wakes.driver.postSoon(.called(child, origin: origin))
+        wakes.driver.postSoon(origin.flatMap { mayGuess($0) ? .guessed($0) : nil } ?? .called(child, origin: origin))
         return .underWay
     }
 
@@ -80,6 +97,9 @@ extension HubRuntime {
         case .search(let child, let since):
             search(child) { [driver = wakes.driver] in driver.postSoon(.searched(child, since: since, $0)) }
         case .start(let number, let children, let options): wake(children, options, as: number)
+        case .routesLost:
+            calls.sender.informed(of: id)
+            handler.records.readStoredEventsAgain()
         case .ended(let child, let fault):
             wakes.endSpan(of: child, fault)
             calls.sender.changed(ProcessID(hub: id, child: child))
@@ -97,29 +117,32 @@ extension HubRuntime {
 
     /// Each child's callers go on as soon as it is decided, however long the others take.
     private func wake(_ children: [Child], _ options: StartOptions, as number: UInt64) {
-        let report: @Sendable ([(ChildID, HubError?)]) -> Void = { [driver = wakes.driver] outcomes in
+        @Sendable func event(_ child: ChildID, _ outcome: OperationOutcome.One) -> WakeEvent<HubError> {
+            if case .done(let done) = outcome, let route = done.unlistedRoute { return .located(number, child, route) }
             // One that has stopped again already is started anew by the calls that still wait.
-            driver.post(contentsOf: outcomes.map { .started(number, $0, $1?.code == .unknownProcess ? nil : $1) })
+            return .started(number, child, outcome.error(of: child).flatMap { $0.code == .unknownProcess ? nil : $0 })
         }
+        let driver = wakes.driver
         let record = OperationRecord(children.map(\.id)) { answers in
-            report(answers.map { ($0.child, OperationOutcome.One.done($0.outcome).error(of: $0.child)) })
+            driver.post(contentsOf: answers.map { event($0.child, .done($0.outcome)) })
         }
         let operation = start(children, options, as: record)
         // The task ends when the starts succeed, fail or time out.
         Task.detached {
             do throws(HubError) {
-                report(try await operation.outcome().children.map { ($0, $1.error(of: $0)) })
+                driver.post(contentsOf: try await operation.outcome().children.map(event))
             } catch {
-                report(record.children.map { ($0, error) })
+                driver.post(contentsOf: record.children.map { .started(number, $0, error) })
             }
         }
     }
 
-    private func start(_ sleepers: [SleepingChild]) -> OperationRecord {
+    /// - Parameter isGuess: lets them stay unlisted, but the owner may turn them down.
+    private func start(_ sleepers: [SleepingChild], isGuess: Bool = false) -> OperationRecord {
         let epochs = Dictionary(sleepers.map { ($0.child.id, $0.epoch) }) { first, _ in first }
-        return start(
-            sleepers.map(\.child), WakeMachine<HubError>.options(sleepers: epochs),
-            as: OperationRecord(sleepers.map(\.child.id)))
+        var options = WakeMachine<HubError>.options(sleepers: epochs)
+        options.isGuess = isGuess
+        return start(sleepers.map(\.child), options, as: OperationRecord(sleepers.map(\.child.id)))
     }
 }
 
@@ -143,6 +166,15 @@ extension HubRuntime {
 
     /// Starts sleeping children, and waits a while for them to run.
     func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
+        var sleepers = sleepers
+        let unlisted = sleepers.filter { mayRunUnlisted($0.child.id) && mayGuess($0.child) }
+        if !unlisted.isEmpty {
+            let record = start(unlisted, isGuess: true)
+            let outcome = try? await calls.deadlines.within(time) { try await record.outcome() }?.get()
+            let refused = outcome?.children.filter { $0.1.error(of: $0.0)?.code == .unknownProcess }.map(\.0)
+            let asked = Set(record.children).subtracting(refused ?? [])
+            sleepers.removeAll { asked.contains($0.child.id) }
+        }
         if sleepers.isEmpty { return }
         let record = start(sleepers)
         _ = await calls.deadlines.within(time) { _ = try await record.outcome() }

@@ -90,6 +90,9 @@ final class HubRuntime: NodeComponent {
         }
         settings.handovers = kinds.filter { calls.kinds.plan(of: $0)?.handover != nil }
         settings.entities = kinds.filter { calls.kinds.plan(of: $0)?.entity != nil }
+        if settings.sharesStore, !settings.hasReplicas, configuration.distribution is RendezvousHashing {
+            settings.unlisted = settings.entities
+        }
         let machine = HubMachine(
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)
@@ -101,6 +104,7 @@ final class HubRuntime: NodeComponent {
         let handler = HubEffectHandler(
             id, kinds: kinds, configuration, margin: settings.takeoverMargin, instances: instances, hooks: hooks,
             logger: logger)
+        handler.hasUnlisted.store(!settings.unlisted.isEmpty, ordering: .relaxed)
         let distribution = HubDistribution(configuration.distribution, handler, calls)
         self.id = id
         self.kinds = kinds
@@ -146,6 +150,8 @@ final class HubRuntime: NodeComponent {
             Records.HubCallbacks(
                 send: { handler.sender.send(now: .record($0), to: $1) },
                 lookUp: { [weak self] in self?.lookUpEvents(of: $0, done: $1) },
+                mayBeUnlisted: { [weak self] in self?.storage?.isShared == true && self?.isOfEntity($0) == true },
+                follow: { [driver] in driver.postSoon(.followed($0, $1)) },
                 replica: { child in handler.durability.driver.look { $0.replica(of: child)?.copy.state } },
                 handsOver: { [driver] child, target in driver.look { $0.handsOver(child, to: target) } },
                 members: { [weak self] in self?.members.map(\.name) ?? [] },
@@ -233,6 +239,7 @@ extension HubRuntime {
         // Post first: code that sees a new member may send a child there, so the machine must know the member.
         state.withLock { $0.view = own }
         handler.records.membersChanged()
+        wakes.see(own.members)
         if isLeaving { calls.sender.informed(of: id) }
     }
 

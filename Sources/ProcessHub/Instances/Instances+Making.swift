@@ -114,12 +114,14 @@ extension Instances {
                 try calls.codec.decode(P.Arguments.self, from: child.arguments)
             }
         } catch {
+            if order.guess != nil { return .startFailed(.wrongGuess) }
             return .startFailed(.undecodableArguments("\(error)".capped(bytes: Limits.shownBytes)))
         }
         var (start, standby) = (order.state == nil ? nil : StartingState(order), nil as Instance?)
         if order.recovers, let fault = await recover(instance, order, child.arguments, into: &start, &standby) {
             return .startFailed(fault)
         }
+        if order.guess == .exact { owner.report(.confirmed(order.instance)) }
         // The process may have trapped elsewhere during the search. The next start makes a husk.
         if let hold = holds.vacancy(of: instance.id, plan.kind) {
             return .startFailed(StartFault(hold.errorCode, hold.reason))
@@ -185,7 +187,9 @@ extension Instances {
         guard let copies = instance.owner.copies else { return nil }
         var (found, child) = (StartingState(order), order.child)
         let mayHaveState = copies.mayHaveState(instance.kind)
-        if mayHaveState, let (why, epoch) = found.take(await copies.recover(found.activating(child))) {
+        let recovery = mayHaveState ? await copies.recover(found.activating(child)) : nil
+        if order.isRefuted(by: recovery) { return .wrongGuess }
+        if let recovery, let (why, epoch) = found.take(recovery) {
             if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }
             return StartFault(.startFailed, why)
         }

@@ -31,6 +31,11 @@ struct ReadRows {
             set { marks.set(.desired, newValue) }
         }
 
+        var isUnlisted: Bool {
+            get { marks.contains(.unlisted) }
+            set { marks.set(.unlisted, newValue) }
+        }
+
         var hasMore: Bool {
             get { marks.contains(.more) }
             set { marks.set(.more, newValue) }
@@ -56,6 +61,7 @@ struct ReadRows {
         static let more = Marks(rawValue: 2)
         static let coming = Marks(rawValue: 4)
         static let published = Marks(rawValue: 8)
+        static let unlisted = Marks(rawValue: 16)
 
         mutating func set(_ mark: Marks, _ isSet: Bool) {
             if isSet { insert(mark) } else { remove(mark) }
@@ -66,6 +72,7 @@ struct ReadRows {
     struct Whereabouts {
         var hosts: [Route]
         var isComing: Bool
+        var isUnlisted = false
     }
 
     /// Rarely used fields, stored outside the row.
@@ -169,6 +176,7 @@ extension ReadRows {
         guard rows[Int(slot)].isDesired else { return nil }
         var entry = RegistryEntry(
             id: rows[Int(slot)].child, kind: kinds[rows[Int(slot)].kind], host: route(slot).map(Host.init))
+        entry.isUnlisted = rows[Int(slot)].isUnlisted
         if rows[Int(slot)].hasMore, let more = more[slot] {
             entry.metadata = more.about.metadata
             entry.tags = more.about.tags
@@ -241,6 +249,7 @@ extension ReadRows {
         else { return }
         rows[Int(slot)].kind = number
         rows[Int(slot)].isDesired = true
+        rows[Int(slot)].isUnlisted = whereabouts.isUnlisted
         if !isKnownBetter(than: whereabouts, slot) {
             setRoute(whereabouts.hosts.first, isComing: whereabouts.isComing, slot)
         }

@@ -134,12 +134,15 @@ extension ReadTable {
     /// Publishes a child's row from a hub's machine.
     ///
     /// - Parameter isComing: whether the child has yet to start on its host.
-    func publish(_ content: ReadRow.Content, of id: ProcessID, isComing: Bool = false, failures: Int = 0) {
+    func publish(
+        _ content: ReadRow.Content, of id: ProcessID, isComing: Bool = false, failures: Int = 0,
+        isUnlisted: Bool = false
+    ) {
         write(id) { rows, hash in
             switch content {
             case .gone: rows.forget(id, hash)
             case .desired(let kind, let metadata, let tags, let hosts):
-                let whereabouts = ReadRows.Whereabouts(hosts: hosts, isComing: isComing)
+                let whereabouts = ReadRows.Whereabouts(hosts: hosts, isComing: isComing, isUnlisted: isUnlisted)
                 let about = ReadRows.About(metadata: metadata, tags: tags, failures: failures)
                 rows.setDesired(id, hash, kind, whereabouts, about)
             }

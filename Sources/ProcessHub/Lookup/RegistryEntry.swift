@@ -18,6 +18,8 @@ public struct RegistryEntry: Hashable, Sendable {
     /// grows with this count. `hub.restart` retries immediately.
     public internal(set) var failures = 0
     var others: [Host] = []
+    /// Whether only its host lists it.
+    package internal(set) var isUnlisted = false
 
     init(id: ChildID, kind: ProcessKind, host: Host?) {
         self.id = id

@@ -19,6 +19,10 @@ enum Inquiry: Codable, Sendable {
     case drain(seconds: Double, listing: Int)
     /// Whether the dead node was known
     case dismiss(NodeName)
+    /// ``UnlistedQuery/Page``
+    case unlisted(HubID, UnlistedQuery)
+    /// How many children of each kind run on the node, by the kind's name
+    case counts
     /// No answer
     case keep(NodeSample, Sampler.Source)
 }

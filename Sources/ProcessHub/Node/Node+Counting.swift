@@ -1,7 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 extension Node {
-    /// The children of all its hubs, on all members.
+    /// Like ``childCounts``, with the entities that only other members list.
+    package func countChildren() async -> ChildCounts {
+        var counts = childCounts
+        guard hubs.contains(where: \.runtime.hasUnlisted) else { return counts }
+        for (member, kinds) in await gather(.counts) as [NodeName: [String: Int]] {
+            counts.running[member] = Dictionary(kinds.map { (ProcessKind($0), $1) }) { first, _ in first }
+        }
+        return counts
+    }
+
+    /// The children that its hubs list, on all members.
     package var childCounts: ChildCounts {
         var counts = ChildCounts()
         for hub in hubs { calls.table.tally(hub.id, into: &counts) }

@@ -37,6 +37,10 @@ extension Node {
         case .drain(let seconds, let listing): return try encoded(try await drain(seconds: seconds, listing: listing))
         case .dismiss(let dead):
             return try encoded(observatory.memory.withLock { $0.dead.removeValue(forKey: dead) != nil })
+        case .unlisted(let hub, let query): return try encoded(query.page(of: hub, in: calls.table))
+        case .counts:
+            return try encoded(
+                Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
         case .keep(let sample, let source):
             sampler.keep(sample, of: source)
             return []

@@ -128,6 +128,9 @@ public final class Node: Service, Home {
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress {
         components[id.hub]?.wakeIfPossible(id, calledAt: calledAt) ?? .unknown
     }
+    func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route? {
+        (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt, isCast: isCast)
+    }
     func isPartitioned(_ hub: HubID) -> Bool { components[hub]?.isPartitioned ?? false }
 
     func lastTurns(of id: ProcessID) -> [TurnID] { instances.lastTurns(of: id) }

@@ -20,13 +20,18 @@ final class FeedDriver: Sendable {
         /// When a timer is set.
         var wake: Instant?
         var isAbandoned = false
+        /// The process may be awake unseen, so only the store can say where its readers begin. Until it has, this node's
+        /// calls to the process wait, so that their events come after that place.
+        var awaitsStore = false
     }
 
     let id: UInt64
     let child: ChildID
+    let mayBeUnlisted: Bool
     fileprivate let state: Mutex<State>
 
-    init(_ id: UInt64, of child: ChildID) {
+    init(_ id: UInt64, of child: ChildID, mayBeUnlisted: Bool) {
+        self.mayBeUnlisted = mayBeUnlisted
         self.id = id
         self.child = child
         state = Mutex(State(feed: Feed(id: id)))
@@ -45,7 +50,9 @@ final class FeedDriver: Sendable {
 extension Records {
     /// Adds a reader, and sends its question to the host before it returns.
     func addReader(of child: ChildID, after cursor: EventCursor?) -> EventReader? {
-        let source = source(of: child)
+        let (source, callbacks) = (source(of: child), callbacks)
+        let mayBeUnlisted = callbacks?.mayBeUnlisted(child) == true
+        var isNew = false
         let added = state.withLock { state -> (feed: FeedDriver, number: UInt64)? in
             if state.isOver { return nil }
             if let feed = state.feeds.current[child],
@@ -56,19 +63,24 @@ extension Records {
                 return (feed, number)
             }
             state.lastFeed += 1
-            let feed = FeedDriver(state.lastFeed, of: child)
+            isNew = true
+            let feed = FeedDriver(state.lastFeed, of: child, mayBeUnlisted: mayBeUnlisted)
             (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
             return feed.state.withLock { state in
                 state.feed = Feed(id: feed.id, source)
+                state.awaitsStore = mayBeUnlisted && (source == .store || source == .unknown)
+                if state.awaitsStore { calls.sender.waiting.hold(ProcessID(hub: hub, child: child), true) }
                 return (feed, state.feed.addReader(after: cursor, at: Clock.elapsed()))
             }
         }
         guard let (feed, number) = added else { return nil }
+        if isNew, mayBeUnlisted { callbacks?.follow(child, true) }
         look(at: feed)  // The process may have moved before the feed was in the table.
         return EventReader(number, of: feed, self)
     }
 
     fileprivate func removeReader(_ number: UInt64, of feed: FeedDriver) {
+        var isLast = false
         let (waiters, host) = state.withLock { table in
             feed.state.withLock { state -> ([Promise<Void>], NodeName?) in
                 state.feed.removeReader(number)
@@ -77,12 +89,31 @@ extension Records {
                     return (waiters, nil)
                 }
                 if table.feeds.current[feed.child] === feed { table.feeds.current[feed.child] = nil }
+                isLast = true
                 state.isAbandoned = true
                 return (waiters, state.feed.host)
             }
         }
         for waiter in waiters { waiter.fulfill(()) }
         if let host { send(.unfollow(feed.child, feed: feed.id), to: host) }
+        guard isLast, feed.mayBeUnlisted else { return }
+        endWaitForStore(of: feed)
+        callbacks?.follow(feed.child, false)
+    }
+
+    private func endWaitForStore(of feed: FeedDriver) {
+        guard feed.state.withLock({ exchange(&$0.awaitsStore, with: false) }) else { return }
+        let id = ProcessID(hub: hub, child: feed.child)
+        look(at: feed)
+        calls.sender.waiting.hold(id, false)
+        calls.sender.changed(id)
+    }
+
+    /// A node that is gone may have published without listing the process.
+    func readStoredEventsAgain() {
+        for feed in state.withLock({ $0.feeds.current.values.filter(\.mayBeUnlisted) }) {
+            change(feed) { $0.feed.readStoreAgain(at: Clock.elapsed()) }
+        }
     }
 
     private func source(of child: ChildID) -> Feed.Source {
@@ -99,8 +130,10 @@ extension Records {
         let isCutOff = calls.isPartitioned(hub) || instance?.readGate { $0.isSuspended } == true
         change(feed) { state in
             state.feed.isCutOff = isCutOff
-            state.feed.moved(to: source, at: Clock.elapsed())
+            state.feed.moved(to: state.awaitsStore && source != .unknown ? .store : source, at: Clock.elapsed())
         }
+        // Local calls do not wait.
+        if instance != nil { endWaitForStore(of: feed) }
     }
 
     // MARK: What happens to feeds
@@ -113,7 +146,12 @@ extension Records {
                 }
         }
         for (feed, end) in changed {
-            if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }
+            if case .stopped = end {
+                change(feed) { $0.feed.stopped(at: Clock.elapsed()) }
+                endWaitForStore(of: feed)
+            } else {
+                look(at: feed)
+            }
         }
     }
 
@@ -171,6 +209,7 @@ extension Records {
         case .lookUp(let request):
             // The feed asks again if the lookup fails.
             callbacks?.lookUp(feed.child) { result in
+                defer { self.endWaitForStore(of: feed) }
                 guard
                     let log = try? result.get().map({ try RecordContents($0.copy.state).library.events }) ?? EventLog()
                 else { return }

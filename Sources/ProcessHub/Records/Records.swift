@@ -12,6 +12,9 @@ final class Records: Sendable {
     struct HubCallbacks {
         let send: @Sendable (RecordMessage, NodeName) -> SendResult
         let lookUp: @Sendable (ChildID, @escaping @Sendable (Result<SleepingChild?, HubError>) -> Void) -> Void
+        let mayBeUnlisted: @Sendable (ChildID) -> Bool
+        /// See ``HubEvent/followed(_:_:)``.
+        let follow: @Sendable (ChildID, Bool) -> Void
         /// The copy that this node has of a child that runs elsewhere.
         let replica: @Sendable (ChildID) -> HandedState?
         let handsOver: @Sendable (ChildID, NodeName) -> Bool

@@ -23,6 +23,7 @@ struct WakeMachineTests {
                 case .start(let number, let children, let options):
                     "start \(number): \(children.map(\.kind.rawValue).joined(separator: " ")), "
                         + "\(options.sleepers.count) asleep"
+                case .routesLost: "routes lost"
                 case .search(let child, _): "search \(child)"
                 case .ended(let child, let fault): "\(child): \(fault ?? "ended")"
                 }
@@ -52,6 +53,27 @@ struct WakeMachineTests {
         #expect(waking.handle(.called("c", origin: nil), .lookedUp("a", sleeper("a"))) == [])
         #expect(waking.handle(.lookedUp("b", nil)) == ["look up c", "start 2: stored new, 1 asleep"])
         #expect(waking.handle(.started(2, "a", nil), .started(2, "a", nil)) == ["a: ended"])
+    }
+
+    @Test("a guess goes to the owner at once, and is looked up only if the owner turns it down")
+    func guess() {
+        var waking = Waking()
+        #expect(waking.handle(.guessed(origin("a"))) == ["start 1: new, 0 asleep"])
+        #expect(waking.handle(.started(1, "a", nil)) == ["look up a"])
+        #expect(waking.handle(.started(1, "a", nil), .lookedUp("a", sleeper("a"))) == ["start 3: stored, 1 asleep"])
+    }
+
+    @Test("a route is kept for a while, not asked for again at once, and dropped with its node")
+    func routes() throws {
+        var waking = Waking()
+        let (route, later) = (Route(node: "b", epoch: .lowest), Instant.zero.advanced(by: .milliseconds(500)))
+        _ = waking.handle(.membersChanged(["a", "b"]), .guessed(origin("x")))
+        #expect(waking.handle(.located(1, "x", route), .guessed(origin("x"))) == ["x: ended"])
+        #expect(try waking.tick() == ["x: ended"])
+        #expect(waking.machine.route(of: "x", calledAt: later) == route)
+        #expect(waking.machine.route(of: "x", calledAt: later, isCast: true) == nil)
+        #expect(waking.handle(.membersChanged(["a"])) == ["routes lost"])
+        #expect(waking.machine.route(of: "x", calledAt: later) == nil)
     }
 
     @Test("a slow child delays the others for one round at most")

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
-@Suite("Processes that only their hosts list")
+@Suite("Processes that only their hosts list", .computing)
 struct UnlistedTests {
     private func cluster(_ names: [NodeName], seed: UInt64 = 1, _ change: (inout HubSettings) -> Void = { _ in })
         -> HubCluster
@@ -34,7 +35,9 @@ struct UnlistedTests {
         return cluster.start([child], on: node, options)
     }
 
-    @Test("a wake and a sleep take two messages, and leave nothing on other nodes", arguments: [3, 50])
+    @Test(
+        "a wake and a sleep take two messages, and leave nothing on other nodes",
+        arguments: [3, Thorough.extent(50, otherwise: 12)])
     func messages(count: Int) throws {
         let names = (0..<count).map { NodeName("n\($0)") }
         let (cluster, id) = (cluster(names), id(["n1"], among: names))
@@ -114,7 +117,8 @@ struct UnlistedTests {
     func orders(joins: Bool, microseconds: Int) async {
         let all: [NodeName] = ["a", "b", "c"]
         let ids = [id(["b", "a", "c"]), id(["b", "c", "a"])]
-        for (seed, order) in Self.orders(Array(0..<5)).enumerated() {
+        for (seed, order) in Self.orders(Array(0..<5)).enumerated()
+        where Thorough.isOn || seed % 7 == 0 || order == [1, 3, 2, 4, 0] {
             let cluster = cluster(joins ? ["a", "c"] : all, seed: UInt64(seed))
             cluster.weather.duplication = 0.2
             if joins { cluster.boot("b") }

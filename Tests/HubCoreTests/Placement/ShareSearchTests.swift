@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import HubCore
+import TestSupport
 import Testing
 
 /// One entity, and real `Shares` on three nodes. Each node sees its own views, and does everything at any time, so a
@@ -138,10 +139,10 @@ private struct ShareWorld: Searchable {
     }
 }
 
-@Suite("Every order of a handover of unlisted processes")
+@Suite("Every order of a handover of unlisted processes", .computing)
 struct ShareSearchTests {
     private static let join = ["AB ABC", "AB ABC", "- ABC"]
-    private static let twoJoins = ["A AB ABC", "- AB ABC", "- AC ABC"]
+    private static let twoJoins = ["A AB ABC", Thorough.extent("- AB ABC", otherwise: "- AB"), "- AC ABC"]
     /// B alone takes A for one that flaps.
     private static let disagreement = ["AB", "AB aB", "-"]
 
@@ -154,7 +155,6 @@ struct ShareSearchTests {
         ])
     func rule(views: [String], ranking: [Int]) async {
         let search = await Search(from: ShareWorld(views, ranking: ranking), limit: 500_000, quietEvery: 32)
-        print("STATES", views, search.states)
         #expect(search.counterexample?.description == nil)
         #expect(search.isComplete)
     }

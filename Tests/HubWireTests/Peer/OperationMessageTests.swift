@@ -96,6 +96,11 @@ struct OperationMessageTests {
                     ItemAnswer(place: UInt8($0.offset), result: .decided($0.element, stamp: stamp))
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
+        .follows(["a", "ü"]),
+        .share(
+            ShareNews(
+                Share([.init(name: "a"), .init(name: "b", weight: 0.3)]), stamp: Epoch.lowest.stamp, heard: .zero,
+                slice: 7, wantsAnswer: true)),
         .sought(.max, ["a", "ü"]), .listed(1, []),
         .traps(
             TrapNews(

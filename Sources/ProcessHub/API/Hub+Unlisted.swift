@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+internal import HubTransport
+
+extension Hub {
+    /// Like ``lookup(_:)``, but also finds an awake entity that only its host lists. It wakes nothing.
+    ///
+    /// - Parameter id: the child's id, such as `Cart:ada`.
+    /// - Returns: `nil` if the child is asleep, or does not exist.
+    /// - Throws: ``HubError/Code/partitioned`` if a member that may run it does not answer.
+    public func locate(_ id: ChildID) async throws(HubError) -> RegistryEntry? {
+        try id.validate()
+        try await runtime.whenInformed()
+        if let entry = lookup(id) { return entry }
+        let found = await unlisted(among: [id])
+        if let entry = found.entries.first ?? lookup(id) { return entry }
+        try found.checkAnswered()
+        return nil
+    }
+
+    /// Like ``children()``, but also asks all members for the awake entities that only they list. One that moves
+    /// meanwhile may be missed. For many entities, read the pages of ``stored(kind:after:limit:)``.
+    ///
+    /// - Throws: ``HubError/Code/partitioned`` if a member does not answer.
+    public func allChildren() async throws(HubError) -> [RegistryEntry] {
+        try await runtime.whenInformed()
+        var all: [ChildID: RegistryEntry] = [:]
+        for member in members {
+            var query = UnlistedQuery()
+            repeat {
+                let page = await unlisted(query, on: member.name, within: Limits.callDeadline)
+                try page.checkAnswered()
+                for entry in page.entries { all[entry.id] = entry }
+                query.after = page.entries.count < query.limit ? nil : page.entries.last?.id
+            } while query.after != nil
+        }
+        for entry in children() { all[entry.id] = entry }
+        return Array(all.values)
+    }
+
+    /// What other members have answered.
+    package struct Unlisted {
+        package var entries: [RegistryEntry] = []
+        package var total = 0
+        var silent: NodeName?
+
+        func checkAnswered() throws(HubError) {
+            guard let silent else { return }
+            throw HubError(.partitioned, "node \(silent) does not say which entities it runs", outcome: .notExecuted)
+        }
+    }
+
+    /// Has the hosts list these entities until they sleep.
+    package func list(_ ids: [ChildID]) async { await runtime.list(ids.filter { lookup($0) == nil }) }
+
+    func unlisted(among ids: [ChildID]) async -> Unlisted {
+        var (all, query, ids) = (Unlisted(), UnlistedQuery(), ids.filter(runtime.mayRunUnlisted)[...])
+        while !ids.isEmpty {
+            (query.ids, ids) = (Array(ids.prefix(query.limit)), ids.dropFirst(query.limit))
+            let part = await unlisted(query)
+            (all.entries, all.silent) = (all.entries + part.entries, all.silent ?? part.silent)
+        }
+        return all
+    }
+
+    /// A page from each other member, or from one.
+    package func unlisted(_ query: UnlistedQuery, on member: NodeName? = nil, within time: Duration? = nil) async
+        -> Unlisted
+    {
+        guard runtime.hasUnlisted else { return Unlisted() }
+        return await withTaskGroup(of: (NodeName, UnlistedQuery.Page?).self) { group in
+            for name in members.map(\.name) where name != node.name && name == member ?? name {
+                // A release without clerks has no entities either.
+                if node.calls.switchboard?.connection(to: name)?.features.contains(.clerks) == false { continue }
+                group.addTask {
+                    (
+                        name,
+                        try? await self.node.ask(name, .unlisted(self.id, query), within: time) as UnlistedQuery.Page
+                    )
+                }
+            }
+            var found = Unlisted()
+            for await (name, page) in group {
+                if page == nil { found.silent = name }
+                found.total &+= page?.total ?? 0
+                for row in page?.rows ?? [] {
+                    let host = row.epoch.map { Host(Route(node: name, epoch: $0)) }
+                    var entry = RegistryEntry(id: row.id, kind: row.kind, host: host)
+                    entry.isUnlisted = true
+                    found.entries.append(entry)
+                }
+            }
+            return found
+        }
+    }
+}

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+
+/// Asks a node for the entities that only it lists.
+package struct UnlistedQuery: Codable, Sendable {
+    /// `nil` for all.
+    package var ids: [ChildID]?
+    /// In any letter case.
+    package var kind: String?
+    /// A part of the id, in lower case.
+    package var search: String?
+    package var after: ChildID?
+    package var limit = Self.longestPage
+
+    /// So many of the longest ids fit into an answer.
+    static var longestPage: Int { 1_024 }
+
+    package init() {}
+
+    struct Row: Codable, Sendable {
+        let id: ChildID
+        let kind: ProcessKind
+        let epoch: Epoch?
+    }
+
+    struct Page: Codable, Sendable {
+        /// The first by id.
+        var rows: [Row] = []
+        /// How many match, before `after` too.
+        var total = 0
+    }
+
+    func page(of hub: HubID, in table: ReadTable) -> Page {
+        var page = Page()
+        let (limit, kind) = (min(max(limit, 1), Self.longestPage), kind?.lowercased())
+        func add(_ entries: [RegistryEntry]) {
+            let last = page.rows.count == limit ? page.rows.last?.id : nil
+            for entry in entries where entry.isUnlisted {
+                if let kind, entry.kind.rawValue.lowercased() != kind { continue }
+                if let search, !entry.id.rawValue.lowercased().contains(search) { continue }
+                page.total += 1
+                if entry.id <= after ?? "" || entry.id > last ?? entry.id { continue }
+                page.rows.append(Row(id: entry.id, kind: entry.kind, epoch: entry.host?.epoch))
+            }
+            page.rows = Array(page.rows.sorted { $0.id < $1.id }.prefix(limit))
+        }
+        if let ids {
+            add(ids.compactMap { table.listing(ProcessID(hub: hub, child: $0)) })
+        } else {
+            for part in 0..<table.partCount { add(table.listings(of: hub, inPart: part)) }
+        }
+        return page
+    }
+}

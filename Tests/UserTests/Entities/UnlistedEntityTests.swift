@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import HubTesting
+import ProcessHub
+import TestSupport
+import Testing
+
+@Suite("Entities that only their hosts list", .live)
+struct UnlistedEntityTests {
+    private func run(_ body: @Sendable (TestCluster) async throws -> Void) async throws {
+        try await withTestCluster(nodes: 3, store: .shared, configure: { $0.processes = [Jar.self] }) { cluster in
+            try await body(cluster)
+        }
+    }
+
+    private func stranger(to id: ChildID, in cluster: TestCluster) throws -> Hub {
+        let host = try cluster.host(of: id)
+        return try cluster.hub(on: try #require(cluster.nodes.first { $0 != host }))
+    }
+
+    @Test("other nodes call it, and find it only by asking")
+    func finding() async throws {
+        try await run { cluster in
+            try await cluster.jar("a").perform([.add(1)])
+            let (hub, host) = (try stranger(to: "Jar:a", in: cluster), try cluster.host(of: "Jar:a"))
+            #expect(try await hub[Jar.self, "a"].sum == 1)
+            #expect(try await hub.locate("Jar:a")?.host?.node == host)
+            #expect(try await hub.allChildren().map(\.id) == ["Jar:a"])
+            #expect(try await hub.stored().map(\.isAsleep) == [false])
+            #expect(hub.children().isEmpty)
+            try await cluster.advance(by: .seconds(600))
+            #expect(try await hub.locate("Jar:a") == nil)
+            #expect(try await hub[Jar.self, "a"].sum == 1)
+            #expect(hub.children().isEmpty)
+        }
+    }
+
+    @Test("a reader elsewhere gets exactly the later events, also after a sleep")
+    func events() async throws {
+        try await run { cluster in
+            try await cluster.jar("a").perform([.add(1)])
+            let jar = try stranger(to: "Jar:a", in: cluster)[Jar.self, "a"]
+            try await jar.perform([.add(2)])
+            var events = jar.events().makeAsyncIterator()
+            try await jar.perform([.add(3)])
+            #expect(try await events.next()?.value == 3)
+            try await cluster.advance(by: .seconds(600))
+            try await cluster.jar("a").perform([.add(4)])
+            #expect(try await events.next()?.value == 4)
+        }
+    }
+
+    @Test("its timer fires after a crash, and its tags outlast a sleep")
+    func crash() async throws {
+        try await run { cluster in
+            try await cluster.jar("a").perform([.timer("t", [.send(cluster.jar("b"), [.add(5)])])])
+            try await cluster.failOver("Jar:a")
+            try await cluster.advance(by: .seconds(60))
+            #expect(try await cluster.jar("b").sum == 5)
+            try await cluster.hub.update("Jar:b", tags: ["full"])
+            try await cluster.advance(by: .seconds(600))
+            #expect(try await cluster.jar("b").sum == 5)
+            #expect(cluster.hub.tagged("full").map(\.id) == ["Jar:b"])
+        }
+    }
+}
