@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # SPDX-License-Identifier: Apache-2.0
-# Explores many more event orders of gates and calls than the suite does, in an optimised build, and lists the states
+# Explores many more event orders of calls and wakes than the suite does, in an optimised build, and lists the states
 # needed to find each planted bug. The first argument is the state count (default one million; about 30 s).
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -34,7 +34,7 @@ let package = Package(
 SWIFT
 } >"$package/Package.swift"
 
-export SWIFT_BACKTRACE=enable=no
+export SWIFT_BACKTRACE=enable=no PHUB_THOROUGH=1
 export PHUB_SEARCH_STATES=${1:-1000000}
-swift test --package-path "$package" -c release -Xswiftc -enable-testing --filter CallSearchTests |
+swift test --package-path "$package" -c release -Xswiftc -enable-testing --filter 'CallSearch|ShareSearch|Unlisted' |
     grep -vE '^(◇|\[|Test Suite)'

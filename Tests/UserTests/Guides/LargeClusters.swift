@@ -8,6 +8,13 @@ import Testing
 enum LargeClustersGuide {
     typealias Cart = StateHandoverGuide.Cart
 
+    static func host(in hub: Hub) async throws -> ChildHost? {
+        // Doc: LargeClusters.md
+        let host = try await hub.locate("Cart:ada")?.host
+        // Doc: end
+        return host
+    }
+
     static func hub(on node: Node) throws -> Hub {
         // Doc: LargeClusters.md
         let hub = try Hub("carts", on: node) {
