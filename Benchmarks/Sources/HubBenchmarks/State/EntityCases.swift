@@ -113,9 +113,13 @@ struct EntityCases {
         sample: Sample, time: Double
     ) {
         func read() -> Sample {
-            let words = (try? String(contentsOfFile: "/proc/net/dev", encoding: .utf8))?.split(separator: " ")
             var sample: Sample = [.cpu: keepers.cpu]
-            sample[.bytes] = words?.drop { $0 != "lo:" }.dropFirst().first.flatMap { Double($0) }
+            #if os(Linux)
+                let words = (try? String(contentsOfFile: "/proc/net/dev", encoding: .utf8))?.split(separator: " ")
+                sample[.bytes] = words?.drop { $0 != "lo:" }.dropFirst().first.flatMap { Double($0) }
+            #else
+                sample[.bytes] = nil
+            #endif
             return sample
         }
         let (before, start) = (read(), Clocks.elapsed())

@@ -108,7 +108,9 @@ struct Keeper: Sendable {
         case "dozers":
             try await callEach(numbers[0], callers: numbers[1]) {
                 let key = Dozer.key(numbers[2] + $0, among: numbers[3])
-                guard try await hub[Dozer.self, key].add() > 1 else { throw WrongAnswer() }
+                // Many nodes may share few cores.
+                let count = try await withDeadline(.seconds(60)) { try await hub[Dozer.self, key].add() }
+                guard count > 1 else { throw WrongAnswer() }
             }
         case "dozed": while Dozer.awake.load(ordering: .relaxed) > 0 { try await Task.sleep(for: .milliseconds(200)) }
         case "asleep": while !hub.children().isEmpty { try await Task.sleep(for: .milliseconds(200)) }
