@@ -5,7 +5,7 @@
 #
 # For a program of your own copy this file, name its product, and move the trait to your dependency on this package.
 
-FROM swift:6.2-bookworm AS build
+FROM swift:6.3-bookworm AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libpq-dev pkg-config
 WORKDIR /build
 COPY Package.* ./

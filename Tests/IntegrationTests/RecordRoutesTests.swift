@@ -240,16 +240,6 @@ struct RecordRoutesTests {
         withExtendedLifetime(b) {}
     }
 
-    @Test("the programs of the guide are those of the example")
-    func guide() throws {
-        let guide = try Repository.text(of: "Sources/ProcessHub/ProcessHub.docc/CallingFromOtherLanguages.md")
-        for name in ["bid.py", "watch.mjs"] {
-            #expect(
-                guide.contains(try Repository.text(of: "Examples/other-languages/\(name)").drop { $0 != "\n" }),
-                "\(name)")
-        }
-    }
-
     @Test(
         "the Python and the JavaScript program work",
         .needs(.python, .nodeJS))

@@ -204,18 +204,17 @@ struct RepositoryTests {
         #expect(missing.isEmpty)
     }
 
-    @Test("each test that a promise names exists")
+    @Test("each promise names its suites, and they exist")
     func promises() throws {
-        let proofs = try Repository.text(of: "PROMISES.md").matches(of: #/`(\w+Tests)` “([^”]+)”/#)
-        #expect(proofs.count >= 10)
-        let tests = Repository.swiftFiles(in: ["Tests"]).map { file in
-            // What stands between quotes.
-            (file, Set(file.text.utf8.split(separator: UInt8(ascii: "\"")).map { String(Substring($0)) }))
-        }
-        for proof in proofs {
-            let (suite, sentence) = (String(proof.output.1), String(proof.output.2))
-            let found = tests.contains { file, texts in texts.contains(sentence) && file.text.contains(suite) }
-            #expect(found, "no test “\(sentence)” in \(suite)")
+        let promises = try Repository.text(of: "PROMISES.md").components(separatedBy: "\n## ").dropFirst()
+        #expect(promises.count >= 10)
+        let declared = Set(
+            Repository.swiftFiles(in: ["Tests"]).flatMap(\.lines).filter { $0.first != " " && $0.last == "{" }
+                .flatMap { $0.split { " :".contains($0) } })
+        for promise in promises {
+            let suites = Set(promise.matches(of: #/`(\w+Tests)`/#).map(\.output.1))
+            let missing = suites.subtracting(declared)
+            #expect(!suites.isEmpty && missing.isEmpty, "\(promise.prefix { $0 != "\n" }): \(missing)")
         }
     }
 
@@ -252,7 +251,10 @@ struct RepositoryTests {
 
     @Test(
         "each file that a document links to exists",
-        arguments: ["README.md", "ARCHITECTURE.md", "PROMISES.md", "SECURITY.md", "CONTRIBUTING.md", "CHANGELOG.md"])
+        arguments: [
+            "README.md", "ARCHITECTURE.md", "PROMISES.md", "SECURITY.md", "CONTRIBUTING.md", "CHANGELOG.md",
+            "UPGRADING.md",
+        ])
     func links(document: String) throws {
         for link in try Repository.text(of: document).matches(of: #/\]\(([^)#]+)[^)]*\)/#) {
             let target = String(link.output.1)

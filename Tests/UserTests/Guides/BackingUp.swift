@@ -11,26 +11,6 @@ import TestPostgres
 import TestSupport
 import Testing
 
-enum BackingUpGuide {
-    typealias Cart = KeepingStateGuide.Cart
-
-    static func use(_ hub: Hub) async throws {
-        // Doc: BackingUp.md
-        var last: ChildID?
-        repeat {
-            let page = try await hub.stored(kind: Cart.kind, after: last)
-            for process in page where process.isAsleep { print(process.id) }
-            last = page.last?.id
-        } while last != nil
-
-        try await hub.backup(to: "/backups/carts.backup")
-
-        try await hub.restore(from: "/backups/carts.backup")
-        try await hub.restore(from: "/backups/carts.backup", options: .init(existing: .overwrite, only: "cart-17"))
-        // Doc: end
-    }
-}
-
 @Suite("Backups", .live)
 final class BackupTests: Sendable {
     distributed actor Purse: Handover {

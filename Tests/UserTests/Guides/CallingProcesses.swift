@@ -33,11 +33,12 @@ enum CallingProcessesGuide {
         // Doc: end
     }
 
-    // Doc: CallingProcesses.md
     distributed actor Account: HubProcess {
         struct Overdrawn: Error, Codable {}
+        // Doc: CallingProcesses.md
         static var errors: [any (Error & Codable & Sendable).Type] { [Overdrawn.self] }
         static var idempotent: Set<MethodName> { ["balance()"] }
+        // Doc: end
 
         private var cents = 0
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
@@ -49,7 +50,6 @@ enum CallingProcessesGuide {
             cents -= amount
         }
     }
-    // Doc: end
 
     static func quietly(_ account: Account) async throws {
         // Doc: CallingProcesses.md
@@ -58,9 +58,7 @@ enum CallingProcessesGuide {
     }
 
     static func here(_ account: Account) async throws -> Int? {
-        // Doc: CallingProcesses.md
         let fast = try await account.withLocal { $0.deposit(10) }
-        // Doc: end
         return fast
     }
 
@@ -68,7 +66,7 @@ enum CallingProcessesGuide {
     struct ReadOnly: CallInterceptor {
         struct Closed: Error {}
 
-        func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws {
+        func intercept(_ call: InterceptedCall, next: @concurrent () async throws -> Void) async throws {
             if call.side == .process, call.method != "balance()" { throw Closed() }
             try await next()
         }
@@ -76,12 +74,10 @@ enum CallingProcessesGuide {
     // Doc: end
 
     static func readOnly(on node: Node) throws -> Hub {
-        // Doc: CallingProcesses.md
         let hub = try Hub("bank", on: node) {
             $0.processes = [Account.self]
             $0.interceptors = [.tracing, .metrics, ReadOnly()]
         }
-        // Doc: end
         return hub
     }
 }

@@ -3,19 +3,8 @@
 import ProcessHub
 
 enum ChoosingASetupGuide {
-    typealias Cart = KeepingStateGuide.Cart
-    typealias Game = Notebook
+    typealias Game = GettingStartedGuide.Cart
     typealias Invoice = KeepingStateGuide.Invoice
-
-    static func carts(on node: Node) throws -> Hub {
-        // Doc: ChoosingASetup.md
-        let hub = try Hub("carts", on: node) {
-            $0.processes = [Cart.self]
-            $0.store = .directory("/var/lib/shop")
-        }
-        // Doc: end
-        return hub
-    }
 
     static func games(on node: Node) throws -> Hub {
         // Doc: ChoosingASetup.md

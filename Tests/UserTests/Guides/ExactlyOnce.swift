@@ -12,9 +12,7 @@ enum ExactlyOnceGuide {
     struct Request { var id: String }
 
     static func withdraw(from account: Account, for request: Request) async throws -> Int {
-        // Doc: ExactlyOnce.md
         let balance = try await withIdempotencyKey(request.id) { try await account.withdraw(100) }
-        // Doc: end
         return balance
     }
 
@@ -33,7 +31,6 @@ enum ExactlyOnceGuide {
             // Doc: end
         }
 
-        // Doc: ExactlyOnce.md
         distributed func transfer(_ amount: Int, to other: Account) async throws {
             guard amount <= balance else { throw Overdrawn() }
             try await send(to: other) { try await $0.credit(amount) }
@@ -41,7 +38,6 @@ enum ExactlyOnceGuide {
         }
 
         distributed func credit(_ amount: Int) { balance += amount }
-        // Doc: end
 
         distributed func charge(_ amount: Int) throws -> Int {
             guard amount <= balance else { throw Overdrawn() }
@@ -69,14 +65,11 @@ enum ExactlyOnceGuide {
         distributed func look() -> Status { status }
 
         // swift-format-ignore
-        // Doc: ExactlyOnce.md
         distributed func place() async throws {
             try await send(to: stock) { try await $0.reserve() } then: { try await $0.reserved($1) }
         }
-        // Doc: end
 
         // swift-format-ignore
-        // Doc: ExactlyOnce.md
         distributed func reserved(_ answer: SendAnswer<Void>) async throws {
             guard case .value = answer else { return status = .declined }
             try await send(to: account) { try await $0.charge(900) } then: { try await $0.charged($1) }
@@ -91,7 +84,6 @@ enum ExactlyOnceGuide {
             case .givenUp: status = .inDoubt
             }
         }
-        // Doc: end
     }
 }
 
@@ -101,14 +93,12 @@ struct ExactlyOnceGuideTests {
     func runs() async throws {
         try await withTestCluster {
             $0.processes = [ExactlyOnceGuide.Account.self, ExactlyOnceGuide.Stock.self, ExactlyOnceGuide.Order.self]
-            // Doc: ExactlyOnce.md
             $0.hooks = [
                 .on(.sendFailed, id: "alert") { failed in
                     let amount = try failed.arguments(Int.self)
                     print(amount, "from", failed.sender, "did not reach", failed.send.receiver, failed.outcome)
                 }
             ]
-            // Doc: end
         } body: { cluster in
             let one = try await cluster.hub.start(ExactlyOnceGuide.Account.self, id: "one")
             let two = try await cluster.hub.start(ExactlyOnceGuide.Account.self, id: "two")
@@ -129,10 +119,8 @@ struct ExactlyOnceGuideTests {
 
 extension ExactlyOnceGuide {
     static func retryAll(in hub: Hub) async throws {
-        // Doc: ExactlyOnce.md
         for letter in try await hub.deadLetters() where !letter.needsForce {
             try await hub.retry(deadLetter: letter.id)
         }
-        // Doc: end
     }
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import HubAdmin
 import HubCommand
 import ProcessHub
 
@@ -10,12 +9,6 @@ enum FiveMinutesGuide {
     static func main() async {
         // Doc: FiveMinutes.md
         await HubNodeCommand.main("visits") { $0.processes = [Counter.self] }
-        // Doc: end
-    }
-
-    static func administer(_ node: Node) throws {
-        // Doc: FiveMinutes.md
-        try node.serveAdmin()
         // Doc: end
     }
 }

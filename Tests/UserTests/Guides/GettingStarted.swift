@@ -35,20 +35,14 @@ enum GettingStartedGuide {
         // Doc: end
     }
 
-    static func connect(_ node: Node) throws {
-        // Doc: GettingStarted.md
-        try node.connect(to: "127.0.0.1:7952")
-        // Doc: end
-    }
-
     // Doc: GettingStarted.md
     protocol Stock: Sendable {
         func take(_ item: String) async -> Bool
     }
 
-    distributed actor Checkout: HubProcess {
+    distributed actor Checkout: Entity {
         static var dependencies: [any Any.Type] { [Stock.self] }
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+        var state = 0
 
         distributed func buy(_ item: String) async throws -> Bool {
             try await context.dependency(Stock.self).take(item)
@@ -75,7 +69,6 @@ struct GettingStartedTests {
         func take(_ item: String) -> Bool { item == "tea" }
     }
 
-    // Doc: GettingStarted.md
     @Test func keepsItemsInADeploy() async throws {
         try await withTestCluster(nodes: 2, configure: { $0.processes = [Cart.self] }) { cluster in
             let cart = cluster.hub[Cart.self, "ada"]
@@ -84,14 +77,13 @@ struct GettingStartedTests {
             #expect(try await cart.contents == ["tea"])
         }
     }
-    // Doc: end
 
     @Test("a checkout asks the stock that its hub was given")
     func stock() async throws {
         let node = Node(name: "test")
         let hub = try GettingStartedGuide.hub(on: node, OnlyTea())
         try await node.run {
-            let checkout = try await hub.start(GettingStartedGuide.Checkout.self, id: "c")
+            let checkout = hub[GettingStartedGuide.Checkout.self, "c"]
             #expect(try await [checkout.buy("tea"), checkout.buy("milk")] == [true, false])
         }
     }

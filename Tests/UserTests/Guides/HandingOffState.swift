@@ -32,24 +32,12 @@ enum HandingOffStateGuide {
     }
     // Doc: end
 
-    static func run(_ name: NodeName, _ logger: Logger) async throws {
-        // Doc: HandingOffState.md
-        let node = Node(name: name, listen: .loopback(7961), discovery: .seeds(["127.0.0.1:7962", "127.0.0.1:7963"]))
-        let visits = Visits(StateHandoff(on: node))
-        let group = ServiceGroup(
-            services: [node, visits], gracefulShutdownSignals: [.sigterm, .sigint], logger: logger)
-        try await group.run()
-        // Doc: end
-    }
-
     static func begin(_ handoff: StateHandoff<[String: Int]>) async throws -> [String: Int] {
         var pages: [String: Int] = [:]
-        // Doc: HandingOffState.md
         for item in try await handoff.claimAll() {
             pages.merge(item.data, uniquingKeysWith: +)
             try await item.complete()
         }
-        // Doc: end
         return pages
     }
 
@@ -68,19 +56,15 @@ enum HandingOffStateGuide {
     }
 
     static func list(_ handoff: StateHandoff<[String: Int]>) async throws {
-        // Doc: HandingOffState.md
         for item in try await handoff.waiting() {
             print(item.id, item.age, item.claimant ?? "free", item.problem ?? "")
         }
-        // Doc: end
     }
 
     static func leave(_ pages: [String: Int], _ handoff: StateHandoff<[String: Int]>) async throws {
-        // Doc: HandingOffState.md
         let left = try await handoff.leave(pages)
         // On timeout, `unclaimed` names the claimant or the decoding problem.
         try await left.completed(within: .seconds(20))
-        // Doc: end
     }
 }
 

@@ -41,35 +41,29 @@ enum HooksGuide {
             child.metadata["cause"] = .string("\(cause)")
             try child.changeArguments(of: Cart.self) { $0.currency = "EUR" }
         }
+        // Doc: end
         try hub.addHooks([stamp])
         print(hub.hooks(of: .childDataAlter).map(\.id))
         hub.removeHook("stamp", of: .childDataAlter)
-        // Doc: end
         try hub.addHooks([stamp])
     }
 
     static func read(_ hub: Hub) async {
-        // Doc: Hooks.md
         for await event in hub.events {
             if event.missed > 0 { print("missed \(event.missed) events") }
             if let child = event[.activated] { print(child.child, "runs here") }
         }
-        // Doc: end
     }
 }
 
-// Doc: Hooks.md
 extension HookKey where Payload == Receipt {
     static var paid: Self { Self("paid") }
 }
-// Doc: end
 
 extension HooksGuide {
     static func pay(in hub: Hub) throws {
-        // Doc: Hooks.md
         try hub.addHooks([.on(.paid, id: "mail") { print("thank you for", $0.total) }])
         hub.tell(.paid, Receipt(total: 12))
-        // Doc: end
     }
 }
 

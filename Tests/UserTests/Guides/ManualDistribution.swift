@@ -18,19 +18,4 @@ enum ManualDistributionGuide {
         // Doc: end
         return hub
     }
-
-    static func start(in hub: Hub) async throws -> Child {
-        // Doc: ManualDistribution.md
-        let first = try await hub.start([Child(Shop.self, id: "shop-1", on: ["paris", "berlin"])]).result
-        print(first.nodes)
-
-        let many = (2...9).map { Child(Shop.self, id: "shop-\($0)") }
-        let nodes = Dictionary(uniqueKeysWithValues: many.map { ($0.id, ["paris"] as [NodeName]) })
-        print(try await hub.start(many, options: .init(nodes: nodes)).result.status)
-        // Doc: end
-        // Doc: ManualDistribution.md
-        let shop = Child(Shop.self, id: "shop-10", on: ["paris", .anywhere])
-        // Doc: end
-        return shop
-    }
 }

@@ -9,37 +9,29 @@ enum NetworkPartitionsGuide {
     typealias Cart = StateHandoverGuide.Cart
 
     static func hub(on node: Node) throws -> Hub {
-        // Doc: NetworkPartitions.md
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]
             $0.partition = .majority
             $0.minimumMembers = 3
         }
-        // Doc: end
         return hub
     }
 
     static func alarm() -> Hook {
-        // Doc: NetworkPartitions.md
         let alarm = Hook.on(.partitionChanged, id: "alarm") { state in
             print(state.isPartitioned ? "no quorum" : "quorum", "\(state.members) of \(state.size)")
         }
-        // Doc: end
         return alarm
     }
 
     static func shrink(_ hub: Hub) {
-        // Doc: NetworkPartitions.md
         hub.resetClusterSize()
-        // Doc: end
     }
 
-    // Doc: NetworkPartitions.md
     /// Gives quorum to the side that includes the database node.
     struct BesideDatabase: PartitionStrategy {
         func hasQuorum(in view: ClusterView) -> Bool { view.members.contains { $0.name == "db-1" } }
     }
-    // Doc: end
 }
 
 @Suite("Guide to network partitions", .live)

@@ -20,7 +20,6 @@ enum NeverTwiceGuide {
         return hub
     }
 
-    // Doc: NeverTwice.md
     distributed actor Account: HubProcess {
         static var dependencies: [any Any.Type] { [Accounts.self] }
         private var balance: Int?  // as the store has it; nil if that is not known
@@ -37,7 +36,6 @@ enum NeverTwiceGuide {
             return sum
         }
     }
-    // Doc: end
 
     /// Stands for a table of a database.
     actor Accounts {

@@ -6,11 +6,9 @@ import Testing
 
 enum RegistryAndTagsGuide {
     static func look(in hub: Hub) {
-        // Doc: RegistryAndTags.md
         if let entry = hub.lookup("lobby") {
             print(entry.kind, entry.host?.node ?? "being started", entry.tags, entry.metadata)
         }
-        // Doc: end
     }
 
     static func tags(in hub: Hub) async throws {

@@ -7,7 +7,6 @@ import TestSupport
 import Testing
 
 enum ReplicatingProcessesGuide {
-    // Doc: ReplicatingProcesses.md
     distributed actor Cart: Replicated {
         private var items: [String] = []
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
@@ -20,7 +19,6 @@ enum ReplicatingProcessesGuide {
         func prepareHandoverState() -> [String] { items }
         func alterHandoverState(_ received: [String]) { items = received }
     }
-    // Doc: end
 
     static func hub(on node: Node) throws -> Hub {
         // Doc: ReplicatingProcesses.md
@@ -32,14 +30,6 @@ enum ReplicatingProcessesGuide {
         return hub
     }
 
-    // Doc: ReplicatingProcesses.md
-    distributed actor Match: HubProcess {
-        private var isLive = false
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-        func roleChanged(to role: Role) { isLive = role == .active }
-    }
-    // Doc: end
-
     static func read(in hub: Hub) async throws {
         // Doc: ReplicatingProcesses.md
         let cart = try hub.process("c-1", as: Cart.self)
@@ -49,11 +39,9 @@ enum ReplicatingProcessesGuide {
     }
 
     static func list(in hub: Hub) async throws {
-        // Doc: ReplicatingProcesses.md
         for replica in try hub.replicas("c-1", as: Cart.self) {
             print(replica.node, replica.role, try await replica.call { try await $0.count })
         }
-        // Doc: end
     }
 
     // Doc: ReplicatingProcesses.md

@@ -18,22 +18,9 @@ enum RollingDeploysGuide {
         // Doc: end
     }
 
-    static func node() -> Node {
-        // Doc: RollingDeploys.md
-        let pod = ProcessInfo.processInfo.environment["HOSTNAME"] ?? "game-0"  // game-0, game-1, …
-        let node = Node(
-            name: NodeName(pod),
-            listen: .address("0.0.0.0", 7946), discovery: .dns("game-nodes", port: 7946),
-            tls: TLS(certificateChain: "/tls/tls.crt", privateKey: "/tls/tls.key", authority: "/tls/ca.crt"))
-        // Doc: end
-        return node
-    }
-
     static func empty(_ node: Node) async throws {
-        // Doc: RollingDeploys.md
         let receipt = try await node.drain(deadline: .seconds(60))
         for child in receipt.failed { print("\(child.child) is still here: \(child.why)") }
-        // Doc: end
     }
 }
 

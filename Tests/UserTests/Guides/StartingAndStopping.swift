@@ -31,10 +31,8 @@ enum StartingAndStoppingGuide {
     }
 
     static func call(_ hub: Hub) async throws {
-        // Doc: StartingAndStopping.md
         let lobby = try hub.process("lobby", as: Room.self)  // never waits, never touches the network
         try await lobby.enter("grace")
-        // Doc: end
     }
 
     static func hub(on node: Node) throws -> Hub {
@@ -48,9 +46,7 @@ enum StartingAndStoppingGuide {
     }
 
     static func make(_ id: ChildID, in hub: Hub) async throws -> Room {
-        // Doc: StartingAndStopping.md
         let room = try await hub.start(Room.self, id: id, .init(seats: 8), options: .init(existing: .keep))
-        // Doc: end
         return room
     }
 
@@ -63,7 +59,6 @@ enum StartingAndStoppingGuide {
         return result
     }
 
-    // Doc: StartingAndStopping.md
     distributed actor Reminder: Handover {
         struct Arguments: Codable, Sendable { var due: HubClock.Instant }
         private var due: HubClock.Instant
@@ -73,31 +68,28 @@ enum StartingAndStoppingGuide {
             due = arguments.due
         }
 
+        // Doc: StartingAndStopping.md
         func run() async throws {
             try await context.clock.sleep(until: due)  // a move cancels this
             print("time is up")
             context.finish()
         }
+        // Doc: end
 
         func prepareHandoverState() -> HubClock.Instant { due }
         func alterHandoverState(_ received: HubClock.Instant) { due = received }
     }
-    // Doc: end
 
     static func restart(in hub: Hub) async throws {
-        // Doc: StartingAndStopping.md
         try await hub.restart("lobby")
-        // Doc: end
     }
 }
 
 extension Room {
-    // Doc: StartingAndStopping.md
     distributed func close() async throws {
         try await context.hub.stop("annex")
         context.stop()
     }
-    // Doc: end
 }
 
 @Suite("Guide to starting and stopping", .live)

@@ -16,81 +16,33 @@ enum StateHandoverGuide {
         func prepareHandoverState() -> [String] { items }  // on the old node, after its last call
         func alterHandoverState(_ received: [String]) { items = received }  // on the new node, before its first
     }
-
-    distributed actor Worker: Handover {
-        private var done = 0
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-        func run() async throws {
-            let queue = try await Queue.open()
-            defer { queue.close() }
-            for try await job in queue {
-                try await job.perform()
-                done += 1
-            }
-        }
-
-        func prepareHandoverState() -> Int { done }
-        func alterHandoverState(_ received: Int) { done = received }
-    }
     // Doc: end
 
-    /// Something that only one can have.
-    struct Queue: AsyncSequence, AsyncIteratorProtocol {
-        struct Job {
-            func perform() async throws {}
-        }
-
-        static func open() async throws -> Queue { Queue() }
-        func close() {}
-        func makeAsyncIterator() -> Queue { self }
-        func next() async throws -> Job? { nil }
-    }
-
     static func hub(on node: Node) throws -> Hub {
-        // Doc: StateHandover.md
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]
             $0.migration = .hotSwap(retention: .seconds(20))
         }
-        // Doc: end
         return hub
     }
 
-    // Doc: StateHandover.md
     distributed actor Poll: Handover {
         private var votes: [String: Int] = [:]
         init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
         distributed func vote(for name: String) { votes[name, default: 0] += 1 }
         distributed func votes(for name: String) -> Int { votes[name, default: 0] }
 
+        // Doc: StateHandover.md
         static func resolveConflict(mine: Held<[String: Int]>, theirs: Held<[String: Int]>) -> [String: Int] {
             mine.state.merging(theirs.state, uniquingKeysWith: +)
         }
+        // Doc: end
 
         func prepareHandoverState() -> [String: Int] { votes }
         func alterHandoverState(_ received: [String: Int]) { votes = received }
     }
 
-    distributed actor Basket: Handover {
-        struct Item: Codable, Sendable {
-            var name: String
-            var amount: Int
-        }
-        struct UnknownVersion: Error {}
-        private var items: [Item] = []
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-        static var stateVersion: Int { 2 }
-        static func migrate(_ old: EncodedState) throws -> [Item] {
-            guard old.version == 1 else { throw UnknownVersion() }
-            return try old.decode([String].self).map { Item(name: $0, amount: 1) }
-        }
-
-        func prepareHandoverState() -> [Item] { items }
-        func alterHandoverState(_ received: [Item]) { items = received }
-    }
-
+    // Doc: StateHandover.md
     struct MatchesStay: MigrationStrategy {
         func plan(_ child: MovingChild, to target: Member, because cause: MoveCause) -> MovePlan {
             child.tags.contains("match") ? .stay : .hot()

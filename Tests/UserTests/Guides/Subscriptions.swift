@@ -7,7 +7,6 @@ import TestSupport
 import Testing
 
 enum SubscriptionsGuide {
-    // Doc: Subscriptions.md
     distributed actor Room: Publishing {
         enum Event: Codable, Sendable, Equatable { case joined(String), said(String) }
         private var names: [String] = []
@@ -23,7 +22,6 @@ enum SubscriptionsGuide {
         func prepareHandoverState() -> [String] { names }
         func alterHandoverState(_ received: [String]) { names = received }
     }
-    // Doc: end
 
     static func follow(_ room: Room, show: (Room.Event) -> Void) async throws {
         // Doc: Subscriptions.md

@@ -8,7 +8,26 @@ import Testing
 
 @Suite("Guide to testing", .live)
 struct TestingYourProcessesTests {
+    typealias Order = TimersAndSendsGuide.Order
+    typealias Shelf = TimersAndSendsGuide.Shelf
+
     // Doc: TestingYourProcesses.md
+    @Test func anUnpaidOrderLapses() async throws {
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [Order.self, Shelf.self]
+        } body: { cluster in
+            let (order, shelf) = (cluster.hub[Order.self, "o-1"], cluster.hub[Shelf.self, "tea"])
+            try await order.place("tea")
+            try await cluster.settle()
+            #expect(try await shelf.count() == 9)
+
+            try await cluster.crash(cluster.host(of: order.id.child))
+            try await cluster.advance(by: .seconds(3600))
+            #expect(try await shelf.count() == 10)
+        }
+    }
+    // Doc: end
+
     distributed actor Cart: Replicated {
         static var replication: CopyPace { .synchronous }
         private var items: [String] = []
@@ -106,5 +125,4 @@ struct TestingYourProcessesTests {
             #expect(try await cart.contents == ["tea"])
         }
     }
-    // Doc: end
 }

@@ -7,7 +7,6 @@ import TestSupport
 import Testing
 
 enum TimersGuide {
-    // Doc: Timers.md
     distributed actor Auction: Handover {
         private var isOpen = true
 
@@ -25,7 +24,6 @@ enum TimersGuide {
         func prepareHandoverState() -> Bool { isOpen }
         func alterHandoverState(_ received: Bool) { isOpen = received }
     }
-    // Doc: end
 
     distributed actor Meter: Handover {
         private var hours = 0

@@ -11,12 +11,10 @@ enum UsingEtcdGuide {
     typealias Invoice = KeepingStateGuide.Invoice
 
     static func etcdHub(on node: Node) throws -> Hub {
-        // Doc: UsingEtcd.md
         let hub = try Hub("invoices", on: node) {
             $0.processes = [Invoice.self]
             $0.store = .etcd(["http://10.0.0.1:2379", "http://10.0.0.2:2379", "http://10.0.0.3:2379"])
         }
-        // Doc: end
         return hub
     }
 

@@ -6,34 +6,7 @@ import ProcessHub
 import Testing
 
 enum PostgreSQLGuide {
-    // Doc: UsingPostgreSQL.md
-    distributed actor Invoice: Handover {
-        static var saving: CopyPace { .synchronous }
-        static var reads: Set<MethodName> { ["count()"] }
-        private var lines: [String] = []
-
-        init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-
-        distributed func add(_ line: String) { lines.append(line) }
-        distributed func count() -> Int { lines.count }
-
-        func prepareHandoverState() -> [String] { lines }
-        func alterHandoverState(_ received: [String]) { lines = received }
-    }
-    // Doc: end
-
     #if Postgres
-        static func hub(on node: Node) throws -> Hub {
-            // Doc: UsingPostgreSQL.md
-            let hub = try Hub("invoices", on: node) {
-                $0.processes = [Invoice.self]
-                $0.store = .postgres("postgresql://shop@db/shop")
-                $0.partition = .majority(initialSize: 3)
-            }
-            // Doc: end
-            return hub
-        }
-
         static func tune(_ configuration: inout HubConfiguration) {
             // Doc: UsingPostgreSQL.md
             configuration.authority = .postgres("postgresql://shop@db/shop")
@@ -49,7 +22,6 @@ enum PostgreSQLGuide {
         func run(_ statement: String, binding: [PostgresParameter]) async throws -> [[[UInt8]]] { throw Closed() }
     }
 
-    // Doc: UsingPostgreSQL.md
     struct MyDriver: PostgresDriver {
         let pool: Pool
 
@@ -57,7 +29,6 @@ enum PostgreSQLGuide {
             try await pool.run(statement, binding: parameters)
         }
     }
-    // Doc: end
 }
 
 @Suite("Guide to PostgreSQL")

@@ -8,12 +8,9 @@ import Testing
 
 enum OwnDatabaseGuide {
     static func check(_ pool: Pool) async throws {
-        // Doc: UsingYourOwnDatabase.md
         try await MyStore(pool).check()
-        // Doc: end
     }
 
-    // Doc: UsingYourOwnDatabase.md
     distributed actor Order: Handover {
         static var dependencies: [any Any.Type] { [Database.self] }
         private let database: Database
@@ -38,7 +35,6 @@ enum OwnDatabaseGuide {
             if let lines { await database.save(lines, of: context.id.child, under: context.epoch) }
         }
     }
-    // Doc: end
 
     /// It takes its time, works for nobody who was cancelled, and may be away.
     actor Database {

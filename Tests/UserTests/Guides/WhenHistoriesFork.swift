@@ -6,17 +6,6 @@ import ProcessHub
 enum WhenHistoriesForkGuide {
     typealias Cart = StateHandoverGuide.Cart
 
-    static func hub(on node: Node) throws -> Hub {
-        // Doc: WhenHistoriesFork.md
-        let hub = try Hub("carts", on: node) {
-            $0.processes = [Cart.self]
-            $0.store = .directory("/var/lib/shop")
-            $0.waitsForMissingMembers = true
-        }
-        // Doc: end
-        return hub
-    }
-
     static func review(_ hub: Hub) async throws {
         // Doc: WhenHistoriesFork.md
         for state in hub.statesSetAside() where state.kind == Cart.kind {

@@ -25,12 +25,10 @@ enum WritingAStrategyGuide {
     // Doc: end
 
     static func hub(on node: Node) throws -> Hub {
-        // Doc: WritingAStrategy.md
         let hub = try Hub("carts", on: node) {
             $0.processes = [Cart.self]
             $0.distribution = ByName(descending: true)
         }
-        // Doc: end
         return hub
     }
 

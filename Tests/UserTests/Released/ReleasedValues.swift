@@ -171,3 +171,7 @@ enum ReleasedConformances {
         thrown(HubError.self, RemoteError.self)
     }
 }
+
+struct ReleasedInterceptor: CallInterceptor {
+    func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws { try await next() }
+}
