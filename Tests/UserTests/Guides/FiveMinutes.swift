@@ -4,7 +4,7 @@ import HubCommand
 import ProcessHub
 
 enum FiveMinutesGuide {
-    typealias Counter = ProcessHubGuide.Counter
+    typealias Counter = GettingStartedGuide.Cart
 
     static func main() async {
         // Doc: FiveMinutes.md

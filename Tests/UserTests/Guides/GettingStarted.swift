@@ -84,7 +84,8 @@ struct GettingStartedTests {
         let hub = try GettingStartedGuide.hub(on: node, OnlyTea())
         try await node.run {
             let checkout = hub[GettingStartedGuide.Checkout.self, "c"]
-            #expect(try await [checkout.buy("tea"), checkout.buy("milk")] == [true, false])
+            let bought = try await [checkout.buy("tea"), checkout.buy("milk")]
+            #expect(bought == [true, false])
         }
     }
 }

@@ -43,3 +43,15 @@ enum GuideCluster {
         }
     }
 }
+
+extension EventStream {
+    /// The next values, or fewer if the sequence ends.
+    func take(_ count: Int) async throws -> [Value] {
+        var values: [Value] = []
+        for try await event in self {
+            values.append(event.value)
+            if values.count == count { break }
+        }
+        return values
+    }
+}

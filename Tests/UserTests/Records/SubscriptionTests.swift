@@ -15,18 +15,6 @@ private distributed actor Crier: Publishing {
     func alterHandoverState(_ received: NoArguments) {}
 }
 
-extension EventStream {
-    /// The next values, or fewer if the sequence ends.
-    func take(_ count: Int) async throws -> [Value] {
-        var values: [Value] = []
-        for try await event in self {
-            values.append(event.value)
-            if values.count == count { break }
-        }
-        return values
-    }
-}
-
 @Suite("Subscriptions", .live)
 struct SubscriptionTests {
     @Test("a reader misses nothing through moves and crashes, and a stop ends it", arguments: Keeping.allCases)
