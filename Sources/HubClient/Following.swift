@@ -18,6 +18,11 @@ public final class Following<Value: Codable & Sendable> {
     public init() {}
 
     /// Keeps the value current until the task is cancelled, or a later call takes over.
+    ///
+    /// - Parameters:
+    ///   - live: what to follow.
+    ///   - id: names the process.
+    ///   - client: connects to the gateway. Its errors show in ``failure``.
     public func follow<Event>(_ live: Live<Value, Event>, of id: String, with client: GatewayClient) async {
         calls += 1
         let (call, subject) = (calls, [live.name, id, client.connection.user])

@@ -41,6 +41,7 @@ public struct GatewayClient: Sendable {
     ///   - id: names the process.
     ///   - input: the command's input.
     ///   - time: no attempt begins after this, or after the task is cancelled. One may take 15 seconds.
+    /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
     public func call<Input, Output, Refusal>(
         _ command: Command<Input, Output, Refusal>, _ id: String, _ input: Input, within time: Duration = .seconds(30)
@@ -51,6 +52,12 @@ public struct GatewayClient: Sendable {
     }
 
     /// Runs a command that has no input.
+    ///
+    /// - Parameters:
+    ///   - command: what to run.
+    ///   - id: names the process.
+    ///   - time: no attempt begins after this.
+    /// - Throws: ``CallError``, which says whether the command was refused, did not run or may have run.
     @discardableResult
     public func call<Output, Refusal>(
         _ command: Command<Nothing, Output, Refusal>, _ id: String, within time: Duration = .seconds(30)
@@ -59,6 +66,13 @@ public struct GatewayClient: Sendable {
     }
 
     /// Asks a process, and repeats the request as for a command.
+    ///
+    /// - Parameters:
+    ///   - lookup: what to ask.
+    ///   - id: names the process.
+    ///   - input: the lookup's input.
+    ///   - time: no attempt begins after this.
+    /// - Throws: ``CallError`` if the request is rejected, or gets no usable answer in time.
     public func read<Input, Output>(
         _ lookup: Lookup<Input, Output>, _ id: String, _ input: Input, within time: Duration = .seconds(30)
     ) async throws(CallError<Never>) -> Output {
@@ -66,6 +80,12 @@ public struct GatewayClient: Sendable {
     }
 
     /// Asks a process without an input.
+    ///
+    /// - Parameters:
+    ///   - read: what to ask.
+    ///   - id: names the process.
+    ///   - time: no attempt begins after this.
+    /// - Throws: ``CallError`` if the request is rejected, or gets no usable answer in time.
     public func read<Output>(
         _ read: Read<Output>, _ id: String, within time: Duration = .seconds(30)
     ) async throws(CallError<Never>) -> Output {

@@ -22,8 +22,6 @@ extension Gateway {
     }
 
     /// The processes of one kind, on which you expose commands, reads and live values.
-    ///
-    /// Each `expose` throws `HubError` if the name is invalid or already exposed.
     public struct Processes<Kind: HubProcess>: Sendable {
         /// Decides whether a user may reach the process with an id. It runs for every attempt, before anything starts.
         public typealias Rule = @Sendable (_ user: User, _ id: String) async throws -> Bool
@@ -38,6 +36,12 @@ extension Gateway.Processes {
     /// Lets clients run a command. The kind must list the command's refusal in its `errors`.
     ///
     /// `run` is called for every attempt. It must make one call to the process, with the same arguments each time.
+    ///
+    /// - Parameters:
+    ///   - command: the declaration that clients share.
+    ///   - allow: whether a user may reach an id.
+    ///   - run: gets the process, the input and the user.
+    /// - Throws: `HubError` if the name is invalid or already exposed, or the kind does not list the refusal.
     public func expose<Input, Output, Refusal>(
         _ command: Command<Input, Output, Refusal>, allow: @escaping Rule,
         run: @escaping @Sendable (Kind, Input, User) async throws -> Output
@@ -64,6 +68,12 @@ extension Gateway.Processes {
     }
 
     /// Lets clients run a command that has no output.
+    ///
+    /// - Parameters:
+    ///   - command: the declaration that clients share.
+    ///   - allow: whether a user may reach an id.
+    ///   - run: gets the process, the input and the user.
+    /// - Throws: `HubError` if the name is invalid or already exposed, or the kind does not list the refusal.
     public func expose<Input, Refusal>(
         _ command: Command<Input, Nothing, Refusal>, allow: @escaping Rule,
         run: @escaping @Sendable (Kind, Input, User) async throws -> Void
@@ -75,6 +85,12 @@ extension Gateway.Processes {
     }
 
     /// Lets clients ask a process. `run` must change nothing, because a repeated request runs again.
+    ///
+    /// - Parameters:
+    ///   - lookup: the declaration that clients share.
+    ///   - allow: whether a user may reach an id.
+    ///   - run: gets the process, the input and the user.
+    /// - Throws: `HubError` if the name is invalid or already exposed.
     public func expose<Input, Output>(
         _ lookup: Lookup<Input, Output>, allow: @escaping Rule,
         run: @escaping @Sendable (Kind, Input, User) async throws -> Output
@@ -87,6 +103,12 @@ extension Gateway.Processes {
     }
 
     /// Lets clients ask a process for something that is the same for every user.
+    ///
+    /// - Parameters:
+    ///   - read: the declaration that clients share.
+    ///   - allow: whether a user may reach an id.
+    ///   - run: asks the process, and changes nothing.
+    /// - Throws: `HubError` if the name is invalid or already exposed.
     public func expose<Output>(
         _ read: Read<Output>, allow: @escaping Rule, run: @escaping @Sendable (Kind) async throws -> Output
     ) throws(HubError) {
@@ -96,6 +118,12 @@ extension Gateway.Processes {
     /// Lets clients follow a process. Whoever `allow` admits can read every event that the process still keeps.
     ///
     /// `snapshot` makes one call to the process. It does not run for a client that resumes.
+    ///
+    /// - Parameters:
+    ///   - live: the declaration that clients share.
+    ///   - allow: whether a user may reach an id.
+    ///   - snapshot: returns the value that later events change.
+    /// - Throws: `HubError` if the name is invalid or already exposed.
     public func expose<Value>(
         _ live: Live<Value, Kind.Event>, allow: @escaping Rule,
         snapshot: @escaping @Sendable (Kind) async throws -> Value

@@ -19,12 +19,18 @@ extension TestCluster {
     }
 
     /// Shuts a node down gracefully, as SIGTERM does: its processes move to other nodes with their states.
+    ///
+    /// - Parameter name: any node but ``caller``.
+    /// - Throws: `HubError` if the node is unknown or has ended, and as ``settle()`` does.
     public func leave(_ name: NodeName) async throws {
         try await leave([worker(name)])
         try await settle()
     }
 
     /// Kills a node. It tells nobody, saves nothing and calls no `terminate`; its tasks are cancelled.
+    ///
+    /// - Parameter name: any node but ``caller``.
+    /// - Throws: `HubError` if the node is unknown or has ended, and as ``settle()`` does.
     public func crash(_ name: NodeName) async throws {
         try await crash([worker(name)])
         try await settle()

@@ -12,6 +12,8 @@ extension TestCluster {
     /// not waited for, such as the start of a process that keeps failing. Anything else that makes no progress for
     /// eight seconds is logged as an error, and then no longer waited for.
     ///
+    /// It also waits for the timers and sends that are under way.
+    ///
     /// - Throws: `HubError` with `deadlineExceeded` if the nodes do not find each other within a minute.
     public func settle() async throws {
         guard try await untilPlaced() else { return }

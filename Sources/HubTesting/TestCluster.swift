@@ -100,6 +100,7 @@ public final class TestCluster: Sendable {
 
     /// The node that runs a process. During a partition, the side of ``caller`` comes first.
     ///
+    /// - Parameter id: the child id; for an entity, its reference's `id.child`.
     /// - Throws: `HubError` with `unknownProcess` if no node runs it, for example because it sleeps.
     public func host(of id: ChildID) throws(HubError) -> NodeName {
         let hosts = live.filter { $0.runs(id) }.map(\.name)

@@ -8,6 +8,10 @@ extension Hub {
     ///
     /// The kind, a colon and the key are the entity's child id. If that has more than 255 bytes or a control character,
     /// calls fail with ``HubError/Code/invalidName``.
+    ///
+    /// - Parameters:
+    ///   - type: the entity's kind.
+    ///   - key: its name among the entities of that kind.
     public subscript<E: Entity>(type: E.Type, key: String) -> E {
         let child = ChildID(entity: key, of: node.calls.kinds.plan(of: type)?.kind ?? E.kind)
         guard let entity = try? E.resolve(id: ProcessID(hub: id, child: child), using: node.actorSystem) else {

@@ -21,6 +21,10 @@ public final class Hub: Sendable {
 
     /// Prepares a hub; nothing runs before its node does.
     ///
+    /// - Parameters:
+    ///   - id: the hub's name, the same on all members.
+    ///   - node: the node that will run it.
+    ///   - configure: sets ``HubConfiguration/processes`` and any other settings.
     /// - Throws: ``HubError``: the id or a kind's name is invalid, two types claim one kind name, a kind is generic or
     ///   has two methods of one name or lacks a dependency, a declared child exceeds a limit or appears twice, two
     ///   hooks of one key have the same id, or the node already has a hub with this id. Also rethrows errors from

@@ -16,7 +16,7 @@ public protocol CallInterceptor: Sendable {
     /// - Parameters:
     ///   - call: what is called.
     ///   - next: runs the remaining interceptors and the call. Only the caller's side may call it again, and only after
-    ///     it threw.
+    ///     it threw. Under `NonisolatedNonsendingByDefault`, mark its type `@concurrent`.
     func intercept(_ call: InterceptedCall, next: () async throws -> Void) async throws
 }
 
