@@ -209,8 +209,8 @@ struct RepositoryTests {
         let promises = try Repository.text(of: "PROMISES.md").components(separatedBy: "\n## ").dropFirst()
         #expect(promises.count >= 10)
         let declared = Set(
-            Repository.swiftFiles(in: ["Tests"]).flatMap(\.lines).filter { $0.first != " " && $0.last == "{" }
-                .flatMap { $0.split { " :".contains($0) } })
+            Repository.swiftFiles(in: ["Tests"]).flatMap(\.lines).filter { $0.last == "{" }
+                .flatMap { $0.split { $0 == " " || $0 == ":" } })
         for promise in promises {
             let suites = Set(promise.matches(of: #/`(\w+Tests)`/#).map(\.output.1))
             let missing = suites.subtracting(declared)
