@@ -120,6 +120,8 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case .called(let child, let origin): called(child, origin, &effects)
         case .guessed(let origin): guessed(origin, at: now, &effects)
         case .located(let number, let child, let route):
+            // A plain start ends so if its child has slept meanwhile, and a guess has woken it.
+            if case .starting(number, _)? = wakes[child] { end(child, nil, at: now, &effects) }
             guard case .guessing(number, let origin)? = wakes[child] else { break }
             let time = min(max(origin.idle ?? .zero, Limits.routeLifetime.lowerBound), Limits.routeLifetime.upperBound)
             routes[child] = isListed(child) ? nil : .init(route: route, learned: now, until: now.advanced(by: time))

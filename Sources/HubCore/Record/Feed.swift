@@ -46,7 +46,13 @@ package struct Feed: Sendable {
     }
 
     package let id: UInt64
+    private let mayBeUnlisted: Bool
     private var source = Source.unknown
+    /// Where the registry has the process. It is the source, unless the store is awaited.
+    private var listed = Source.unknown
+    /// The process may be awake unseen, so only the store can say where its readers begin. Until it has, this node's
+    /// calls to the process must wait, so that their events come after that place.
+    package private(set) var awaitsStore = false
     private var log: EventLog?
     /// The copy has dropped events by the kind's retention, so the host has too.
     private var isFull = false
@@ -74,7 +80,10 @@ package struct Feed: Sendable {
     package private(set) var wake: Instant?
     private var actions: [Action] = []
 
-    package init(id: UInt64, _ source: Source = .unknown) { (self.id, self.source) = (id, source) }
+    package init(id: UInt64, _ source: Source = .unknown, mayBeUnlisted: Bool = false) {
+        (self.id, self.source, listed, self.mayBeUnlisted) = (id, source, source, mayBeUnlisted)
+        awaitsStore = mayBeUnlisted && (source == .store || source == .unknown)
+    }
 
     package var isEmpty: Bool { readers.isEmpty }
     /// Whether new readers belong to another feed, because they wait for the next process of this id.
@@ -186,6 +195,8 @@ extension Feed {
 
 extension Feed {
     package mutating func moved(to new: Source, at now: Instant) {
+        listed = new
+        let new = awaitsStore && new != .unknown ? .store : new
         guard new != source, !isStopped else { return }
         // The old host may never say where its log ended, and the new one may have published by the time it is asked.
         if let old = source.route, old != new.route {
@@ -198,14 +209,22 @@ extension Feed {
     /// Slices may have been lost with the last connection.
     package mutating func linked(_ node: NodeName, at now: Instant) {
         if node == host, !hasEnded { ask(resets: true, at: now) }
+        readStoreAgain(at: now)
     }
 
+    /// The store cannot be read, or the process runs on this node, where calls do not wait.
+    package mutating func endWaitForStore(at now: Instant) {
+        if exchange(&awaitsStore, with: false) { moved(to: listed, at: now) }
+    }
+
+    /// An owner that did not know of this feed may have run the process without listing it.
     package mutating func readStoreAgain(at now: Instant) {
-        if source == .store, !isStopped { ask(resets: true, at: now) }
+        if mayBeUnlisted, source == .store, !isStopped { ask(resets: true, at: now) }
     }
 
     package mutating func stopped(at now: Instant) {
         guard !isStopped else { return }
+        awaitsStore = false
         // Even a sleeper may have woken and published, without this node hearing of it.
         (stoppedUntil, pause) = (now.advanced(by: Limits.lastEventsPatience), Limits.followRetry.lowerBound)
         Instant.lower(&wake, to: now.advanced(by: pause))
@@ -230,6 +249,7 @@ extension Feed {
     /// - Parameter stored: empty if the process does not exist.
     package mutating func found(_ stored: EventLog, for request: UInt64, at now: Instant) {
         guard request > answered, !isStopped else { return }
+        defer { endWaitForStore(at: now) }
         let answer = EventSlice.Answer(to: request, now: stored.end, began: stored.end)
         // It may have woken since, and published events that the waiting readers are owed.
         guard source == .store else { return place(by: answer) }

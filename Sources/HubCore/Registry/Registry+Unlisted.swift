@@ -62,8 +62,10 @@ extension Registry {
     ) -> Bool {
         // A sleep is that of another instance.
         if entry.stopReason == .sleep { return true }
-        if isAsleep(slot) || (entry.isRunning && exposure(of: slot).isGuess) { return false }
-        if entry.version > version(of: slot) { return false }
+        if isAsleep(slot) || entry.version > version(of: slot) { return false }
+        // An older entry that runs nowhere may be from before a sleep, which would come back and end this instance.
+        let isStale = entry.isOfSleeper && ownCopy(of: slot) != nil && !hasForeignCopy(slot)
+        if entry.isRunning, exposure(of: slot).isGuess, !isStale { return false }
         list(slot, at: now, into: &actions)
         return true
     }

@@ -20,9 +20,8 @@ final class FeedDriver: Sendable {
         /// When a timer is set.
         var wake: Instant?
         var isAbandoned = false
-        /// The process may be awake unseen, so only the store can say where its readers begin. Until it has, this node's
-        /// calls to the process wait, so that their events come after that place.
-        var awaitsStore = false
+        /// Lets the calls go on that wait because of ``Feed/awaitsStore``.
+        var releaseCalls: (@Sendable () -> Void)?
     }
 
     let id: UInt64
@@ -44,6 +43,12 @@ final class FeedDriver: Sendable {
             return state.waiters
         }
         for waiter in waiters.values.joined() { waiter.fulfill(()) }
+        releaseCallsIfDue()
+    }
+
+    fileprivate func releaseCallsIfDue() {
+        guard mayBeUnlisted else { return }
+        state.withLock { $0.feed.awaitsStore && !$0.isAbandoned ? nil : $0.releaseCalls.take() }?()
     }
 }
 
@@ -67,9 +72,8 @@ extension Records {
             let feed = FeedDriver(state.lastFeed, of: child, mayBeUnlisted: mayBeUnlisted)
             (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
             return feed.state.withLock { state in
-                state.feed = Feed(id: feed.id, source)
-                state.awaitsStore = mayBeUnlisted && (source == .store || source == .unknown)
-                if state.awaitsStore { calls.sender.waiting.hold(ProcessID(hub: hub, child: child), true) }
+                state.feed = Feed(id: feed.id, source, mayBeUnlisted: mayBeUnlisted)
+                if state.feed.awaitsStore { state.releaseCalls = holdCalls(to: child) }
                 return (feed, state.feed.addReader(after: cursor, at: Clock.elapsed()))
             }
         }
@@ -97,16 +101,17 @@ extension Records {
         for waiter in waiters { waiter.fulfill(()) }
         if let host { send(.unfollow(feed.child, feed: feed.id), to: host) }
         guard isLast, feed.mayBeUnlisted else { return }
-        endWaitForStore(of: feed)
+        feed.releaseCallsIfDue()
         callbacks?.follow(feed.child, false)
     }
 
-    private func endWaitForStore(of feed: FeedDriver) {
-        guard feed.state.withLock({ exchange(&$0.awaitsStore, with: false) }) else { return }
-        let id = ProcessID(hub: hub, child: feed.child)
-        look(at: feed)
-        calls.sender.waiting.hold(id, false)
-        calls.sender.changed(id)
+    private func holdCalls(to child: ChildID) -> @Sendable () -> Void {
+        let (id, sender) = (ProcessID(hub: hub, child: child), calls.sender)
+        sender.waiting.hold(id, true)
+        return {
+            sender.waiting.hold(id, false)
+            sender.changed(id)
+        }
     }
 
     /// A node that is gone may have published without listing the process.
@@ -130,10 +135,9 @@ extension Records {
         let isCutOff = calls.isPartitioned(hub) || instance?.readGate { $0.isSuspended } == true
         change(feed) { state in
             state.feed.isCutOff = isCutOff
-            state.feed.moved(to: state.awaitsStore && source != .unknown ? .store : source, at: Clock.elapsed())
+            state.feed.moved(to: source, at: Clock.elapsed())
+            if instance != nil { state.feed.endWaitForStore(at: Clock.elapsed()) }
         }
-        // Local calls do not wait.
-        if instance != nil { endWaitForStore(of: feed) }
     }
 
     // MARK: What happens to feeds
@@ -146,12 +150,7 @@ extension Records {
                 }
         }
         for (feed, end) in changed {
-            if case .stopped = end {
-                change(feed) { $0.feed.stopped(at: Clock.elapsed()) }
-                endWaitForStore(of: feed)
-            } else {
-                look(at: feed)
-            }
+            if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }
         }
     }
 
@@ -187,6 +186,7 @@ extension Records {
         for waiter in woken { waiter.fulfill(()) }
         for action in actions { perform(action, for: feed) }
         if let wake { arm(feed.id, at: wake) }
+        feed.releaseCallsIfDue()
         return value
     }
 
@@ -209,10 +209,9 @@ extension Records {
         case .lookUp(let request):
             // The feed asks again if the lookup fails.
             callbacks?.lookUp(feed.child) { result in
-                defer { self.endWaitForStore(of: feed) }
                 guard
                     let log = try? result.get().map({ try RecordContents($0.copy.state).library.events }) ?? EventLog()
-                else { return }
+                else { return self.change(feed) { $0.feed.endWaitForStore(at: Clock.elapsed()) } }
                 self.change(feed) { $0.feed.found(log, for: request, at: Clock.elapsed()) }
             }
         }

@@ -63,10 +63,18 @@ struct WakeMachineTests {
         #expect(waking.handle(.started(1, "a", nil), .lookedUp("a", sleeper("a"))) == ["start 3: stored, 1 asleep"])
     }
 
+    @Test("a plain start that is answered with an unlisted route ends")
+    func locatedAfterLookup() {
+        var waking = Waking()
+        _ = waking.handle(.called("a", origin: nil))
+        _ = waking.handle(.lookedUp("a", sleeper("a")))
+        #expect(waking.handle(.located(2, "a", Route(node: "b", epoch: .none))) == ["a: ended"])
+    }
+
     @Test("a route is kept for a while, not asked for again at once, and dropped with its node")
     func routes() throws {
         var waking = Waking()
-        let (route, later) = (Route(node: "b", epoch: .lowest), Instant.zero.advanced(by: .milliseconds(500)))
+        let (route, later) = (Route(node: "b", epoch: .none), Instant.zero.advanced(by: .milliseconds(500)))
         _ = waking.handle(.membersChanged(["a", "b"]), .guessed(origin("x")))
         #expect(waking.handle(.located(1, "x", route), .guessed(origin("x"))) == ["x: ended"])
         #expect(try waking.tick() == ["x: ended"])

@@ -87,6 +87,23 @@ struct UnlistedTests {
         #expect(HubCluster.started(cluster.answers[start]?[id]) && cluster["b"].erased.isEmpty)
     }
 
+    @Test("an entry from before the last sleep does not take the place of a guess")
+    func staleEntry() throws {
+        let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
+        wake(id, from: "a", in: cluster, guesses: false)
+        cluster.run(.milliseconds(50))
+        let old = try #require(
+            cluster["a"].machine.registry.peek(id).flatMap { cluster["a"].machine.registry.desiredEntry(of: $0) })
+        cluster.post(.instanceSlept(try #require(cluster["b"].instances.keys.first)), to: "b")
+        cluster.run(.milliseconds(50))
+        wake(id, "hang", from: "a", in: cluster)
+        cluster.run(.milliseconds(50))
+        var (registry, actions) = (cluster["b"].machine.registry, [RegistryAction]())
+        let slot = try #require(registry.peek(id))
+        #expect(registry.take(old, from: "a", at: .zero, into: &actions) == .older(slot))
+        #expect(registry.exposure(of: slot) == .announced)
+    }
+
     @Test("a paused member holds back only the ids that have changed owners, until it is declared dead")
     func paused() {
         let (cluster, gained, kept) = (cluster(["a", "b"]), id(["c", "b", "a"]), id(["a", "b", "c"]))
