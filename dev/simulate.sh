@@ -94,7 +94,7 @@ traffic)
     release=$(simulator release)
     seeds=${1:-500}
     first=${2:-1}
-    for profile in calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops; do
+    for profile in calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities; do
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9 --profile "$profile"
     done

@@ -110,11 +110,12 @@ struct SimulateCommand: ParsableCommand {
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
-        guard !withoutHubs, seeds >= 500, [nil, .forks, .records, .stops].contains(profile) else { return }
+        guard !withoutHubs, seeds >= 500, [nil, .forks, .records, .stops, .entities].contains(profile) else { return }
         let missing = campaign.marks.missing.filter {
             Mark.stateCases.contains($0) == (profile == .forks)
                 && Mark.recordCases.contains($0) == (profile == .records)
                 && Mark.stopCases.contains($0) == (profile == .stops)
+                && Mark.entityCases.contains($0) == (profile == .entities)
         }
         if !missing.isEmpty { throw ExitCode.failure }
     }

@@ -29,6 +29,8 @@ struct AskedWork {
     var isFleeting: Set<ChildID> = []
     /// The number that the `WakeMachine` has for this start.
     var wake: UInt64?
+    /// The sleeper whose timer is due, which is started plainly if the owner turns the guess down.
+    var due: Child?
 
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
@@ -220,7 +222,9 @@ extension HostedHub {
             work.hasFailed = work.hasFailed || answer.outcome.isFailure
             if answer.outcome != .failed(.leaving), answer.outcome != .failed(.overloaded) { work.isRefused = false }
             if let wake = work.wake {
-                wakeInbox.append(.started(wake, answer.child, answer.outcome.isFailure ? "not started" : nil))
+                wakeInbox.append(wakeEvent(wake, answer))
+            } else if let due = work.due, answer.outcome == .failed(.unknown), case .start(let options) = work.sort {
+                wake([due], WakeMachine<String>.options(sleepers: options.sleepers), as: nil)
             }
             checkRead(answer, work)
             checkUnread(answer, work)
@@ -236,6 +240,7 @@ extension HostedHub {
             !world.isOvertaken(answer.child, on: self)
         else { return }
         switch answer.outcome {
+        case .started(_, holders: 0): break  // Only its host lists it.
         case .started(let route, _):
             guard case .desired(let kind, _, _, let hosts) = rows[answer.child] else {
                 // While views differ, two owners may start the child, and a failure on either stops it.

@@ -86,6 +86,8 @@ struct DesiredBook {
         // A change gives the record a newer stamp, which other nodes may not have.
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
+        case .started(_, holders: 0):
+            if !hub.mayBeUnlisted(answer.child) { hub.complain(.holders, "\(answer.child) has no holder (S8)") }
         case .started(_, let holders):
             guard let held = Holding(of: answer.child, by: hub, registries) else { break }
             guard held.isPermanent else {

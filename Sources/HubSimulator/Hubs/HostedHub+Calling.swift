@@ -50,6 +50,10 @@ extension HostedHub {
             if world.plan.conditions.hubs.hasRecords, !world.isMortal(child) { subscribe(to: child) }
             if world.hasStops {
                 callWithKey(child)
+            } else if guesses, world.plan.conditions.hubs.hasRecords, callChance.below(4) == 0 {
+                call(child, world.calls.begin(child, of: self), for: .key(attempts: 3), mayStart: true)
+            } else if guesses {
+                call(child, mayStart: callChance.below(30) > 0 || !world.calls.hasAnswered(child, of: self))
             } else if world.plan.profile == .overlaps, rows[child] == nil {
                 call(child, mayStart: true)
             } else if world.plan.conditions.hubs.idle != nil, rows[child] == nil {
@@ -72,7 +76,7 @@ extension HostedHub {
     }
 
     private func call(_ child: ChildID, mayStart: Bool = false) {
-        if mayStart { lookUp(child) }
+        if mayStart, !guesses { lookUp(child) }
         let key = resident.mint()
         let time = Duration.milliseconds(callChance.pick([200, 1_000, 5_000, 5_000]))
         let deadline = now.advanced(by: time)
@@ -103,7 +107,9 @@ extension HostedHub {
     }
 
     private func routing(of child: ChildID, for key: UInt64) -> Routing {
+        if feeds[child]?.feed.awaitsStore == true { return .noHost }
         if let known = routes[child] { return known }
+        if guesses, let call = calls[key], let found = routing(withoutEntry: call) { return found }
         if let call = calls[key], call.mayStart, call.purpose != nil, call.machine?.sentTo == nil, isInformed {
             guard wakes?.failure(of: child, hasOrigin: true, calledAt: call.began) == nil else {
                 return .unknownProcess
@@ -195,10 +201,14 @@ extension HostedHub {
 
     /// Whether the call must succeed: it had the default deadline, and only moves could delay it.
     private func isOwedAnAnswer(_ call: OngoingCall) -> Bool {
-        guard world.isSmooth, !isLeaving, call.isPatient, world.calls.knows(call.child, of: self),
-            case .desired(let kind, _, _, _)? = rows[call.child]
-        else { return false }
+        guard world.isSmooth, !isLeaving, call.isPatient else { return false }
         let isOverloaded = turnTime(of: call.child) - call.earlierTurns > Time(Limits.callDeadline) * 4 / 5
+        // A node starts nothing before it has found a quorum, and nothing listed once it has drained for good.
+        let isJoining = isPartitioned && (servesSince ?? world.now) > world.now - .seconds(3)
+        if guesses { return !isOverloaded && !isDraining && !isJoining }
+        guard world.calls.knows(call.child, of: self), case .desired(let kind, _, _, _)? = rows[call.child] else {
+            return false
+        }
         // A rare kind may have no eligible host.
         return Behaviour(kind) != .rare && !isOverloaded
     }

@@ -139,7 +139,9 @@ extension HostedHub {
     /// Passes on what the hub's machine is given, before it handles it.
     func showDurability(_ event: HubEvent) {
         switch event {
-        case .viewChanged(let view): tell(.viewChanged(view))
+        case .viewChanged(let view):
+            tell(.viewChanged(view))
+            if guesses { wakeInbox.append(.membersChanged(Set(view.members.map(\.name)))) }
         case .linkUp(let peer, _):
             tell(.linkUp(peer))
             for child in feeds.keys.sorted() { change(feedOf: child) { [now] in $0.linked(peer, at: now) } }
@@ -173,9 +175,14 @@ extension HostedHub {
         if case .events(let child, let request)? = question { return foundEvents(of: child, request, recovery) }
         guard case .recovery(let number, let work)? = question, let id = instances[number]?.id else { return }
         if let work { return post(.recovered(work, recovery), to: number) }
+        guard checkGuess(of: number, recovery) else { return }
         if let (why, epoch) = instances[number]?.start.take(recovery) {
             if let epoch { report(.outdated(id, by: epoch)) }
             return post(.startFailed(StartFault(.startFailed, why)), to: number)
+        }
+        if instances[number]?.order.guess == .exact {
+            world.marks.reach(.record(.rightGuess))
+            report(.confirmed(id))
         }
         promoteStandby(for: number)
         initialize(number)

@@ -15,11 +15,20 @@ struct SimulatedFeed {
 
 extension HostedHub {
     func subscribe(to child: ChildID) {
-        guard feeds[child] == nil, feeds.count < 4 else { return }
-        var feed = Feed(id: resident.mint(), source(of: child))
+        if guesses, callChance.below(50) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
+        guard feeds[child] == nil, feeds.count < (guesses ? 1 : 4) else { return }
+        if mayBeUnlisted(child) { post(.followed(child, true)) }
+        var feed = Feed(id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child))
         let reader = feed.addReader(after: callChance.below(2) == 0 ? .start : nil, at: now)
         feeds[child] = SimulatedFeed(feed: feed, reader: reader)
         change(feedOf: child) { _ in }
+    }
+
+    private func unsubscribe(from child: ChildID) {
+        feeds[child] = nil
+        guard mayBeUnlisted(child) else { return }
+        post(.followed(child, false))
+        later(.resumes { $0.routeChanged(of: child) }, after: 0)
     }
 
     private func source(of child: ChildID) -> Feed.Source {
@@ -38,7 +47,11 @@ extension HostedHub {
         body(&own.feed)
         own.feed.isCutOff = isPartitioned || isAuthorityLost
         own.feed.moved(to: source(of: child), at: now)
-        guard read(&own, of: child) else { return feeds[child] = nil }
+        if open[child] != nil { own.feed.endWaitForStore(at: now) }
+        if own.feed.awaitsStore != feeds[child]?.feed.awaitsStore {
+            later(.resumes { $0.routeChanged(of: child) }, after: 0)
+        }
+        guard read(&own, of: child) else { return unsubscribe(from: child) }
         let actions = own.feed.takeActions().actions
         if let wake = own.feed.wake, wake != own.wake { later(.feed(child), after: Time(now.duration(to: wake))) }
         own.wake = own.feed.wake
@@ -74,7 +87,10 @@ extension HostedHub {
     }
 
     func foundEvents(of child: ChildID, _ request: UInt64, _ recovery: Recovery) {
-        guard case .found(let copy) = recovery else { return }
+        guard case .found(let copy) = recovery else {
+            if mayBeUnlisted(child) { change(feedOf: child) { [now] in $0.endWaitForStore(at: now) } }
+            return
+        }
         let log = copy.flatMap { try? RecordContents($0.state).library.events } ?? EventLog()
         change(feedOf: child) { [now] in $0.found(log, for: request, at: now) }
     }

@@ -52,6 +52,7 @@ extension HostedHub {
         let id = order.instance
         if !order.isHidden { world.epochs.ordered(id, on: self) }
         world.desiredEntries.ordered(id, on: self)
+        if guesses { checkAlone(order) }
         if order.cause == .failover { checkAfresh(id.child) }
         if order.cause == .start || !Behaviour(order.child.kind).handsOver {
             world.calls.beginsAnew(id.child, on: self)

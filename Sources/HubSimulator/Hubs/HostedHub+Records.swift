@@ -115,7 +115,7 @@ extension HostedHub {
         instances[number]?.state = state
         let bytes = CallBook.bytes(of: state)
         // Long changes make the store cut pieces.
-        let padding = [UInt8](repeating: 0, count: storeChance.pick([0, 0, 600, 3_000]))
+        let padding = [UInt8](repeating: 0, count: guesses ? 0 : storeChance.pick([0, 0, 600, 3_000]))
         world.once.previousEvents[state] = change(agendaOf: number) { agenda in
             let log = agenda.state.events
             agenda.record(.change(version: 1, bytes + padding))
@@ -133,7 +133,8 @@ extension HostedHub {
         let due = wall + storeChance.within(0...(.seconds(6)))
         change(agendaOf: number) { agenda in
             if receiver == child { return try? agenda.schedule(KeptTimer("\(owed)", kept, at: due)) }
-            return try? agenda.send(kept, to: Receiver(receiver, of: id, kind: "any"), start: nil)
+            return try? agenda.send(
+                kept, to: Receiver(receiver, of: id, kind: "any"), start: guesses ? origin(of: receiver) : nil)
         }
     }
 
@@ -203,7 +204,9 @@ extension HostedHub {
         if world.hasStops, rows[receiver.heir] != nil {
             call(receiver.heir, world.calls.begin(receiver.heir, of: self), for: .forget(ended, of: 0))
         }
-        if world.hasStops, rows[receiver] == nil { return report(.committed, for: .forget(ended, of: number)) }
+        if world.hasStops || guesses, rows[receiver] == nil, recentRoute(of: receiver, calledAt: now) == nil {
+            return report(.committed, for: .forget(ended, of: number))
+        }
         call(receiver, world.calls.begin(receiver, of: self), for: .forget(ended, of: number))
     }
 
@@ -224,7 +227,7 @@ extension HostedHub {
         if world.hasStops, case .send(let send, let number) = purpose { return ended(send, of: number, ongoing, end) }
         if world.hasStops, case .key = purpose, end == .answered { world.calls.end(ongoing.number, end, on: self) }
         // The runtime's call would wake a sleeper.
-        if end != .answered, world.plan.conditions.hubs.idle != nil, !world.hasStops { lookUp(ongoing.child) }
+        if end != .answered, world.plan.conditions.hubs.idle != nil, !world.hasStops, !guesses { lookUp(ongoing.child) }
         if case .key(let attempts, let born) = purpose, end == .failed(.unknown), attempts > 0 {
             call(
                 ongoing.child, ongoing.number, for: .key(attempts: attempts - 1, born: born), mayStart: ongoing.mayStart
@@ -276,6 +279,8 @@ extension HostedHub {
         if WakeHint.isOutdated(stored, by: newest, at: wall) { return remove(hint, stored.version) }
         world.marks.reach(.record(.wokenByTimer))
         guard let newest, let child = newest.child else { return }
-        wake([child], WakeMachine<String>.options(sleepers: [child.id: newest.epoch]), as: nil)
+        var options = WakeMachine<String>.options(sleepers: [child.id: newest.epoch])
+        options.isGuess = mayBeUnlisted(child.id)
+        wake([child], options, as: nil)
     }
 }

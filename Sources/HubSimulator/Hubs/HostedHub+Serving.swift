@@ -187,6 +187,7 @@ extension HostedHub {
     func replyNow(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
         if world.losesNothing, let instance = instances[number], !world.isMortal(instance.id.child) {
             world.calls.answers(waiter.number, from: instance.state, on: self)
+            if guesses { checkAnswer(of: instance.order) }
         }
         if waiter.peer == name { return replied(waiter.stream, epoch, from: nil) }
         resident.send(.reply, waiter.stream, ReplyEnvelope(epoch: epoch), to: waiter.peer, over: waiter.link)

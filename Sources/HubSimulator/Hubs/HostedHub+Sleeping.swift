@@ -23,13 +23,25 @@ extension HostedHub {
 
     /// Wakes a child if it is asleep, and starts it otherwise.
     func lookUp(_ child: ChildID) {
-        guard wakes != nil, rows[child] == nil, !isLeaving, machine.isReunited(at: now) else { return }
-        wakeInbox.append(.called(child, origin: origin(of: child)))
+        guard wakes != nil, rows[child] == nil, !isLeaving else { return }
+        guard hasUnlisted || machine.isReunited(at: now) else {
+            if guesses, waking.insert(child).inserted {
+                later(.resumes { $0.lookAgain(for: child) }, after: Time(Limits.storeRetry))
+            }
+            return
+        }
+        wakeInbox.append(guesses ? .guessed(origin(of: child)) : .called(child, origin: origin(of: child)))
+    }
+
+    private func lookAgain(for child: ChildID) {
+        waking.remove(child)
+        routeChanged(of: child)
     }
 
     func origin(of child: ChildID) -> Child {
         var origin = Child(
             id: child, kind: child == .deadLetters ? .deadLetters : child.isClerk ? .heir : Behaviour.ok.kind)
+        if guesses, !child.isClerk { vary(&origin) }
         origin.idle = world.plan.conditions.hubs.idle
         return origin
     }
@@ -72,7 +84,11 @@ extension HostedHub {
             let number = resident.mint()
             searches[number] = (child, since)
             post(.searchAsked(number, child))
-        case .routesLost: informed(isInformed)
+        case .routesLost:
+            informed(isInformed)
+            for child in feeds.keys.sorted() {
+                change(feedOf: child) { [now] in $0.readStoreAgain(at: now) }
+            }
         case .ended(let child, _): routeChanged(of: child)
         }
     }
@@ -95,5 +111,6 @@ extension HostedHub {
         options.deadline = .nanoseconds(HubConditions.longestDeadline)
         start(children, options)
         operations[lastOperation]?.wake = number
+        if number == nil, options.isGuess { operations[lastOperation]?.due = children.first }
     }
 }

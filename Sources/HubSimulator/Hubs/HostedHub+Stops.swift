@@ -31,7 +31,8 @@ extension HostedHub {
         let (stop, number) = (ComingStop(child: child, race: race, began: now), resident.mint())
         guard world.plan.conditions.hubs.store == .shared else { return secure(stop) }
         comingStops[number] = stop
-        post(.searchAsked(number, nil))
+        // A search for the child also lists it.
+        post(.searchAsked(number, hasUnlisted && rows[child] == nil ? child : nil))
     }
 
     func secure(_ stop: ComingStop) {

@@ -43,6 +43,8 @@ final class HubWorld {
     @exclusivity(unchecked) var calls = CallBook()
     @exclusivity(unchecked) var once = OnceBook()
     @exclusivity(unchecked) var stops = StopBook()
+    /// The arguments with which each child has answered, where callers guess them.
+    @exclusivity(unchecked) var arguments: [HubChild: (bytes: [UInt8], since: Time)] = [:]
     /// Until when faults may make calls fail.
     @exclusivity(unchecked) private var troubledUntil: Time = 0
     /// The seats that executed turns since the last check.
@@ -144,7 +146,8 @@ final class HubWorld {
 
     /// Whether only graceful joins, leaves and moves happened recently, so no call may fail.
     var isSmooth: Bool {
-        areChildrenKept && !plan.conditions.hubs.isAuthoritySlow && plan.conditions.hubs.idle == nil
+        if plan.conditions.hubs.isOrderly { return plan.nodes > 2 && now > .seconds(10) }
+        return areChildrenKept && !plan.conditions.hubs.isAuthoritySlow && plan.conditions.hubs.idle == nil
             && areExchangesQuick
             && max(troubledUntil, roughUntil) < now - .seconds(15)
     }

@@ -89,4 +89,6 @@ package enum RecordMark: UInt8, CaseIterable, Sendable {
     // Only in worlds with stops.
     case ownStop, announcedStop, unhostedStop, racedStop, orphan, inheritedSend, inheritedMemory, recalledSend
     case expiredKey, callBack, deadLetter, heirEnds
+    // Only in worlds with entities.
+    case unlistedAnswer, unlistedAtRest, staleRoute, wrongGuess, rightGuess
 }

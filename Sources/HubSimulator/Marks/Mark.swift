@@ -108,7 +108,10 @@ extension Mark: CaseIterable {
     /// The marks that only worlds with timers, sends and readers reach.
     package static let recordCases: [Mark] = RecordMark.allCases.prefix { $0 != .ownStop }.map(Mark.record)
     /// Those that only the profile `stops` reaches.
-    package static let stopCases: [Mark] = RecordMark.allCases.drop { $0 != .ownStop }.map(Mark.record)
+    package static let stopCases: [Mark] = RecordMark.allCases.drop { $0 != .ownStop }.prefix { $0 != .unlistedAnswer }
+        .map(Mark.record)
+    /// Those that only the profile `entities` reaches.
+    package static let entityCases: [Mark] = RecordMark.allCases.drop { $0 != .unlistedAnswer }.map(Mark.record)
 
     /// The marks that only worlds with stores and forks reach.
     package static let stateCases: [Mark] =
@@ -118,7 +121,7 @@ extension Mark: CaseIterable {
 
     private static let hubCases: [Mark] =
         HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases
-        + stopCases
+        + stopCases + entityCases
         + HubEffect.Kind.allCases.map(Mark.hubEffect)
         + HubMessage.Kind.allCases.map(Mark.hubMessage)
         + HubNote.Kind.allCases.map(Mark.hubNote)

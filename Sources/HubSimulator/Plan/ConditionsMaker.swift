@@ -52,7 +52,33 @@ enum ConditionsMaker {
         if profile == .splits, copies.below(2) == 0 { conditions.hubs.copies = 3 }
         if profile == .overlaps { recommend(&conditions.hubs, hasRecords: seed % 4 == 0) }
         if profile == .stops { drawStops(&conditions.hubs, &copies) }
+        if profile == .entities { drawEntities(&conditions.hubs, of: seed, &copies) }
+        // No broadcast tells a clock that is behind of an unlisted child's epoch.
+        if profile == .entities, !conditions.hubs.hasRecords, seed % 3 == 0 { conditions.wallSpread = 60_000 }
         return conditions
+    }
+
+    private static func drawEntities(
+        _ conditions: inout HubConditions, of seed: UInt64, _ chance: inout SeededGenerator
+    ) {
+        (conditions.copies, conditions.losesDisks, conditions.isPlacementRecorded) = (1, false, false)
+        (conditions.children, conditions.pace, conditions.batch) = (chance.pick([8, 16, 40]), .seconds(3), 4)
+        conditions.settings.distribution = RendezvousHashing()
+        conditions.idle = .milliseconds(chance.pick([200, 700, 3_000, 90_000]))
+        (conditions.store, conditions.isOrderly) = (seed % 5 == 0 ? .local : .shared, seed % 2 == 0)
+        conditions.hasRecords = chance.below(2) == 0
+        if chance.below(4) == 0 { conditions.drawGossip(of: seed) }
+        if conditions.isOrderly { conditions.areStoresFaulty = false }
+        if conditions.store == .local { return }
+        conditions.settings.sharesStore = true
+        conditions.settings.unlisted = Set([Behaviour.ok, .slow, .lazy].map(\.kind))
+        conditions.settings.entities = conditions.settings.unlisted
+        if conditions.isOrderly { return }
+        switch chance.below(4) {
+        case 0: (conditions.isAuthoritySlow, conditions.settings.authority) = (true, .asked)
+        case 1 where conditions.hasRecords: drawStops(&conditions, &chance)
+        default: break
+        }
     }
 
     private static func drawStops(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {

@@ -44,6 +44,8 @@ package struct HubConditions: Hashable, Sendable {
     package var hasRecords = false
     /// Whether some of those processes are stopped, and leave what they owe to heirs.
     package var hasStops = false
+    /// Whether nodes only join, drain and leave.
+    package var isOrderly = false
     package var keys = KeyRetention()
     package var settings = HubSettings()
     /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.

@@ -62,6 +62,7 @@ package struct PlanMaker {
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
             case .overlaps: []
+            case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
             case .moves: [.leave, .leave, .drain, .drain, .crash, .vanish, .pause, .hiccups, .cut, .sever, .loss]
@@ -77,6 +78,7 @@ package struct PlanMaker {
 
     private mutating func draw() {
         if plan.profile == .overlaps { return plan.faults = OverlapMaker.faults(of: plan, chance) }
+        if plan.conditions.hubs.isOrderly { return drawDeploy() }
         if plan.profile?.keepsState == true { return drawOneAtATime() }
         if plan.nodes > 2, chance.below(4) == 0 { plan.absent = [chance.index(below: plan.nodes)] }
         for seat in plan.absent { plan.faults.append(Planned(within(2...10), .start(seat))) }
@@ -87,6 +89,20 @@ package struct PlanMaker {
             time = max(end, latest) + Time.milliseconds(Int64(chance.below(14_000)))
         }
         drawExtra()
+        plan.faults.sort { $0.time < $1.time }
+    }
+
+    /// Nodes leave or drain in quick succession, two at a time if three remain.
+    private mutating func drawDeploy() {
+        var time = within(10...14)
+        while time < plan.duration {
+            let first = someNode
+            for node in plan.nodes < 5 ? [first] : [first, (first + 1) % plan.nodes] {
+                let (start, span) = (time + anySpan(upTo: 1), within(1...3))
+                add(start, chance.below(2) == 0 ? .leave(node, backAfter: span) : .empty(node, for: span))
+            }
+            time = latest + within(2...4)
+        }
         plan.faults.sort { $0.time < $1.time }
     }
 

@@ -41,9 +41,12 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// As `records`, with children that stop themselves or are stopped, heirs, call-backs, and keys that are soon
     /// forgotten. No saved send may be lost, and nothing may run twice.
     case stops
+    /// Calls that guess their sleepers' specifications. With a shared store, only its host lists such a child. In some
+    /// worlds nodes only join, drain and leave, and no call may fail.
+    case entities
 
     /// Whether its children have synchronous copies, and recover between their troubles.
-    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps, .stops].contains(self) }
+    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities].contains(self) }
 }
 
 /// All inputs of a run.

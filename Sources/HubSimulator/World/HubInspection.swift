@@ -45,9 +45,35 @@ struct HubInspection {
         if world.plan.conditions.hubs.idle != nil { checkSleepers() }
         if world.plan.conditions.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
         for child in children() where isQuiet(child) {
+            if let host = serving.first(where: { $0.isUnlisted(child) }) {
+                checkUnlisted(child, on: host)
+                continue
+            }
             guard let desiredEntry = checkDesiredEntry(child) else { return }
             if !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
         }
+    }
+
+    /// An unlisted child runs once, on its owner, with all its calls. No other node lists it, or waits for its events.
+    private func checkUnlisted(_ child: ChildID, on host: HostedHub) {
+        guard let epoch = host.open[child].flatMap({ host.instances[$0] })?.id.epoch, host.mayBeUnlisted(child) else {
+            if !host.isAuthorityLost { host.complain(.placement, "\(child) is neither listed nor served (L1)") }
+            return
+        }
+        hubs.marks.reach(.record(.unlistedAtRest))
+        for hub in serving {
+            checkPromises(child, host.look { Self.known(child, $0.registry) }, hub)
+            if hubs.isClosing, hub.feeds[child] != nil {
+                hub.complain(.lookup, "\(child) has a reader, and is unlisted")
+            }
+            guard hub !== host, hub.rows[child] != nil || hub.open[child] != nil || hub.isUnlisted(child) else {
+                continue
+            }
+            hub.complain(.placement, "\(child) is known here, and unlisted on \(host.name) (L1)")
+        }
+        checkPlace(child, host)
+        checkState(child, host)
+        checkRows(child, [Route(node: host.name, epoch: epoch)], on: [host])
     }
 
     /// S10: where all that run the hub see each other, each has quorum.
@@ -231,8 +257,8 @@ struct HubInspection {
     }
 
     /// S12: lookups return the actual hosts.
-    private func checkRows(_ child: ChildID, _ hosts: [Route]) {
-        for hub in serving {
+    private func checkRows(_ child: ChildID, _ hosts: [Route], on readers: [HostedHub]? = nil) {
+        for hub in readers ?? serving {
             switch hub.rows[child] {
             case .desired(_, _, _, let seen) where seen != hosts:
                 let words = seen.map { "\($0.node)@\($0.epoch)" }.joined(separator: " ")

@@ -36,6 +36,17 @@ struct RecordCampaignTests {
         }
     }
 
+    @Test("children that only their hosts list lose nothing, and answer while nodes come and go")
+    func entities() async {
+        var campaign = Campaign(nodes: 3...3, duration: .seconds(15), profile: .entities)
+        for seed in Thorough.extent(1...40, otherwise: 2...2) as ClosedRange<UInt64> {
+            let result = campaign.run(seed)
+            #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
+            await Task.yield()
+        }
+        #expect(campaign.marks[.record(.unlistedAnswer)] > 20)
+    }
+
     enum Debt { case sends, keys, receipts }
 
     private final class CarelessHeir: Meddler {
