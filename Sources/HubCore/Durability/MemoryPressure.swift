@@ -15,8 +15,27 @@ package struct MemoryPressure: Equatable, Sendable {
     package var refusesWakes: Bool { share >= Limits.fullMemory }
 
     /// How many entities should sleep now. Resident memory falls late, so they go in batches.
-    package func surplus(among awake: Int) -> Int { isHigh ? min((awake + 7) / 8, Limits.earlySleeps) : 0 }
+    package func surplus(among awake: Int, _ window: SleepWindow) -> Int {
+        isHigh ? min((awake + 7) / 8, window.size) : 0
+    }
 
     /// When to measure again.
     package var pause: Duration { share < threshold / 2 ? Limits.memoryLook * 10 : Limits.memoryLook }
+}
+
+/// How many entities may be falling asleep early at a time.
+///
+/// One whose last save is late is started again. That frees nothing, and delays the next saves and all wakes.
+package struct SleepWindow: Sendable {
+    /// Four sleeps make up for one that has failed.
+    private var quarters = Limits.earlySleeps.lowerBound * 4
+
+    package init() {}
+
+    package var size: Int { quarters / 4 }
+
+    package mutating func sleepEnded(isSaved: Bool) {
+        let sizes = Limits.earlySleeps
+        quarters = min(max(quarters + (isSaved ? 1 : -4), sizes.lowerBound * 4), sizes.upperBound * 4)
+    }
 }

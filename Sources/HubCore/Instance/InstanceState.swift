@@ -411,7 +411,9 @@ extension InstanceState {
         case .move: ask(.label(state), as: .labelling, &step)
         default:
             step.add(.copyLast(state))
-            let time = max(Limits.pauseLimit, end?.savesState == true ? shutdown(step) : .zero)
+            // Where replies wait for the store, a restart in place of the sleep would serve nobody sooner.
+            let isPatient = end?.savesState == true || (end?.reason == .idle && step.facts.copies == .synchronous)
+            let time = max(Limits.pauseLimit, isPatient ? shutdown(step) : .zero)
             ask(.awaitCopies, as: .copies(state, limit: step.after(shutdown(step))), within: time, &step)
         }
     }

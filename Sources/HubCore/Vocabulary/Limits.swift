@@ -250,8 +250,8 @@ package enum Limits {
     package static let fullMemory = 0.95
     /// How often memory is measured while much of it is used, and how long an entity is idle before it sleeps early.
     package static let memoryLook: Duration = .milliseconds(100)
-    /// The most entities that sleep early at one look.
-    package static let earlySleeps = 2_000
+    /// How many entities sleep early at a time: few after saves were late, and otherwise many.
+    package static let earlySleeps = 16...2_000
     /// How often a hub says that memory is short.
     package static let memoryWarning: Duration = .seconds(600)
     /// How long a search for a child waits for the last members once a majority has answered, and before it asks again.

@@ -296,6 +296,7 @@ extension Durability: CopyKeeper {
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains) {
         guard let flow = instance.copies else { return }
         flow.end(remains.releasesReplies ? nil : .ended)
+        if remains.sleeps, instance.kind.entity != nil { idle.sleepEnded(isSaved: remains.releasesReplies) }
         idle.forget(flow.id)
         if state.withLock({ $0.instances.removeValue(forKey: flow.id) }) != nil { post(.ended(flow.id, remains.state)) }
     }

@@ -11,6 +11,7 @@ final class IdleWatch: Sendable {
     private let instances: Instances
     private let hasStore: Bool
     private let watched = Mutex<[FlowID: (instance: Instance, idleness: Idleness)]>([:])
+    private let window = Mutex(SleepWindow())
 
     init(_ driver: Driver<DurabilityMachine>, _ instances: Instances, hasStore: Bool) {
         self.hasStore = hasStore
@@ -31,6 +32,8 @@ final class IdleWatch: Sendable {
     }
 
     func forget(_ flow: FlowID) { watched.withLock { $0[flow] = nil } }
+
+    func sleepEnded(isSaved: Bool) { window.withLock { $0.sleepEnded(isSaved: isSaved) } }
 
     /// When a child's instance is looked at next.
     func nextLook(at child: ChildID) -> Instant? {
@@ -55,7 +58,7 @@ final class IdleWatch: Sendable {
         let awake = watched.withLock { all in
             all.compactMap { $1.instance.kind.entity == nil ? nil : (since: $1.idleness.since.nanoseconds, flow: $0) }
         }
-        var surplus = pressure.surplus(among: awake.count)
+        var surplus = pressure.surplus(among: awake.count, window.withLock { $0 })
         // Those that are still falling asleep come first and count, so a slow store is given no more.
         for (_, flow) in awake.sorted(by: <) where surplus > 0 {
             if look(at: flow, isUrgent: true)?.0 == .sleeps { surplus -= 1 }
