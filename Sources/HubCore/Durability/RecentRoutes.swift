@@ -25,6 +25,11 @@ struct RecentRoutes: Sendable {
         }
     }
 
+    mutating func raise(_ child: ChildID, to route: Route) {
+        guard let known = self[child], known.route.epoch < route.epoch else { return }
+        self[child] = Entry(route: route, learned: known.learned, until: known.until)
+    }
+
     func route(of child: ChildID, at now: Instant) -> Entry? {
         self[child].flatMap { now < $0.until && (gone.isEmpty || !gone.contains($0.route.node)) ? $0 : nil }
     }

@@ -15,6 +15,8 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     /// Like `started`, for a child that only its host lists.
     case located(UInt64, ChildID, Route)
     case membersChanged(Set<NodeName>)
+    /// A host has named a later activation than a call expected.
+    case redirected(ChildID, Route)
     case timePassed
 }
 
@@ -128,6 +130,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             end(child, nil, at: now, &effects)
         case .membersChanged(let names): if routes.see(names) { effects.append(.routesLost) }
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
+        case .redirected(let child, let route): routes.raise(child, to: route)
         case .lookupFailed(let child, let fault):
             if case .lookingUp? = wakes[child] { end(child, fault, at: now, &effects) }
         case .searched(let child, let since, let answer):

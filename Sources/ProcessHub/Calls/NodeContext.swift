@@ -141,6 +141,7 @@ protocol Home: AnyObject, Sendable {
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
     /// Where an unlisted process ran when this node last asked.
     func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route?
+    func raiseRecentRoute(of id: ProcessID, to route: Route)
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool
     /// Whether the node or hub is shutting down, and no member takes the process.

@@ -27,7 +27,11 @@ extension CallSender {
     /// - Parameter isComing: whether the activation may not have started yet.
     func raise(_ id: ProcessID, to route: Route, isComing: Bool = true) {
         guard observe(route.epoch) else { return }
-        if table.raise(id, to: route, isComing: isComing) { changed(id) }
+        if table.raise(id, to: route, isComing: isComing) {
+            changed(id)
+        } else if table[id] == nil {
+            home?.raiseRecentRoute(of: id, to: route)
+        }
     }
 
     func changed(_ id: ProcessID) {

@@ -29,6 +29,8 @@ final class Wakes: Sendable {
         driver.start()
     }
 
+    func redirected(_ child: ChildID, to route: Route) { driver.postSoon(.redirected(child, route)) }
+
     func see(_ members: [Member]) { driver.post(.membersChanged(Set(members.map(\.name)))) }
 
     fileprivate func beginSpan(of child: ChildID, _ spans: HubSpans) {
@@ -66,7 +68,7 @@ extension HubRuntime {
         case .open: break
         }
         if isDeclaring(child) { return .underWay }
-        guard !isOver else { return .unknown }
+        guard !isOver else { return origin == nil ? .unknown : .failed(left()) }
         // Making a reference to an entity checks nothing.
         do { try origin?.id.validate() } catch { return .failed(error) }
         // Each member pays for a listed start, even for one that its host refuses.

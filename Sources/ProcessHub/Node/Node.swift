@@ -131,6 +131,9 @@ public final class Node: Service, Home {
     func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route? {
         (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt, isCast: isCast)
     }
+    func raiseRecentRoute(of id: ProcessID, to route: Route) {
+        (components[id.hub] as? HubRuntime)?.wakes.redirected(id.child, to: route)
+    }
     func isPartitioned(_ hub: HubID) -> Bool { components[hub]?.isPartitioned ?? false }
 
     func lastTurns(of id: ProcessID) -> [TurnID] { instances.lastTurns(of: id) }

@@ -80,6 +80,9 @@ struct WakeMachineTests {
         #expect(try waking.tick() == ["x: ended"])
         #expect(waking.machine.route(of: "x", calledAt: later) == route)
         #expect(waking.machine.route(of: "x", calledAt: later, isCast: true) == nil)
+        let renewed = Route(node: "b", epoch: Epoch(Stamp(time: 9, incarnation: Incarnation(rawValue: 1))))
+        _ = waking.handle(.redirected("x", renewed), .redirected("x", route))
+        #expect(waking.machine.route(of: "x", calledAt: later) == renewed)
         #expect(waking.handle(.membersChanged(["a"])) == ["routes lost"])
         #expect(waking.machine.route(of: "x", calledAt: later) == nil)
     }
