@@ -10,6 +10,15 @@ extension HubContext {
         return registry.isListed(slot)
     }
 
+    /// How ids are divided among the candidates that run unlisted kinds.
+    var share: Share {
+        Share(
+            candidates.view.members.filter { candidate in
+                if candidate.name == node { return settings.registry.hasShare }
+                return view?[candidate.name].flatMap { registry.hasShare($0.incarnation) } != false
+            })
+    }
+
     /// Whether another member may run the child unseen. A child that was placed by hand, or after a trap, is listed.
     mutating func shareVerdict(on slot: Slot) -> Shares.Verdict {
         guard !settings.unlisted.isEmpty, let kind = registry.kind(of: slot), settings.unlisted.contains(kind),

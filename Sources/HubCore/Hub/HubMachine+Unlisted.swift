@@ -84,7 +84,7 @@ extension HubMachine {
         for member in view.members where member.name != hub.node && hub.registry.hasShare(member.incarnation) != false {
             others[member.name] = member.incarnation
         }
-        let share = hub.registry.needsAllListed ? .empty : Share(hub.candidates.view.members)
+        let share = hub.registry.needsAllListed ? .empty : hub.share
         hub.shares.see(
             share, members: Set(view.members.map(\.name)), others: others, fresh: hub.registry.mint(at: hub.now))
         listing.isExchanging = true

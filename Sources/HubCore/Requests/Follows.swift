@@ -27,11 +27,12 @@ struct Follows: Equatable, Sendable {
     mutating func work(_ hub: inout HubContext) {
         if untold.isEmpty { (untold, tellsAll) = (own.keys.sorted(), false) }
         var messages: [NodeName: [ChildID]] = [:]
+        let share = hub.share
         for _ in 0..<Limits.operationChunk {
             guard let child = untold.popLast() else { break }
             let hash = SlotTable.hash(child.rawValue)
             var owners = Set(hub.shares.holders(of: hash))
-            if let owner = hub.candidates.owner(ofHash: hash) { owners.insert(owner) }
+            if let owner = share.owner(ofHash: hash) { owners.insert(owner) }
             for owner in owners { messages[owner, default: []].append(child) }
             hub.budget -= 1
         }

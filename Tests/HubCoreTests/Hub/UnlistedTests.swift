@@ -73,6 +73,20 @@ struct UnlistedTests {
         #expect(cluster.run { cluster.runsOnceEverywhere([id, "worker"]) })
     }
 
+    @Test("a member without the kind has no share, and its readers still reach the owner")
+    func bystander() {
+        let (cluster, id) = (cluster(["a", "b"]), id(["c", "b", "a"]))
+        (cluster.settings.unlisted, cluster.settings.kinds) = ([], [])
+        cluster.boot("c")
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(2))
+        wake(id, from: "a", in: cluster)
+        cluster.run(.seconds(2))
+        #expect(cluster.hosts(of: id) == ["b"] && cluster["c"].rows[id] == nil)
+        cluster.post(.followed(id, true), to: "c")
+        #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere([id]) })
+    }
+
     @Test("a wrong guess reaches no reader, and a start that has waited for it goes on")
     func wrongGuess() throws {
         let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
