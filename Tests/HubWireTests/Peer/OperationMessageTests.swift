@@ -99,7 +99,8 @@ struct OperationMessageTests {
         .follows(["a", "ü"]),
         .share(
             ShareNews(
-                Share([.init(name: "a"), .init(name: "b", weight: 0.3)]), stamp: Epoch.lowest.stamp, heard: .zero,
+                Share([.init(name: "a"), .init(name: "b", weight: 0.3)]),
+                stamp: Stamp(time: 5, incarnation: Incarnation(rawValue: 1)), heard: .zero,
                 slice: 7, wantsAnswer: true)),
         .sought(.max, ["a", "ü"]), .listed(1, []),
         .traps(
