@@ -90,6 +90,11 @@ struct StrandingTests {
 
     private let ids = (0..<18).map { ChildID("t-\($0)") }
 
+    private var owners: [NodeName?] {
+        let view = PlacementView(version: 0, node: "a", members: ["a", "b", "c"].map { .init(name: $0) })
+        return RendezvousHashing().owners(of: ids, copies: 1, in: view).map(\.first)
+    }
+
     /// Runs a test on three nodes whose processes have each counted to 1.
     private func run(
         _ engine: Engine, store: TestStore, _ body: (TestCluster, Cuts) async throws -> Void
@@ -101,7 +106,9 @@ struct StrandingTests {
                 $0.authority = Cuts.Engine(base: authority, cuts: cuts)
             } body: { cluster in
                 for id in ids { _ = try await cluster.hub.start(Tally.self, id: id).add() }
-                try #require(ids.contains { try cluster.host(of: $0) == "a" })
+                // A node that was slow to get its lease has been left out so far.
+                try await until { hosts(in: cluster) == owners }
+                try #require(owners.contains("a"))
                 try await body(cluster, cuts)
             }
         }
@@ -125,7 +132,6 @@ struct StrandingTests {
         arguments: zip(Engine.installed.reversed(), [TestStore.shared, .none]))
     func handsOver(engine: Engine, store: TestStore) async throws {
         try await run(engine, store: store) { cluster, cuts in
-            let before = hosts(in: cluster)
             if store == .shared { try await cluster.setStore(.unavailable, on: "a") }
             cuts.nodes.withLock { $0 = ["a"] }
             try await until { hosts(in: cluster).allSatisfy { $0 == "b" || $0 == "c" } }
@@ -133,7 +139,7 @@ struct StrandingTests {
             for number in 0..<6 { #expect(try await cluster.hub.start(Tally.self, id: "new-\(number)").add() == 1) }
             cuts.nodes.withLock { $0 = [] }
             if store == .shared { try await cluster.setStore(.working) }
-            try await until { hosts(in: cluster) == before }
+            try await until { hosts(in: cluster) == owners }
             try await expectCounts(in: cluster)
         }
     }
@@ -154,12 +160,11 @@ struct StrandingTests {
     @Test("a node that reaches the engine but not its peers leaves its processes to them", arguments: Engine.installed)
     func yields(engine: Engine) async throws {
         try await run(engine, store: .shared) { cluster, _ in
-            let before = hosts(in: cluster)
             try await cluster.partition(["a"])
             try await expectCounts(in: cluster)
             #expect(!hosts(in: cluster).contains("a"))
             try await cluster.heal()
-            try await until { hosts(in: cluster) == before }
+            try await until { hosts(in: cluster) == owners }
             try await expectCounts(in: cluster)
         }
     }

@@ -142,7 +142,8 @@ private struct ShareWorld: Searchable {
 @Suite("Every order of a handover of unlisted processes", .computing)
 struct ShareSearchTests {
     private static let join = ["AB ABC", "AB ABC", "- ABC"]
-    private static let twoJoins = ["A AB ABC", Thorough.extent("- AB ABC", otherwise: "- AB"), "- AC ABC"]
+    private static let twoJoins = Thorough.extent(
+        ["A AB ABC", "- AB ABC", "- AC ABC"], otherwise: ["A ABC", "- AB ABC", "- ABC"])
     /// B alone takes A for one that flaps.
     private static let disagreement = ["AB", "AB aB", "-"]
 
@@ -163,7 +164,7 @@ struct ShareSearchTests {
     fileprivate func clause(_ mistake: ShareWorld.Mistake) async {
         let world =
             switch mistake {
-            case .countsStrangers: ShareWorld(Self.twoJoins, ranking: [2, 1, 0], mistake)
+            case .countsStrangers: ShareWorld(["A AB ABC", "- AB", "- AC ABC"], ranking: [2, 1, 0], mistake)
             case .ignoresOverlap: ShareWorld(Self.disagreement, ranking: [0, 1, 2], mistake)
             default: ShareWorld(["AB Ab", "AB Ab", "-"], ranking: [1, 0, 2], mistake)
             }

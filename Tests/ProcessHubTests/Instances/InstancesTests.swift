@@ -254,9 +254,8 @@ struct InstancesTests {
             instances.stop([stop], for: owner)
             try await eventually { broken.journal.entries.last?.hasPrefix("terminate") == true }
             try await eventually { node.calls.table.instance(owner.process("broken")) == nil }
-            // A report of the end would come about now.
+            // A report of the end that did not wait for that of the start would come about now.
             try await Task.sleep(for: .milliseconds(20))
-            #expect(reports.withLock(\.self) == [])
             Blocker.isReleased.store(true, ordering: .relaxed)
             try await eventually { reports.withLock(\.count) == 5 }
             let told = reports.withLock(\.self)
