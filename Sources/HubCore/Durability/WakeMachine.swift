@@ -70,8 +70,8 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private var guesses: [Child] = []
     private var routes = RecentRoutes()
     private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
-    /// The children that the current round waits for, and until when.
-    private var round: (number: UInt64, left: Set<ChildID>, end: Instant) = (0, [], .zero)
+    /// The children that the current round waits for.
+    private var round: (number: UInt64, left: Set<ChildID>, began: Instant) = (0, [], .zero)
     private var failures = DueQueue<ChildID>()
     private var expectsMore = false
 
@@ -81,8 +81,13 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     package var nextTick: Instant? {
         var next = failures.next
-        if hasWork { Instant.lower(&next, to: round.end) }
+        if hasWork { Instant.lower(&next, to: roundEnd) }
         return next
+    }
+
+    /// While many wakes are under way, another small round would only take processor time from them.
+    private var roundEnd: Instant {
+        round.began.advanced(by: min(Limits.wakeRound * round.left.count, Limits.longestWakeRound))
     }
 
     private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty && guesses.isEmpty) }
@@ -151,7 +156,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
                 if let miss = misses[child], miss.until <= now { misses[child] = nil }
             }
         }
-        if hasWork, !expectsMore, round.left.isEmpty || round.end <= now { beginRound(at: now, &effects) }
+        if hasWork, !expectsMore, round.left.isEmpty || roundEnd <= now { beginRound(at: now, &effects) }
     }
 
     private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
@@ -220,7 +225,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private mutating func beginRound(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
         let (called, found, number) = (unlooked, unstarted, round.number + 1)
         (unlooked, unstarted) = ([], [])
-        round = (number, Set(called + found.map(\.child.id)), now.advanced(by: Limits.wakeRound))
+        round = (number, Set(called + found.map(\.child.id)), now)
         if !guesses.isEmpty { askOwners(at: now, &effects) }
         var (unlisted, sleepers) = ([ChildID](), [ChildID: Epoch]())
         for child in called {

@@ -238,8 +238,9 @@ package enum Limits {
 
     /// How long members remember that a child went to sleep.
     package static let sleepKept: Duration = .seconds(60)
-    /// How long new wakes wait for those under way, so that they share their messages and reads.
+    /// How long new wakes wait for each that is under way, so that they share their messages and reads.
     package static let wakeRound: Duration = .milliseconds(3)
+    package static let longestWakeRound: Duration = .milliseconds(30)
     /// Idle instances are looked at in groups that are at most this far apart.
     package static let idleStep: Duration = .milliseconds(250)
     /// The default idle time of an entity.

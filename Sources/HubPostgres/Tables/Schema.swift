@@ -12,13 +12,17 @@ enum Schema {
     /// Step `n` leads from version `n` to the next. A step that was released never changes. Functions outlast
     /// `drop table`, so they are replaced.
     static let steps = [
-        [tables, helpers, reads, write(after: hubLocks), leases, claim, release].joined(separator: "\n")
+        [tables, helpers, reads, write(after: hubLocks), leases, claim(), release(by: releaseOfEach)].joined(
+            separator: "\n")
     ]
 
     /// Changes that every release can work with, and without. Revision `n` is recorded as the version `-n`, because a
     /// release refuses tables whose highest version it does not know.
     static let revisions = [
-        [write(after: ownerLocks, removed: lazyRemoval), writeAndRead, keptReadPlan].joined(separator: "\n")
+        [
+            write(after: ownerLocks, removed: lazyRemoval), writeAndRead, claim(after: firstGrants),
+            release(by: releaseOfAll), keptPlans,
+        ].joined(separator: "\n")
     ]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
@@ -184,8 +188,9 @@ enum Schema {
         case when excluded.removed < stored.removed + interval '12 hours' then stored.removed else excluded.removed end
         """
 
-    /// Otherwise the server plans most reads of a few keys anew, which costs as much as the read.
-    private static let keptReadPlan = "alter function process_hub_read set plan_cache_mode = force_generic_plan;"
+    /// Otherwise the server plans most statements for a few keys anew, which costs as much as running them.
+    private static let keptPlans = ["read", "claim", "release"]
+        .map { "alter function process_hub_\($0) set plan_cache_mode = force_generic_plan;" }.joined(separator: "\n")
 
     /// A save reads its fence here, and a fence its state. The rows stay locked until the commit, or else a successor
     /// could fence and read between a save's look at the fence and its commit. That holds against writers of any
@@ -263,7 +268,8 @@ enum Schema {
 
     /// A lease has ended once its row is gone. Deleting it waits for a renewal that is under way, which a look at its
     /// time would miss.
-    private static let claim = """
+    private static func claim(after shortcut: String = "") -> String {
+        """
         create or replace function process_hub_claim(
             _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[], _predecessors bytea[])
         returns table (verdict bytea, detail bytea) language plpgsql set enable_seqscan = off as $$
@@ -277,7 +283,7 @@ enum Schema {
                 raise exception 'the lease has ended';
             end if;
             select epoch into _floor from process_hub_floors where (cluster, hub) = (_cluster, _hub);
-            for _claim in select * from unnest(_children, _epochs, _predecessors) given (child, epoch, predecessor) loop
+            \(shortcut)for _claim in select * from unnest(_children, _epochs, _predecessors) given (child, epoch, predecessor) loop
                 select epoch, lease into _last from process_hub_owners
                 where (cluster, hub, child) = (_cluster, _hub, _claim.child);
                 _expires := null;
@@ -304,9 +310,26 @@ enum Schema {
             end loop;
         end $$;
         """
+    }
+
+    /// Grants the children that have no owner, as those that wake, in one statement. The loop finds them granted.
+    private static let firstGrants = """
+        declare _count bigint; begin
+            insert into process_hub_owners
+            select _cluster, _hub, given.*, _lease from unnest(_children, _epochs) given (child, epoch)
+            where (_floor >= given.epoch) is not true on conflict do nothing;
+            get diagnostics _count = row_count;
+            if _count = cardinality(_children) then
+                return query select 'granted'::bytea, ''::bytea from unnest(_children);
+                return;
+            end if;
+        end;
+
+        """
 
     /// The floor is the highest epoch that was released. It stands in for the rows that are deleted.
-    private static let release = """
+    private static func release(by deletion: String) -> String {
+        """
         create or replace function process_hub_release(
             _cluster bytea, _hub bytea, _lease bytea, _children bytea[], _epochs bytea[])
         returns setof bytea language plpgsql set enable_seqscan = off as $$
@@ -315,13 +338,27 @@ enum Schema {
         begin
             perform process_hub_begin();
             perform pg_advisory_xact_lock(process_hub_lock(_cluster, _hub));
-            for _claim in select * from unnest(_children, _epochs) given (child, epoch) loop
-                delete from process_hub_owners
-                where (cluster, hub, child) = (_cluster, _hub, _claim.child) and lease = _lease and epoch <= _claim.epoch;
-            end loop;
+            \(deletion)
             insert into process_hub_floors as stored
             select _cluster, _hub, epoch from unnest(_epochs) epoch order by epoch desc limit 1
             on conflict (cluster, hub) do update set epoch = excluded.epoch where excluded.epoch > stored.epoch;
         end $$;
+        """
+    }
+
+    private static let releaseOfEach = """
+        for _claim in select * from unnest(_children, _epochs) given (child, epoch) loop
+            delete from process_hub_owners
+            where (cluster, hub, child) = (_cluster, _hub, _claim.child) and lease = _lease and epoch <= _claim.epoch;
+        end loop;
+        """
+
+    /// Owners' rows change only under the hub's lock, so they stay where they were found.
+    private static let releaseOfAll = """
+        delete from process_hub_owners where ctid = any (array (
+            select found.ctid from unnest(_children, _epochs) given (child, epoch), lateral (
+                select ctid from process_hub_owners
+                where (cluster, hub, child) = (_cluster, _hub, given.child) and lease = _lease and epoch <= given.epoch
+                limit 1) found));
         """
 }

@@ -55,6 +55,18 @@ struct WakeMachineTests {
         #expect(waking.handle(.started(2, "a", nil), .started(2, "a", nil)) == ["a: ended"])
     }
 
+    @Test("a large round holds the next back for longer, but not its last child")
+    func largeRound() {
+        var waking = Waking()
+        let ids = (0..<40).map { ChildID("\($0)") }
+        for id in ["first"] + ids { _ = waking.handle(.guessed(origin(id))) }
+        _ = waking.handle(.started(1, "first", "broken"))
+        #expect(waking.handle(.guessed(origin("late"))) == [])
+        #expect(waking.machine.nextTick == Instant.zero.advanced(by: Limits.longestWakeRound))
+        for id in ids.dropFirst() { _ = waking.handle(.located(2, id, Route(node: "b", epoch: .none))) }
+        #expect(waking.machine.nextTick == Instant.zero.advanced(by: Limits.wakeRound))
+    }
+
     @Test("a guess goes to the owner at once, and is looked up only if the owner turns it down")
     func guess() {
         var waking = Waking()
