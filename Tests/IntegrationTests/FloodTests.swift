@@ -11,6 +11,8 @@ import Testing
 struct FloodTests {
     private static let connections = 3_000
     private static let memory = 16 << 20
+    /// Linux's `TCP_KEEPIDLE`.
+    private static let secondsUntilProbe = NIOBSDSocket.Option(rawValue: 4)
     /// The time for handshakes, and a moment.
     private static let freedIn: Duration = Strict.limit(.seconds(6), otherwise: .seconds(60))
 
@@ -47,7 +49,10 @@ struct FloodTests {
         let port = try #require(address.split(separator: ":").last.flatMap { Int($0) })
         // A host name would be resolved on Dispatch's threads, which the other tests keep busy.
         let target = try SocketAddress(ipAddress: "127.0.0.1", port: port)
+        // When the backlog is full, the kernel forgets connections without a word. Only a probe tells a silent client.
         let client = ClientBootstrap(group: loops).connectTimeout(.seconds(60))
+            .channelOption(.socketOption(.so_keepalive), value: 1)
+            .channelOption(.tcpOption(secondsUntilProbe), value: 3)
         let futures = (0..<connections).map { _ in client.connect(to: target) }
         let results = try await EventLoopFuture.whenAllComplete(futures, on: loop).get()
         return results.compactMap { try? $0.get() }
