@@ -31,7 +31,7 @@ extension Agenda {
         switch once {
         case .cursor, .forget: return
         case .key(let key, let fingerprint, let terms):
-            let expires = max(wall, terms.born).later(by: settings.keys.time)
+            let expires = expiry(ofKeyBorn: terms.born, at: wall)
             var answer = KeptAnswer(fits ? .whole(reply) : .gone, to: fingerprint, expires: expires)
             answer.terms = terms
             record(.key(state.name(of: key, terms, at: wall), answer))
@@ -46,6 +46,16 @@ extension Agenda {
             (wantsCommit, ending.hasLeftMemory) = (true, false)
             sweepReceipts(at: wall)
         }
+    }
+
+    /// A stopped process's keys, digests and horizon all end with its last key, by any node's clock. So a key stays
+    /// until every clock refuses its birth, and the births of the keys before it.
+    private func expiry(ofKeyBorn born: WallTime, at wall: WallTime) -> WallTime {
+        let own = max(wall, born.later(by: born > 0 ? Limits.clockSkewWarning : .zero)).later(by: settings.keys.time)
+        let unrevoked = state.keyOrder.last { state.keys[$0]?.expires != 0 }
+        let last: WallTime = unrevoked.flatMap { state.keys[$0]?.expires } ?? 0
+        // A longer retention of an earlier release does not pass on.
+        return max(own, min(last, own.later(by: Limits.birthAhead + Limits.clockSkewWarning * 2)))
     }
 
     /// The call with this key was undone, and may run again.

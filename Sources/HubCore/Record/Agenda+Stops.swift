@@ -199,13 +199,18 @@ extension LibraryState {
     /// When the last of its ``memory(withKeys:at:)`` expires.
     var memoryEnds: WallTime {
         let receipts = received.values.lazy.map { $0.at.later(by: Limits.owedReceiptTime) }.max() ?? 0
-        return max(receipts, keys.values.lazy.map(\.expires).max() ?? 0)
+        return max(receipts, keysEnd)
+    }
+
+    /// Only a key that was revoked ends before the digests.
+    private var keysEnd: WallTime {
+        max(keys.values.lazy.map(\.expires).max() ?? 0, digests.byName.values.lazy.map(\.expires).max() ?? 0)
     }
 
     /// What keeps calls that have run from running again.
     package func memory(withKeys: Bool, at wall: WallTime) -> [RecordChange] {
         let receipts = receiptChanges { $0.at.later(by: Limits.owedReceiptTime) > wall }
-        return withKeys && keys.values.contains { $0.expires > wall } ? keyChanges + receipts : receipts
+        return withKeys && keysEnd > wall ? keyChanges + receipts : receipts
     }
 
     fileprivate var callBacks: [KeptTimer] { timerOrder.reversed().filter(CallBack.isTimer).compactMap { timers[$0] } }

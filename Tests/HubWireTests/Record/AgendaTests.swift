@@ -72,6 +72,24 @@ struct AgendaTests {
         #expect(new.agenda.next(at: .zero, wall: 0, isInTurn: false).warnings.unchangedTimers == ["old"])
     }
 
+    @Test("a key with a birth never runs after a stop, although the heir's clock is ahead", arguments: [0, 2], 0...2)
+    func skewedHeir(digests: Int, laterKeys: Int) {
+        var settings = AgendaSettings()
+        settings.keys = KeyRetention(time: .seconds(10), count: 1, digests: digests)
+        let key = Once.key("k", fingerprint: 1, KeyTerms(born: 3 * Self.second))
+        var stopped = Agenda(origin: .zero, settings)
+        _ = run(key, answering: 1, in: &stopped)
+        for later in 0..<laterKeys { _ = run(.key("\(later)", fingerprint: 1), answering: 2, in: &stopped) }
+        if digests > 0, laterKeys == 1 { stopped.revoke(.key("0", fingerprint: 1), at: 1) }
+        for wall in stride(from: Self.second, to: 25 * Self.second, by: Int(Self.second)) {
+            var (heir, successor) = (Agenda(origin: .zero, settings), Agenda(origin: .zero, settings))
+            heir.inherit(stopped.state.memory(withKeys: true, at: 1), at: wall + 4 * Self.second)
+            successor.inherit(heir.state.memory(withKeys: true, at: wall), at: wall)
+            #expect(successor.admit(key, at: wall) != .run, "at \(wall)")
+        }
+        #expect(stopped.state.memory(withKeys: true, at: 18 * Self.second).isEmpty)
+    }
+
     @Test("a receiver that fills the outbox leaves room for the others")
     func room() throws {
         var agenda = writer().agenda
