@@ -133,7 +133,10 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             let time = min(max(origin.idle ?? .zero, Limits.routeLifetime.lowerBound), Limits.routeLifetime.upperBound)
             routes[child] = isListed(child) ? nil : .init(route: route, learned: now, until: now.advanced(by: time))
             end(child, nil, at: now, &effects)
-        case .membersChanged(let names): if routes.see(names) { effects.append(.routesLost) }
+        case .membersChanged(let names):
+            // What failed among the former members, as for want of a quorum, says nothing about these.
+            for case (let child, .failed) in wakes { wakes[child] = nil }
+            if routes.see(names) { effects.append(.routesLost) }
         case .lookedUp(let child, let copy): lookedUp(child, copy, at: now, &effects)
         case .redirected(let child, let route): routes.raise(child, to: route)
         case .lookupFailed(let child, let fault):

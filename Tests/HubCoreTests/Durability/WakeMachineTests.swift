@@ -55,6 +55,16 @@ struct WakeMachineTests {
         #expect(waking.handle(.started(2, "a", nil), .started(2, "a", nil)) == ["a: ended"])
     }
 
+    @Test("a failure no longer stands when the members have changed")
+    func failureAndMembers() {
+        var waking = Waking()
+        _ = (waking.handle(.guessed(origin("a"))), waking.handle(.started(1, "a", "no quorum")))
+        #expect(waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) != nil)
+        _ = waking.handle(.membersChanged(["x", "y"]))
+        #expect(waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) == nil)
+        #expect(waking.handle(.guessed(origin("a"))) == ["start 2: new, 0 asleep"])
+    }
+
     @Test("a large round holds the next back for longer, but not its last child")
     func largeRound() {
         var waking = Waking()
