@@ -87,6 +87,8 @@ struct DesiredBook {
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
         case .started(_, holders: 0):
+            // A guess only asks where the child runs.
+            if case .start(let options) = work.sort, options.isGuess { break }
             if !hub.mayBeUnlisted(answer.child) { hub.complain(.holders, "\(answer.child) has no holder (S8)") }
         case .started(_, let holders):
             guard let held = Holding(of: answer.child, by: hub, registries) else { break }
