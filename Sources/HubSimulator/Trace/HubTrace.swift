@@ -8,14 +8,7 @@ extension TraceBytes {
     /// Traces an event. Message bytes are traced by the sender.
     func traced(_ event: HubEvent) {
         switch event {
-        case .viewChanged(let view):
-            varint(view.version)
-            u8(view.standing.rawValue)
-            for member in view.members {
-                text(member.name.rawValue)
-                u64(member.incarnation.rawValue)
-                u8(member.service.rawValue)
-            }
+        case .viewChanged(let view): members(of: view)
         case .linkUp(let node, let incarnation), .received(_, let node, let incarnation):
             text(node.rawValue)
             u64(incarnation.rawValue)
@@ -78,6 +71,16 @@ extension TraceBytes {
         case .placed(_, let answer): text("\(answer)")
         case .traps(let event): text("\(event)")
         case .loadMeasured(let load): u64(load.total.bitPattern)
+        }
+    }
+
+    private func members(of view: MemberView) {
+        varint(view.version)
+        u8(view.standing.rawValue)
+        for member in view.members {
+            text(member.name.rawValue)
+            u64(member.incarnation.rawValue)
+            u8(member.service.rawValue)
         }
     }
 

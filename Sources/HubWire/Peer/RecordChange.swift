@@ -98,20 +98,7 @@ extension ByteWriter {
                 terms(digest.terms)
             }
         case .keysForgotten(let count), .eventsDropped(let count): varint(UInt64(count))
-        case .send(let send):
-            sendID(send.id)
-            try receiver(send.receiver)
-            try call(send.call)
-            u8(send.start == nil ? 0 : 1)
-            if let start = send.start { try specification(start) }
-            failures(send.failures, abandoned: send.abandoned)
-            guard send.then != nil || send.sender != nil else { return }
-            u8((send.then == nil ? 0 : 1) | (send.sender == nil ? 0 : 2) | (send.isUntried ? 4 : 0))
-            if let then = send.then {
-                try call(then.call)
-                varint(UInt64(then.offset))
-            }
-            if let sender = send.sender { try name(sender) }
+        case .send(let send): try keptSend(send)
         case .sendFailed(let receiver, let failures, let abandoned, let count):
             try self.receiver(receiver)
             self.failures(failures, abandoned: abandoned)
@@ -138,6 +125,22 @@ extension ByteWriter {
         case .stopAsked: break
         case .sendsLeft: u8(1)
         }
+    }
+
+    private mutating func keptSend(_ send: KeptSend) throws(WireFault) {
+        sendID(send.id)
+        try receiver(send.receiver)
+        try call(send.call)
+        u8(send.start == nil ? 0 : 1)
+        if let start = send.start { try specification(start) }
+        failures(send.failures, abandoned: send.abandoned)
+        guard send.then != nil || send.sender != nil else { return }
+        u8((send.then == nil ? 0 : 1) | (send.sender == nil ? 0 : 2) | (send.isUntried ? 4 : 0))
+        if let then = send.then {
+            try call(then.call)
+            varint(UInt64(then.offset))
+        }
+        if let sender = send.sender { try name(sender) }
     }
 }
 
