@@ -49,6 +49,25 @@
             #expect(try await a.claim(Self.claims(1, 10)) == [.granted])
             #expect(try await b.claim(Self.claims(1, 20)) != [.granted])
             #expect(try await a.renew() == .seconds(54))
+            #expect(try await Self.preparedAfterManyWrites(through: LibpqDriver(address, connections: 1)) == 0)
+        }
+
+        private static func preparedAfterManyWrites(through driver: LibpqDriver) async throws -> Int {
+            let store = PostgresStore(driver)
+            for value in UInt8(1)...20 {
+                let record = state("often", 1, [value])
+                #expect(try await store.write([record]) == [])
+                #expect(try await store.read([record.key]).map(\.value) == [[value]])
+            }
+            return try await driver.rows(of: "select name from pg_prepared_statements", []).count
+        }
+
+        @Test("a direct connection prepares frequent statements, and goes on if its session loses them", .live)
+        func prepared() async throws {
+            let driver = LibpqDriver(try TestDatabase().address, connections: 1)
+            #expect(try await Self.preparedAfterManyWrites(through: driver) == 2)
+            _ = try await driver.rows(of: "discard all", [])
+            #expect(try await Self.preparedAfterManyWrites(through: driver) == 0)
         }
 
         @Test("names stay text, clusters stay apart, and a batch may name a record twice", .live)

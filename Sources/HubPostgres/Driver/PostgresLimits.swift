@@ -2,6 +2,8 @@
 
 /// The limits of this module.
 enum PostgresLimits {
+    /// Preparing a statement costs two round trips.
+    static let usesToPrepare = 8
     /// The values in one statement, unless one alone is larger. PostgreSQL refuses a message of a gigabyte.
     static let statementBytes = 16 << 20
     /// The largest value that a write brings back. Larger ones would hold up the saves behind it.

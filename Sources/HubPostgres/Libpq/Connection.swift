@@ -17,6 +17,7 @@
         private var mayHaveMore = false
         /// Whether a statement may leave a transaction open, as those of a test do to interleave them.
         var allowsTransactions = false
+        private var prepared = PreparedStatements()
         let made = ContinuousClock.now
 
         init(to address: ConnectionString) throws(PostgresFailure) {
@@ -47,10 +48,39 @@
         /// Whether libpq has found the connection closed.
         var isClosed: Bool { PQstatus(handle) != CONNECTION_OK }
 
-        /// Uses the unnamed statement, which a pooler in transaction mode supports.
         func rows(of request: Request, timeLimit: Duration) throws(PostgresFailure) -> [[[UInt8]]] {
-            (isUsable, isUnconfirmed, mayHaveMore) = (false, false, false)
+            if prepared.isDue(request.statement) { try prepare(request, timeLimit) }
+            if let name = prepared.name(of: request.statement) {
+                do {
+                    try send(request, as: name)
+                    return try answer(to: request, timeLimit)
+                } catch {
+                    guard error.code == PreparedStatements.unknownName, isUsable else { throw error }
+                    prepared.giveUp()
+                }
+            }
             try send(request)
+            return try answer(to: request, timeLimit)
+        }
+
+        /// A pooler may give each statement another session. It shows by making up the backend's process id.
+        private func prepare(_ request: Request, _ timeLimit: Duration) throws(PostgresFailure) {
+            try send(Request("select pg_backend_pid()::text", []))
+            guard try answer(to: request, timeLimit) == [[Array("\(PQbackendPID(handle))".utf8)]] else {
+                return prepared.giveUp()
+            }
+            let (name, types) = ("process_hub_\(UInt64.random(in: 0 ... .max))", request.parameters.map(\.type))
+            isUsable = false
+            guard PQsendPrepare(handle, name, request.statement, Int32(clamping: types.count), types) == 1 else {
+                throw broken()
+            }
+            _ = try answer(to: request, timeLimit)
+            prepared.add(request.statement, as: name)
+        }
+
+        /// Waits for the end of what was sent last.
+        private func answer(to request: Request, _ timeLimit: Duration) throws(PostgresFailure) -> [[[UInt8]]] {
+            (isUnconfirmed, mayHaveMore) = (false, false)
             try wait(for: POLLIN | POLLOUT, request, timeLimit) { () throws(PostgresFailure) in
                 let unsent = PQflush(handle)
                 if unsent < 0 { throw broken() }
@@ -103,7 +133,8 @@
             if field("V", of: notice) == "WARNING", field("F", of: notice) == "syncrep.c" { isUnconfirmed = true }
         }
 
-        private func send(_ request: Request) throws(PostgresFailure) {
+        private func send(_ request: Request, as name: String? = nil) throws(PostgresFailure) {
+            isUsable = false
             let values = request.parameters.map(\.binary)
             guard values.allSatisfy({ $0.count < 1 << 30 }) else {
                 throw PostgresFailure("a value has a gigabyte or more")
@@ -118,9 +149,11 @@
             bytes.append(0)
             let isSent = bytes.withUnsafeBytes { bytes in
                 let base = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
+                let (count, addresses) = (Int32(clamping: values.count), starts.map { base?.advanced(by: $0) })
+                let (lengths, formats) = (values.map { Int32($0.count) }, values.map { _ in Int32(1) })
+                if let name { return PQsendQueryPrepared(handle, name, count, addresses, lengths, formats, 1) }
                 return PQsendQueryParams(
-                    handle, request.statement, Int32(clamping: values.count), request.parameters.map(\.type),
-                    starts.map { base?.advanced(by: $0) }, values.map { Int32($0.count) }, values.map { _ in 1 }, 1)
+                    handle, request.statement, count, request.parameters.map(\.type), addresses, lengths, formats, 1)
             }
             guard isSent == 1 else { throw broken() }
         }

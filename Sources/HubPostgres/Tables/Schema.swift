@@ -43,6 +43,11 @@ enum Schema {
         return "select * from \(function)(\(first)\((2...count).map { ", $\($0)" }.joined()))"
     }
 
+    /// Whether the statement is one of the few that call a function.
+    static func isCall(_ statement: String) -> Bool {
+        statement.hasPrefix("select * from process_hub_") && statement.hasSuffix(")")
+    }
+
     /// Applies the missing steps. Nodes that start together take turns.
     static var upgrade: String {
         let changes = steps.enumerated().map { version, step in
