@@ -56,6 +56,7 @@ package struct HostedChild: Hashable, Sendable {
         var turns: UInt64 = 0
         var countedUntil: Instant?
         var rival = Epoch.none
+        var outranker = Epoch.none
         var state: KeptState?
         var waitsForHub = false
         var retention = Limits.retention
@@ -189,6 +190,12 @@ extension HostedChild {
     package var rival: Epoch {
         get { known.rival }
         set { note { $0.rival = newValue } }
+    }
+
+    /// The epoch for which the copies last refused this child's state.
+    var outranker: Epoch {
+        get { known.outranker }
+        set { note { $0.outranker = newValue } }
     }
 
     /// The state to restore into the next instance.

@@ -36,6 +36,7 @@ extension Hosting {
         order.leavesState = leavesState
         order.isScoped = hub.registry.scope(of: slot) != nil
         order.savesState = children[place]?.leaving?.stage == .ending
+        if case .stopped = cause, let child = children[place] { order.mayBeReplaced = hub.mayHaveReplaced(child) }
         hub.step.stop(order)
     }
 

@@ -42,8 +42,10 @@ extension Hosting {
     /// Takes an epoch above one that was promised to an instance that no longer exists. If it does, the two meet.
     mutating func outranked(_ instance: InstanceID, by epoch: Epoch, _ hub: inout HubContext) {
         guard hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions),
-            let (place, slot) = find(instance, &hub), let child = children[place], child.phase == .active,
-            child.leaving?.isCommitted != true, hub.doubt(about: .resuming) == nil,
+            let (place, slot) = find(instance, &hub), let child = children[place], child.phase == .active
+        else { return }
+        children.change(place) { $0.outranker = epoch }
+        guard child.leaving?.isCommitted != true, hub.doubt(about: .resuming) == nil,
             hub.rival(of: slot, against: child.epoch) == nil
         else { return }
         // An authority grants an epoch only to a new instance.

@@ -21,6 +21,15 @@ extension HubContext {
         return StopScope(instances: instances, states: max(fenced.stamp.time, erased))
     }
 
+    /// Whether a later instance may have run the stopped child, while this node was cut off or paused.
+    func mayHaveReplaced(_ child: HostedChild) -> Bool {
+        if case .ended(let scope)? = registry.stopReason(of: child.slot.slot), scope.states > child.epoch.stamp.time {
+            return true
+        }
+        return child.isSuspended || isHalted || view?.standing == .unsure || child.epoch.stamp < runBegan
+            || child.epoch < child.outranker
+    }
+
     /// Whether a failed start is retried like a restart. This node may be cut off from where the entity lives, and a
     /// tombstone that came there between two instances would leave its replicas to be dropped.
     func keepsStart(of slot: Slot, despite fault: StartFault) -> Bool {

@@ -46,9 +46,12 @@ package struct InstanceEnd: Sendable {
         let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
         let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
         let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
+        // What such an instance has not saved never happened, and the stop has given the rest to the heir.
+        let isVoid = refusal == .stopped && facts.copies != .none && (order?.mayBeReplaced == true || !facts.isOwned)
+        let sendsGoOn = !isVoid && (isStopped || (hasStarted && !isKept))
         return Remains(
-            state: isDiscarded ? .stopped : .other, releasesReplies: isDiscarded || isLastStateHeld,
-            record: isHidden || facts.isPassive ? nil : (isStopped, isStopped || (hasStarted && !isKept)),
+            state: isDiscarded ? .stopped : .other, releasesReplies: (isDiscarded && !isVoid) || isLastStateHeld,
+            record: isHidden || facts.isPassive ? nil : (isStopped, sendsGoOn),
             sleeps: reason == .idle && isKept)
     }
 }

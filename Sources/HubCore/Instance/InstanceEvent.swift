@@ -73,6 +73,8 @@ package struct InstanceFacts: Sendable {
     package var handsOver = false
     package var isConcurrent = false
     package var isTemporary = false
+    /// Its node holds the lease, or the hub has no authority.
+    package var isOwned = true
     package var isPassive = false
     package var hasRecord = false
     package var hasBody = true

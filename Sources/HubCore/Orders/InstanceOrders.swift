@@ -119,6 +119,8 @@ package struct StopOrder: Equatable, Sendable {
     package var savesState = false
     /// The stop has a ``StopScope``, which alone decides what is erased.
     package var isScoped = false
+    /// Another instance may have gone on from the saved state, and the stop may mean that one.
+    package var mayBeReplaced = false
 
     package init(instance: InstanceID, shutdown: Duration, cause: Cause) {
         self.instance = instance

@@ -142,6 +142,7 @@ final class Instance: Sendable {
         if let copies, copies.hasState {
             facts.copies = copies.isSynchronous ? .synchronous : .atIntervals
             facts.isTemporary = copies.child.restart == .temporary
+            facts.isOwned = isOwned
         }
         facts.handsOver = kind.handover != nil
         facts.isConcurrent = kind.isConcurrent

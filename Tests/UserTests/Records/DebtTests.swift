@@ -185,6 +185,24 @@ struct DebtTests {
         }
     }
 
+    @Test("a replaced instance that hears of a stop makes no send that it could not save", arguments: [false, true])
+    func stoppedElsewhere(byItself: Bool) async throws {
+        try await Keeping.sharedStore.run([Kiosk.self]) { cluster in
+            for id: ChildID in ["payer", "shop"] { _ = try await cluster.kiosk(id).take(1) }
+            let host = try cluster.host(of: "payer")
+            if try cluster.host(of: "shop") == host { try await cluster.move("shop") }
+            let cutOff = try cluster.hub(on: host)
+            let (stale, shop) = try (cutOff.process("payer", as: Kiosk.self), cutOff.process("shop", as: Kiosk.self))
+            try await cluster.partition([host])
+            #expect(try await cluster.kiosk("payer").take(2) == 2)
+            #expect(await hubError { try await stale.pay([9], to: shop) } != nil)
+            if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
+            try await cluster.heal()
+            try await cluster.advance(by: .seconds(60))
+            #expect(try await cluster.kiosk("shop").taken() == [1])
+        }
+    }
+
     @Test("a forgotten key with a birth never runs again")
     func born() async throws {
         try await Keeping.sharedStore.run([Kiosk.self]) { cluster in
