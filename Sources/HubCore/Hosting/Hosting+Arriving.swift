@@ -64,6 +64,8 @@ extension Hosting {
 
     /// Accepts a desired child if this node is serving and knows its kind. Returns `later` if at capacity.
     private mutating func takes(_ child: ChildID, _ epoch: Epoch, _ hub: inout HubContext) -> Taking {
+        // The source takes a child back if it is declined, and this one may have answered calls here.
+        if hasArrived(child, epoch, &hub) { return .yes }
         guard hub.serves, hub.drain == nil, let slot = hub.registry.slot(of: child),
             hub.registry.desired(of: slot) == .running,
             let kind = hub.registry.kind(of: slot), hub.settings.kinds?.contains(kind) ?? true,
@@ -71,7 +73,7 @@ extension Hosting {
         else { return .no }
         if let place = children.place(of: slot) {
             guard let move = children[place]?.leaving, move.stage == .arrived, phase(place) == .given else {
-                return (children[place]?.epoch ?? .none) >= epoch && isCommitted(epoch, slot, &hub) ? .yes : .no
+                return .no
             }
             drop(place, &hub)  // the child is moving back
         }
@@ -83,6 +85,12 @@ extension Hosting {
         arrivals.append(ExpectedChild(child: child, epoch: epoch, until: until))
         hub.due.add(.arrivals, at: until)
         return .yes
+    }
+
+    /// Whether the offer repeats a move that has brought the child here.
+    private mutating func hasArrived(_ child: ChildID, _ epoch: Epoch, _ hub: inout HubContext) -> Bool {
+        guard let slot = hub.registry.slot(of: child), let hosted = children[slot] else { return false }
+        return hosted.epoch >= epoch && isCommitted(epoch, slot, &hub)
     }
 
     /// Whether another node runs the child under a higher epoch.

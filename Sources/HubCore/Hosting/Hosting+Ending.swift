@@ -133,11 +133,14 @@ extension Hosting {
         }
         guard hub.isLeft(owner: owner, isMoving: child.leaving != nil) else { return false }
         if child.phase == .ending { return true }
-        if child.leaving?.stage == .arrived {
-            drop(place, &hub)
+        if child.arriving == nil, child.leaving?.stage != .arrived {
+            hub.drain?.failed.append(hub.registry.id(of: slot))
+        }
+        if let move = child.leaving, move.isCommitted, !isLost(move, slot, &hub) {
+            // The target has the only state, and opens it once it has read this record.
+            if move.stage == .arrived { forgetMove(place, move, &hub) } else { endMove(place, &hub) }
             return true
         }
-        if child.arriving == nil { hub.drain?.failed.append(hub.registry.id(of: slot)) }
         abandonMove(of: place, child, &hub)
         if child.hasNoInstance { drop(place, &hub) } else { order(place, .shutdown, &hub) }
         return true

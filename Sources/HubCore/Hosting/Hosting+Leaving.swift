@@ -333,14 +333,19 @@ extension Hosting {
         guard move.stage == .committed else { return }
         hub.drain?.moved += 1
         movesAtOnce = min(parallelMoves, movesAtOnce + 1)
-        let until = hub.now.advanced(by: Limits.movedRecord)
-        _ = change(place) { $0.arrived(until: until) }
-        wake(place, at: until, &hub)
+        endMove(place, &hub)
         hub.step.tell(.childMoved(child, from: hub.node, to: move.target))
     }
 
+    /// Stops waiting for the target of a committed move, and keeps the record for a while.
+    mutating func endMove(_ place: UInt32, _ hub: inout HubContext) {
+        let until = hub.now.advanced(by: Limits.movedRecord)
+        _ = change(place) { $0.arrived(until: until) }
+        wake(place, at: until, &hub)
+    }
+
     /// Removes the record of a completed move once it has expired and the old instance has ended.
-    private mutating func forgetMove(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
+    mutating func forgetMove(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
         guard phase(place) == .given, move.due <= hub.now || hub.view?.contains(move.target) != true else { return }
         drop(place, &hub)
     }

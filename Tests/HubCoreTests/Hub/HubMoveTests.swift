@@ -119,6 +119,46 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
+    /// A cart that has answered one call on `a`, which now drains to `b`.
+    private func drainOne(within deadline: Duration) -> HubCluster {
+        let cluster = cluster(2)
+        cluster.view(of: ["a", "b"], cordoned: ["b"])
+        cluster.start(carts(1), on: "a")
+        cluster.run(.seconds(3))
+        #expect(cluster.increment("cart-0"))
+        cluster.view(of: ["a", "b"], draining: ["a"])
+        cluster.post(.drainAsked(deadline: deadline), to: "a")
+        return cluster
+    }
+
+    @Test("a move that is committed when a drain's deadline passes keeps its state (S3)")
+    func committedAtDeadline() {
+        let cluster = drainOne(within: .seconds(1))
+        cluster.weather.delay = 5_000_000...5_000_000
+        #expect(cluster.run(.seconds(1)) { cluster["b"].counts.values.contains(1) })
+        cluster.run(.milliseconds(4))
+        cluster.cut("a", "b")
+        #expect(cluster.run(.seconds(2)) { cluster["a"].drained != nil })
+        #expect(cluster.hosts(of: "cart-0") == [])
+        cluster.heal()
+        cluster.run(.seconds(20))
+        #expect(cluster.counts(of: "cart-0") == [1])
+    }
+
+    @Test("a target that has begun to leave does not decline a child that it runs already (S3)")
+    func repeatedOffer() throws {
+        let cluster = drainOne(within: .seconds(25))
+        #expect(cluster.run(.seconds(1)) { cluster.hosts(of: "cart-0") == ["b"] })
+        let epoch = try #require(cluster["b"].instances.keys.first).epoch
+        cluster.post(.drainAsked(deadline: .seconds(25)), to: "b")
+        cluster.run(.microseconds(10))
+        var effects: [HubEffect] = []
+        let offer = HubMessage.move(.offered("cart-0", epoch, makesFirst: true, ownsState: false))
+        cluster["b"].machine.handle(
+            .received(offer, from: "a", cluster["a"].incarnation), at: cluster.now, into: &effects)
+        #expect(effects.contains { if case .send(.move(.accepted), _) = $0 { true } else { false } })
+    }
+
     @Test("a leaving node waits a few seconds for its only peer to be uncordoned", arguments: [true, false])
     func awaitsUncordon(isUncordoned: Bool) {
         let cluster = cluster(2)
