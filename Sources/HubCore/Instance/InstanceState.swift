@@ -528,6 +528,8 @@ extension InstanceState {
 
     private mutating func stopAsked(isPostponed: Bool?, _ step: inout Step) {
         guard phase != .ended else { return }
+        // The request is saved with the last state, and the next instance follows it. Or else both are lost.
+        if isPostponed == true, awaitsLastState(step) { return }
         isStopAsked = true
         guard phase == .serving else { return }
         guard let isPostponed else { return step.effects += [.refuse(gate.retire(), .notHere), .postponeStop] }
@@ -542,6 +544,17 @@ extension InstanceState {
         }
         isStopAsked = false
         step.add(.refuse(gate.retire(), .notHere))
+    }
+
+    /// Whether it is ending, and will copy its state once its turns are over.
+    private func awaitsLastState(_ step: Step) -> Bool {
+        guard phase == .ending, hasServed, end?.copiesLastState(step.facts, isStopAsked: false) == true else {
+            return false
+        }
+        return switch pauses.first?.stage {
+        case .turns?, .cancelledTurns?: true
+        default: false
+        }
     }
 
     /// Every end begins here, and only the first counts.
