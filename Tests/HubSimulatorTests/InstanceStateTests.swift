@@ -17,6 +17,7 @@ private struct Stage {
     /// For each thing that is under way, the ways in which it can end.
     var open: [[InstanceEvent]] = [[.made(nil), .made(nil), .made(nil), .startFailed(.timedOut), .stateRefused("no")]]
     var reports: [InstanceReport] = []
+    var remains: InstanceEnd.Remains?
     var id: InstanceID { InstanceID(child: "c", epoch: life.gate.epoch) }
 
     init(isHidden: Bool = false, isConcurrent: Bool = false) {
@@ -33,6 +34,7 @@ private struct Stage {
         for effect in effects {
             switch effect {
             case .report(let report): reports.append(report)
+            case .leave(let left): remains = left
             case .reportStart: open.append([.startReported])
             case .startBody: open.append([.bodyEnded(failure: nil), .bodyEnded(failure: "threw")])
             case .postponeStop: open.append([.stopAsked(isPostponed: false), .stopAsked(isPostponed: true)])
@@ -130,6 +132,34 @@ struct InstanceStateTests {
         stage.post(.stop(StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .superseded(nil))))
         stage.settle()
         #expect(stage.reports == before + [.ended(stage.id, .normal)])
+    }
+
+    @Test("an instance that is ending leaves its own stop, and what it owes, to its successor")
+    func stopWhileEnding() {
+        var stage = Stage()
+        (stage.facts.copies, stage.facts.hasRecord) = (.synchronous, true)
+        stage.settle()
+        let turn = TurnID(incarnation: Incarnation(rawValue: 1), sequence: 1)
+        _ = stage.life.gate.arrive(turn, from: .local(hint: .none), chain: [], deadline: .distantFuture, at: .zero)
+        stage.post(.stop(StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .superseded(nil))))
+        stage.post(.stopAsked(isPostponed: true))
+        _ = stage.life.endTurn(turn, reply: nil, needsSnapshot: true)
+        stage.post(.changed)
+        stage.settle()
+        #expect(stage.reports.last == .ended(stage.id, .stopped) && stage.remains?.record?.sendsGoOn == false)
+    }
+
+    @Test("a stop lets unsaved replies and sends go only from the owner", arguments: [false, true], [false, true])
+    func stopOfReplaced(mayBeReplaced: Bool, isOwned: Bool) {
+        var stage = Stage()
+        (stage.facts.copies, stage.facts.isOwned) = (.synchronous, isOwned)
+        stage.settle()
+        var stop = StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .stopped)
+        stop.mayBeReplaced = mayBeReplaced
+        stage.post(.stop(stop))
+        stage.settle()
+        let goOn = isOwned && !mayBeReplaced
+        #expect(stage.remains?.releasesReplies == goOn && stage.remains?.record?.sendsGoOn == goOn)
     }
 
     @Test("a stop while the actor is made is answered after the start is reported (S13)")
