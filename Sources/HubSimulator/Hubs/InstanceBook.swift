@@ -7,7 +7,7 @@ struct InstanceBook {
     private var (phase, epoch) = (InstanceState.Phase.making, Epoch.none)
     private var (isStartAnswered, isEndReported, isStopOrdered, isStopAsked) = (false, false, false, false)
     private var (openStops, openSeals, openSnapshots) = (0, 0, 0)
-    private var (isBodyRunning, isHandedOver) = (false, false)
+    private var (isBodyRunning, isHandedOver, isLastStateTaken) = (false, false, false)
     /// Whether a move has sealed it.
     private(set) var isSealed = false
     private(set) var timer: Instant?
@@ -21,12 +21,15 @@ struct InstanceBook {
         case .seal: (openSeals, isSealed, isHandedOver) = (1, true, false)
         case .unseal: (openSeals, isSealed, isHandedOver) = (0, false, false)
         case .snapshotAsked: openSnapshots += 1
+        // The last state has the request, for a successor.
+        case .stopAsked(true?) where phase == .ending && !isLastStateTaken: break
         case .stopAsked(let isPostponed) where phase != .ended:
             isStopAsked = isPostponed != true || life.phase != .serving
         case .bodyEnded: isBodyRunning = false
         case .timePassed: timer = nil
         default: break
         }
+        for case .begin(.takeState, _) in effects where life.phase == .ending { isLastStateTaken = true }
         expect(life.phase >= phase && life.gate.epoch >= epoch, "phases and epochs only advance")
         (phase, epoch) = (life.phase, life.gate.epoch)
         for effect in effects { check(effect, life) }
