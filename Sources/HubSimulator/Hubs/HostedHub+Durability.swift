@@ -28,7 +28,7 @@ enum DurabilityQuestion {
     case events(ChildID, request: UInt64)
     case savedRecord((HostedHub, Recovery) -> Void)
     /// Only the ``StopBook`` waits.
-    case save(CallBook.State, of: ChildID)
+    case save(CallBook.State, of: ChildID, expectsStop: Bool)
 }
 
 extension HostedHub {
@@ -223,7 +223,8 @@ extension HostedHub {
         switch questions.removeValue(forKey: ticket) {
         case .copies(let work)?:
             return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
-        case .save(let state, let child)?: if loss == nil { saved(state, of: child, by: number) }
+        case .save(let state, let child, let expectsStop)?:
+            if loss == nil { world.stops.save(state, of: child, expectsStop: expectsStop, on: self) }
         case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil)
         default: break
         }

@@ -52,11 +52,6 @@ extension HostedHub {
         askToStop(number)
     }
 
-    func saved(_ state: CallBook.State, of child: ChildID, by number: UInt64) {
-        let expectsStop = instances[number]?.record?.writer.agenda.isOutboxClosed == true
-        world.stops.save(state, of: child, expectsStop: expectsStop, on: self)
-    }
-
     func leaveRecord(of number: UInt64, _ remains: InstanceEnd.Remains) {
         guard let child = instances[number]?.id.child, let (isStopped, goesOn) = remains.record else { return }
         if isStopped { world.desiredEntries.slept(child, on: self) }

@@ -141,7 +141,8 @@ extension HostedHub {
     func turnEnded(_ number: UInt64, _ commit: Agenda.Commit?) {
         guard let instance = instances[number], instance.record != nil else { return }
         if world.hasStops, !instance.id.child.isClerk {
-            ask(.save(instance.state, of: instance.id.child)) {
+            let expectsStop = instance.record?.writer.agenda.isOutboxClosed == true
+            ask(.save(instance.state, of: instance.id.child, expectsStop: expectsStop)) {
                 .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
             }
         }
