@@ -41,6 +41,12 @@ distributed actor Kiosk: Replicated {
         for amount in amounts { try await send(to: other) { try await $0.take(amount) } }
     }
 
+    distributed func payAndHang(to other: Kiosk) async throws {
+        try await pay([9], to: other)
+        try context.dependency(Logbook.self).add("paid")
+        try await hang()
+    }
+
     distributed func block(_ other: Kiosk) async throws { try await send(to: other) { try await $0.hang() } }
 
     distributed func ask(_ amounts: [Int], of other: Kiosk) async throws {
@@ -187,16 +193,21 @@ struct DebtTests {
 
     @Test("a replaced instance that hears of a stop makes no send that it could not save", arguments: [false, true])
     func stoppedElsewhere(byItself: Bool) async throws {
-        try await Keeping.sharedStore.run([Kiosk.self]) { cluster in
+        let log = Logbook()
+        try await withTestCluster {
+            Keeping.replicas.configuration([Kiosk.self], log: log)(&$0)
+            $0.partition = .majority
+        } body: { cluster in
             for id: ChildID in ["payer", "shop"] { _ = try await cluster.kiosk(id).take(1) }
             let host = try cluster.host(of: "payer")
-            if try cluster.host(of: "shop") == host { try await cluster.move("shop") }
-            let cutOff = try cluster.hub(on: host)
-            let (stale, shop) = try (cutOff.process("payer", as: Kiosk.self), cutOff.process("shop", as: Kiosk.self))
+            let stale = try cluster.hub(on: host).process("payer", as: Kiosk.self)
+            let paying = Task { await hubError { try await stale.payAndHang(to: cluster.kiosk("shop")) } }
+            try await GuideCluster.until { log.lines == ["paid"] }
             try await cluster.partition([host])
+            #expect(await paying.value != nil)
             #expect(try await cluster.kiosk("payer").take(2) == 2)
-            #expect(await hubError { try await stale.pay([9], to: shop) } != nil)
             if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
+            try await GuideCluster.until { cluster.hub.lookup("payer") == nil }
             try await cluster.heal()
             try await cluster.advance(by: .seconds(60))
             #expect(try await cluster.kiosk("shop").taken() == [1])
