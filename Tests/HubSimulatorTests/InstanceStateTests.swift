@@ -146,7 +146,7 @@ struct InstanceStateTests {
         _ = stage.life.endTurn(turn, reply: nil, needsSnapshot: true)
         stage.post(.changed)
         stage.settle()
-        #expect(stage.reports.last == .ended(stage.id, .stopped) && stage.remains?.record?.sendsGoOn == false)
+        #expect(stage.reports.last == .ended(stage.id, .stopped) && stage.remains?.record?.sends == .stay)
     }
 
     @Test("a stop lets unsaved replies and sends go only from the owner", arguments: [false, true], [false, true])
@@ -159,7 +159,7 @@ struct InstanceStateTests {
         stage.post(.stop(stop))
         stage.settle()
         let goOn = isOwned && !mayBeReplaced
-        #expect(stage.remains?.releasesReplies == goOn && stage.remains?.record?.sendsGoOn == goOn)
+        #expect(stage.remains?.releasesReplies == goOn && stage.remains?.record?.sends == (goOn ? .goOn : .inDoubt))
     }
 
     @Test("a stop while the actor is made is answered after the start is reported (S13)")

@@ -7,13 +7,21 @@ package struct InstanceEnd: Sendable {
         case failed(String)
     }
 
+    package enum Sends: Sendable {
+        /// A successor is sure to have them.
+        case stay
+        case goOn
+        /// Another instance may have gone on from the saved state. See ``Agenda/orphanInDoubt(for:)``.
+        case inDoubt
+    }
+
     /// What becomes of the state, the waiting replies and the sends of an instance that has ended.
     package struct Remains: Sendable {
         package let state: DurabilityEvent.Ending
         /// The replies that still wait may leave: the copies have the last state, or a stop discards it.
         package let releasesReplies: Bool
-        /// `nil` if its record never acted. Sends go on from here unless a successor is sure to have them.
-        package let record: (isStopped: Bool, sendsGoOn: Bool)?
+        /// `nil` if its record never acted.
+        package let record: (isStopped: Bool, sends: Sends)?
         package var sleeps = false
     }
 
@@ -46,12 +54,11 @@ package struct InstanceEnd: Sendable {
         let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
         let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
         let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
-        // What such an instance has not saved never happened, and the stop has given the rest to the heir.
-        let isVoid = refusal == .stopped && facts.copies != .none && (order?.mayBeReplaced == true || !facts.isOwned)
-        let sendsGoOn = !isVoid && (isStopped || (hasStarted && !isKept))
+        let isInDoubt = refusal == .stopped && facts.copies != .none && (order?.mayBeReplaced == true || !facts.isOwned)
+        let sends: Sends = isStopped || (hasStarted && !isKept) ? (isInDoubt ? .inDoubt : .goOn) : .stay
         return Remains(
-            state: isDiscarded ? .stopped : .other, releasesReplies: (isDiscarded && !isVoid) || isLastStateHeld,
-            record: isHidden || facts.isPassive ? nil : (isStopped, sendsGoOn),
+            state: isDiscarded ? .stopped : .other, releasesReplies: (isDiscarded && !isInDoubt) || isLastStateHeld,
+            record: isHidden || facts.isPassive ? nil : (isStopped, sends),
             sleeps: reason == .idle && isKept)
     }
 }

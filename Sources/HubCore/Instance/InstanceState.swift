@@ -142,6 +142,9 @@ package struct InstanceState: Sendable {
     private var nextTick: Instant? { pauses.reduce(into: nil) { Instant.lower(&$0, to: $1.due) } }
     private func id(_ step: Step) -> InstanceID { InstanceID(child: step.facts.child, epoch: gate.epoch) }
 
+    /// Whether its record may still save a stop request.
+    package var mayPostponeStop: Bool { phase == .serving || (phase == .ending && gate.runningCount > 0) }
+
     /// Whether a stop request from outside a turn holds. It may only mean that the body was cancelled.
     package var heedsStopOfBody: Bool { isStopAsked || gate.isRetired || (phase <= .serving && body != .cancelled) }
 

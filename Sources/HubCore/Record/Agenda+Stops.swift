@@ -25,6 +25,9 @@ struct RecordEnding: Sendable {
     /// The announced stop has waited long enough for a snapshot. A process that gives none must be stoppable too.
     var isImpatient = false
 
+    /// What it has not saved may never have happened.
+    var isInDoubt = false
+
     var isStopComing: Bool { announced != nil }
 }
 
@@ -124,6 +127,19 @@ extension Agenda {
             }
         }
         return (heir, debts)
+    }
+
+    /// The stop has met an instance that may have been replaced. Its sends may be in no other record, or be delivered
+    /// and forgotten long ago, so it can neither drop nor make them.
+    ///
+    /// - Returns: the sends and call-backs that a reply may have acknowledged, and the parcels for clerks.
+    package mutating func orphanInDoubt(for clerk: Clerk) -> [KeptSend] {
+        var owed = state.allSends.filter { isSaved($0) || !settings.isSynchronous || $0.receiver.kind.isClerk }
+        if let kind = settings.kind { owed += state.callBacks.map { KeptSend(unmade: $0, of: kind, clerk, .unknown) } }
+        discardSends()
+        orphan(isAlone: false)
+        ending.isInDoubt = true
+        return owed
     }
 
     /// Without them it cannot go on, so it stops itself if the announced stop is lost.

@@ -365,6 +365,6 @@ extension Agenda {
 
     /// The number of the last event that readers may see; `nil` until the first commit.
     package var visibleEvents: UInt64? {
-        settings.isSynchronous && !isOrphan ? committed?.events : state.events.end.number
+        settings.isSynchronous && (!isOrphan || ending.isInDoubt) ? committed?.events : state.events.end.number
     }
 }

@@ -53,10 +53,15 @@ extension HostedHub {
     }
 
     func leaveRecord(of number: UInt64, _ remains: InstanceEnd.Remains) {
-        guard let child = instances[number]?.id.child, let (isStopped, goesOn) = remains.record else { return }
+        guard let child = instances[number]?.id.child, let (isStopped, sends) = remains.record else { return }
         if isStopped { world.desiredEntries.slept(child, on: self) }
-        guard goesOn, var agenda = instances[number]?.record.take()?.writer.agenda else { return }
-        agenda.orphan(isAlone: isStopped)
+        guard sends != .stay, var agenda = instances[number]?.record.take()?.writer.agenda else { return }
+        if sends == .inDoubt {
+            guard world.hasStops else { return }
+            _ = agenda.endInDoubt(keptBy: Clerk(origin(of: .deadLetters), of: id, for: child))
+        } else {
+            agenda.orphan(isAlone: isStopped)
+        }
         if agenda.state.sendCount > 0 { world.marks.reach(.record(.orphan)) }
         orphans[number] = SimulatedOrphan(child: child, agenda: agenda)
         wakeAgenda(number, after: 0)
@@ -140,7 +145,9 @@ extension HostedHub {
             let owed = CallBook.state(in: send.call.arguments)
             world.note(call: owed, self, "is taken by \(child)")
             world.marks.reach(.record(child == .deadLetters ? .deadLetter : .inheritedSend))
-            if child == .deadLetters { world.stops.deadLetters[owed] = send.abandoned }
+            if child == .deadLetters, world.stops.deadLetters[owed] != .notExecuted {
+                world.stops.deadLetters[owed] = send.abandoned
+            }
         }
         if child == .deadLetters { return }
         if let meddler = world.meddler { parcel.bytes = debts.filter { !meddler.drops($0) }.flatMap(Parcel.bytes(of:)) }

@@ -78,7 +78,8 @@ extension HostedHub {
     }
 
     func askToStop(_ number: UInt64) {
-        post(.stopAsked(isPostponed: postponesStop(number)), to: number)
+        let mayPostpone = instances[number]?.life.mayPostponeStop == true
+        post(.stopAsked(isPostponed: mayPostpone ? postponesStop(number) : nil), to: number)
         wakeAgenda(number, after: 0)
     }
 

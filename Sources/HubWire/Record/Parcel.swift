@@ -38,6 +38,16 @@ package struct Parcel: Codable, Sendable {
             return changes
         }
     }
+
+    fileprivate static func changes(in call: KeptCall) throws -> [RecordChange] {
+        try ValueDecoder().decode([Parcel].self, from: call.arguments).flatMap { try changes(in: $0.bytes) }
+    }
+
+    /// The send itself, or those that it carries to a clerk.
+    fileprivate static func sends(in send: KeptSend) -> [KeptSend] {
+        guard send.receiver.kind.isClerk, let carried = try? changes(in: send.call) else { return [send] }
+        return carried.flatMap { if case .send(let inner) = $0 { sends(in: inner) } else { [KeptSend]() } }
+    }
 }
 
 extension Agenda {
@@ -54,13 +64,26 @@ extension Agenda {
         for debt in try Parcel.changes(in: parcel.bytes) {
             // A saved outbox may have parcels for this heir. Their sends were made before those that are still beside them.
             if case .send(let send) = debt, send.receiver.kind == .heir {
-                let inner = try ValueDecoder().decode([Parcel].self, from: send.call.arguments)
-                earlier += try inner.flatMap { try Parcel.changes(in: $0.bytes) }
+                earlier += try Parcel.changes(in: send.call)
             } else {
                 later.append(debt)
             }
         }
         inherit(earlier + later, at: wall)
+    }
+
+    /// Ends the record with ``orphanInDoubt(for:)``. No hook is told, because another instance may still deliver a send.
+    ///
+    /// - Returns: the dead letters, which are on their way to the clerk.
+    package mutating func endInDoubt(keptBy clerk: Clerk) -> [KeptSend] {
+        let letters = orphanInDoubt(for: clerk).flatMap(Parcel.sends(in:)).map { send in
+            var letter = send.passedOn(by: clerk.sender)
+            letter.abandoned = .unknown
+            letter.failures.last = "its sender was stopped while cut off, and another instance may deliver it"
+            return letter
+        }
+        send(Parcel(isReported: false).calls(with: letters.map { .send($0) }), to: clerk)
+        return letters
     }
 
     /// Ends sends that were given up, and passes those without a call-back to the clerk for dead letters.

@@ -91,11 +91,11 @@ extension Instances: InstanceHost {
         }
         // That releases replies, which the record must be ready to hold.
         defer { instance.owner.copies?.ended(instance, remains) }
-        guard let (isStopped, sendsGoOn) = remains.record else { return }
+        guard let (isStopped, sends) = remains.record else { return }
         if remains.sleeps, let record = instance.info.record {
             instance.owner.records?.slept(record, of: instance.child)
         }
-        instance.info.record?.end(instance, isStopped: isStopped, goesOn: sendsGoOn && !calls.hasCrashed)
+        instance.info.record?.end(instance, isStopped: isStopped, sends: calls.hasCrashed ? .stay : sends)
     }
 
     private func startBody(of instance: Instance) {

@@ -33,11 +33,7 @@ extension Records {
         let box = child.isClerk || allKnowClerks ? deadLetters(for: child) : nil
         for (index, send) in sends.enumerated() where send.then == nil {
             let sender = send.sender ?? child
-            let facts = [
-                "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
-                "why": send.failures.last,
-            ]
-            log("a send was given up", sender, facts, isRateLimited: isHeard)
+            log(givenUp: send, of: child, isRateLimited: isHeard)
             guard isHeard, child != .deadLetters, !send.receiver.kind.isClerk else { continue }
             hooks.tell(.sendFailed, FailedSend(send, from: ProcessID(hub: hub, child: sender), calls.codec))
             // The queue of hook calls is bounded.
@@ -46,6 +42,14 @@ extension Records {
         if isHeard { await hooks.settled(atMost: Limits.hookTime) }
         let wall = wall
         record.change { $0.agenda.reported(sends, toHook: isHeard, keptBy: box, at: wall) }
+    }
+
+    func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool) {
+        let facts = [
+            "send": send.id.text, "receiver": send.receiver.child.rawValue, "method": send.call.method.rawValue,
+            "why": send.failures.last,
+        ]
+        log("a send was given up", send.sender ?? child, facts, isRateLimited: isRateLimited)
     }
 
     func stuckSends(atLeast time: Duration, _ request: UInt64) -> RecordMessage {

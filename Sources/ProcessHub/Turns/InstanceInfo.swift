@@ -106,8 +106,7 @@ final class InstanceInfo: Sendable {
     @discardableResult
     func requestStop(always: Bool) -> Bool {
         guard let instance, always || instance.read({ $0.heedsStopOfBody }) else { return false }
-        let runs = instance.read { $0.phase == .serving || ($0.phase == .ending && $0.gate.runningCount > 0) }
-        let isPostponed = runs ? record?.postponesStop(of: instance) == true : nil
+        let isPostponed = instance.read({ $0.mayPostponeStop }) ? record?.postponesStop(of: instance) == true : nil
         instance.post(.stopAsked(isPostponed: isPostponed))
         if isPostponed == true { record?.proceed() }
         return true

@@ -15,6 +15,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     func catchUp(_ instance: Instance) async
     /// `nil` if the process can have none.
     func heir(of child: ChildID) -> Clerk?
+    func deadLetters(for child: ChildID) -> Clerk
+    func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool)
     /// Whether any member would start an heir now.
     var mayStartHeirs: Bool { get }
     /// See ``AnnouncedStops``. It may be asked under a record's lock.
@@ -169,19 +171,21 @@ extension ProcessRecord {
         return state.withLock { $0.agenda.postponesStop(heir: heir, at: wall) }
     }
 
-    /// - Parameter goesOn: whether its sends leave from here, because no successor is sure to have them.
-    func end(_ instance: Instance, isStopped: Bool, goesOn: Bool) {
+    func end(_ instance: Instance, isStopped: Bool, sends: InstanceEnd.Sends) {
         begin(instance, isFirst: false)
-        let (keeper, owes) = (instance.owner.records, goesOn && state.withLock { $0.agenda.hasDebts })
+        let (keeper, owes) = (instance.owner.records, sends == .goOn && state.withLock { $0.agenda.hasDebts })
         let isKept = owes && instance.role == .active && instance.copies?.hasState == true
         let heir = isKept && keeper?.mayStartHeirs == true ? keeper?.heir(of: instance.child) : nil
-        let home = state.withLock { state in
+        let (box, goesOn) = (sends == .inDoubt ? keeper?.deadLetters(for: instance.child) : nil, sends != .stay)
+        let (home, letters) = state.withLock { state in
             (state.phase, state.instance, state.isClosed) = (.ended(isStopped: isStopped, goesOn: goesOn), nil, true)
             state.writer.forgetJournal()
+            if let box { return (state.home, state.agenda.endInDoubt(keptBy: box)) }
             if goesOn { state.agenda.orphan(isAlone: isStopped || instance.kind.handover == nil) }
             if let heir { state.agenda.expectStop(heir: heir, at: Clock.elapsed()) }
-            return state.home
+            return (state.home, [])
         }
+        for letter in letters { keeper?.log(givenUp: letter, of: instance.child, isRateLimited: false) }
         if let home { home.keeper.ended(self, of: home.id, isStopped: isStopped) }
         proceed()
     }

@@ -50,6 +50,36 @@ struct AgendaTests {
         #expect(library.verdict(on: .key("0", fingerprint: 1), at: 1) == nil)
     }
 
+    @Test("a record in doubt turns its acknowledged sends into dead letters", arguments: [false, true], [false, true])
+    func inDoubt(isSynchronous: Bool, expectsStop: Bool) throws {
+        var agenda = writer().agenda
+        agenda.settings.isSynchronous = isSynchronous
+        _ = agenda.begin(since: nil)
+        let shop = Receiver("shop", of: "hub", kind: "Shop")
+        try agenda.send(KeptCall("saved()", []), to: shop, start: nil)
+        let commit = agenda.turnEnds(at: .zero).commit
+        agenda.ended(try #require(commit), isHeld: true, at: .zero)
+        let attempts = agenda.next(at: .zero, wall: 1, isInTurn: false).sends
+        try agenda.send(KeptCall("unsaved()", []), to: shop, start: nil)
+        agenda.publish([1])
+        if expectsStop {
+            agenda.expectStop(
+                heir: Clerk(Child(id: ChildID("payer").heir, kind: .heir), of: "hub", for: "payer"), at: .zero)
+            agenda.passOnDebts(at: .zero, wall: 1, isInTurn: false)
+        }
+
+        let box = Clerk(Child(id: .deadLetters, kind: .deadLetters), of: "hub", for: "payer")
+        let letters = agenda.endInDoubt(keptBy: box)
+        #expect(Set(letters.map(\.call.method)) == (isSynchronous ? ["saved()"] : ["saved()", "unsaved()"]))
+        #expect(letters.allSatisfy { $0.abandoned == .unknown && $0.sender == "payer" })
+        #expect(agenda.visibleEvents == (isSynchronous ? 0 : 1))
+        agenda.delivered(try #require(attempts.first), .missed("cut off", .unknown), at: .zero, wall: 1)
+        let parcels = agenda.next(at: .zero, wall: 1, isInTurn: false).sends
+        #expect(parcels.map(\.receiver) == [box.receiver])
+        for parcel in parcels { agenda.delivered(parcel, .committed, at: .zero, wall: 1) }
+        #expect(agenda.isDone)
+    }
+
     @Test("an initializer's new period applies, unless a method has replaced or cancelled the timer")
     func periods() throws {
         func timer(_ name: String, _ seconds: Int64) -> KeptTimer {

@@ -211,6 +211,32 @@ struct DebtTests {
             try await cluster.heal()
             try await cluster.advance(by: .seconds(60))
             #expect(try await cluster.kiosk("shop").taken() == [1])
+            #expect(try await cluster.hub.deadLetters().isEmpty)
+        }
+    }
+
+    @Test("a send that one side of a fork has saved outlives a stop on the other", arguments: [false, true])
+    func stoppedInFork(byItself: Bool) async throws {
+        try await withTestCluster {
+            Keeping.replicas.configuration([Kiosk.self], log: Logbook())(&$0)
+            $0.partition = .divergence
+        } body: { cluster in
+            _ = try await cluster.kiosk("payer").take(1)
+            let host = try cluster.host(of: "payer")
+            try await cluster.partition([host])
+            let cutOff = try cluster.hub(on: host)
+            let shop = try cutOff.process("shop", as: Kiosk.self, orStart: .init())
+            try await shop.shut(true)
+            try await cutOff.process("payer", as: Kiosk.self).pay([9], to: shop)
+            if byItself { _ = try await cluster.kiosk("payer").checkOut() } else { try await cluster.hub.stop("payer") }
+            try await GuideCluster.until { cluster.hub.lookup("payer") == nil }
+            try await cluster.heal()
+            try await cluster.advance { try await cluster.hub.deadLetters().count == 1 }
+            try await shop.shut(false)
+            for letter in try await cluster.hub.deadLetters() {
+                try await cluster.hub.retry(deadLetter: letter.id, force: true)
+            }
+            try await cluster.advance { try await shop.taken() == [9] }
         }
     }
 
