@@ -53,8 +53,11 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case searching(since: Instant)
         /// The number is 0 until a round begins. → failed, or gone
         case starting(UInt64, hadOrigin: Bool)
-        /// The owner is asked to start this origin. → lookingUp, failed, or gone
+        /// The owner is asked to start this origin. → misguessed, failed, or gone
         case guessing(UInt64, Child)
+        /// The owner has turned the guess down, or the child has served its calls and ended already. So only a call that
+        /// still waits starts it. → lookingUp, or gone
+        case misguessed(until: Instant)
         /// The owner has just named a route that a call could not use. → gone
         case resting(until: Instant)
         /// → lookingUp, or gone
@@ -155,6 +158,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case .timePassed:
             while let child = failures.popDue(at: now) {
                 if case .failed(_, _, let until)? = wakes[child], until <= now { wakes[child] = nil }
+                if case .misguessed(let until)? = wakes[child], until <= now { wakes[child] = nil }
                 if case .resting(let until)? = wakes[child], until <= now { end(child, nil, at: now, &effects) }
                 if let miss = misses[child], miss.until <= now { misses[child] = nil }
             }
@@ -168,7 +172,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case .lookingUp, .starting, .guessing, .resting: break
         case .searching where origin == nil: break
         case .failed(_, let hadOrigin, _) where hadOrigin || origin == nil: effects.append(.ended(child, nil))
-        case .searching, .failed, nil:
+        case .searching, .misguessed, .failed, nil:
             wakes[child] = .lookingUp(origin: origin)
             unlooked.append(child)
         }
@@ -189,12 +193,13 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     ) {
         switch wakes[child] {
         case .starting(number, _)?: end(child, fault, at: now, &effects)
-        case .guessing(number, let origin)?:
+        case .guessing(number, _)?:
             routes[child] = nil
-            if fault != nil || isListed(child) { return end(child, fault, at: now, &effects) }
-            wakes[child] = .lookingUp(origin: origin)
-            unlooked.append(child)
-            round.left.remove(child)
+            end(child, fault, at: now, &effects)
+            if fault != nil || isListed(child) { return }
+            let until = now.advanced(by: Limits.wakingPause)
+            wakes[child] = .misguessed(until: until)
+            failures.add(child, at: until)
         default: break
         }
     }
@@ -268,7 +273,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             case .lookingUp(let origin, _): origin != nil
             case .starting(_, let hadOrigin): hadOrigin
             case .guessing: true
-            case .searching, .failed, .resting, nil: false
+            case .searching, .misguessed, .failed, .resting, nil: false
             }
         if let fault {
             let until = now.advanced(by: Limits.wakingPause)

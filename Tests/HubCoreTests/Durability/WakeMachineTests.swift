@@ -81,8 +81,18 @@ struct WakeMachineTests {
     func guess() {
         var waking = Waking()
         #expect(waking.handle(.guessed(origin("a"))) == ["start 1: new, 0 asleep"])
-        #expect(waking.handle(.started(1, "a", nil)) == ["look up a"])
+        #expect(waking.handle(.started(1, "a", nil)) == ["a: ended"])
+        #expect(waking.handle(.guessed(origin("a"))) == ["look up a"])
         #expect(waking.handle(.started(1, "a", nil), .lookedUp("a", sleeper("a"))) == ["start 3: stored, 1 asleep"])
+    }
+
+    @Test("a child that has ended before its guess is answered is not started again without a call")
+    func lateAnswer() throws {
+        var waking = Waking()
+        _ = waking.handle(.guessed(origin("a")))
+        #expect(waking.handle(.started(1, "a", nil)) == ["a: ended"])
+        #expect(try waking.tick() == [] && waking.machine.nextTick == nil)
+        #expect(waking.handle(.guessed(origin("a"))) == ["start 2: new, 0 asleep"])
     }
 
     @Test("a plain start that is answered with an unlisted route ends")
