@@ -296,7 +296,9 @@ extension HostedChild {
         switch move {
         case .leaving(let move):
             if move.isCommitted { return .moved(to: move.target, move.epoch) }
-            if move.holdsCallers, epoch.stamp >= runBegan { return .moving(to: move.target, move.epoch) }
+            // Only an instance is renewed, so a child without one may leave under an epoch of the last incarnation.
+            let since = hasNoInstance ? move.epoch : epoch
+            if move.holdsCallers, since.stamp >= runBegan { return .moving(to: move.target, move.epoch) }
         case .arriving(let move):
             if phase == .ending || phase == .opening { break }
             return .arriving(

@@ -35,7 +35,8 @@ extension Hosting {
         mergeWaiting(slot, &hub)
         guard let place = children.place(of: slot), let child = children[place] else { return }
         if let move = child.leaving {
-            if move.stage == .offered, move.due <= hub.now { offerAgain(place, &hub) }
+            guard move.stage == .offered else { return resume(move, place, slot, &hub) }
+            if move.due <= hub.now { offerAgain(place, &hub) }
             return
         }
         guard child.phase == .active || child.phase == .waiting, !child.isSuspended || hub.isEvacuating,
@@ -75,8 +76,10 @@ extension Hosting {
         let epoch = hub.registry.mintEpoch(at: hub.now)
         let manner = kept == nil ? self.manner(of: child, plan, &hub) : .handover
         hub.step.announce(.redistributed(id, to: target))
-        var move = MoveSource(
-            to: target, under: epoch, manner, tried: tried, kept: kept ?? child.state?.state, at: hub.now)
+        var kept = kept ?? child.state?.state
+        // The child may have run elsewhere while this node counted as dead.
+        if child.epoch.stamp < hub.runBegan { kept?.isReoffered = true }
+        var move = MoveSource(to: target, under: epoch, manner, tried: tried, kept: kept, at: hub.now)
         move.hasToldOwnership = child.ownsState
         children.change(place) { $0.retention = plan.retention }
         children.change(place) { $0.move = .leaving(move) }
