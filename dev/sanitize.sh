@@ -25,6 +25,7 @@ for sanitizer in "${sanitizers[@]}"; do
     options+=(--skip 'FloodTests/connections') # And the memory that this one measures.
     options+=(--skip 'TrapTests/(sound|corrupt)Memory') # They replace the allocator and `abort`.
     if [[ $sanitizer == thread && $(uname) == Linux ]]; then
+        options+=(--skip 'TrapTests/stuckHandler') # This sanitizer holds signals back while a handler runs.
         mkdir -p .build-thread
         clang -fPIC -c dev/tsan-mutex.c -o .build-thread/tsan-mutex.o
         options+=(-Xlinker "$PWD/.build-thread/tsan-mutex.o")
