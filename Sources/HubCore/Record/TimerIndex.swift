@@ -54,13 +54,15 @@ package struct WakeHint: Equatable, Sendable {
         return Self.time(of: due) < time
     }
 
-    /// Whether a sleeper needs no wake although this node's store says so. A directory may have an outdated state. Those
-    /// that have the newest one have its hint too.
+    /// What to do with a hint that this node's store says is due. A directory may have an outdated state, and those
+    /// that have the newest one have its hint too. A shared store may have yet to get both, and may never get them.
     ///
     /// - Parameter newest: what all members have.
-    package static func isOutdated(_ stored: FoundCopy, by newest: FoundCopy?, at wall: WallTime) -> Bool {
-        guard let newest else { return true }
-        return newest.isNewer(than: stored) && newest.state.due ?? .max > wall
+    package static func verdict(on stored: FoundCopy, newest: FoundCopy?, isShared: Bool, at wall: WallTime) -> Verdict
+    {
+        guard let newest else { return .remove(version: stored.version) }
+        guard newest.isNewer(than: stored), newest.state.due ?? .max > wall else { return .wake }
+        return isShared ? .keep : .remove(version: stored.version)
     }
 }
 

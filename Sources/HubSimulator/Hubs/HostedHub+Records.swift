@@ -278,7 +278,10 @@ extension HostedHub {
     func lookedUp(_ hint: WakeHint, _ stored: FoundCopy, _ recovery: Recovery) {
         waking.remove(hint.child)
         guard case .found(let newest) = recovery, rows[hint.child] == nil else { return }
-        if WakeHint.isOutdated(stored, by: newest, at: wall) { return remove(hint, stored.version) }
+        let isShared = world.plan.conditions.hubs.store == .shared
+        let verdict = WakeHint.verdict(on: stored, newest: newest, isShared: isShared, at: wall)
+        if case .remove(let version) = verdict { remove(hint, version) }
+        guard verdict == .wake else { return }
         world.marks.reach(.record(.wokenByTimer))
         guard let newest, let child = newest.child else { return }
         var options = WakeMachine<String>.options(sleepers: [child.id: newest.epoch])

@@ -125,11 +125,9 @@ extension HubRuntime {
         var due: [SleepingChild] = []
         for (child, newest) in await lookUp(Array(sleepers.keys)) where !isKnown(child) {
             guard let (hint, stored) = sleepers[child] else { continue }
-            if WakeHint.isOutdated(stored, by: newest?.copy, at: calls.wall) {
-                remove(hint, stored.version)
-            } else if let newest {
-                due.append(newest)
-            }
+            let verdict = WakeHint.verdict(on: stored, newest: newest?.copy, isShared: storage.isShared, at: calls.wall)
+            if case .remove(let version) = verdict { remove(hint, version) }
+            if verdict == .wake, let newest { due.append(newest) }
         }
         await wake(due, atMost: Limits.shortestSleep)
         if !replacements.isEmpty {

@@ -60,7 +60,7 @@ struct MoveWorld: Hashable {
     static func incarnation(_ node: Int) -> Incarnation { Incarnation(rawValue: UInt64(node + 1)) }
     static func epoch(_ time: UInt64) -> Epoch { Epoch(Stamp(time: time, incarnation: incarnation(0))) }
 
-    private static let slot: SlotReference = {
+    static let slot: SlotReference = {
         var table = SlotTable(bits: 0)
         let slot = table.add(id.rawValue, hash: 0) ?? Slot(0)
         return table.reference(to: slot)

@@ -32,6 +32,19 @@ struct StaleMoveTests {
         #expect(prepared.mayBeStale(granted: nil, at: .zero))
     }
 
+    @Test("a node that was declared dead commits only the moves that it has begun since, and renews an instance first")
+    func afterRenewal() {
+        var source = MoveSource(to: "b", under: epoch(5), .handover, kept: state(), at: .zero)
+        _ = source.accepted(isMade: true, isRunning: false, mustLeave: false)
+        var child = HostedChild(slot: MoveWorld.slot, epoch: epoch(2), cause: .start)
+        child.move = .leaving(source)
+        child.phase = .waiting
+        #expect(child.fact(runBegan: epoch(4).stamp, members: []) == .moving(to: "b", epoch(5)))
+        #expect(child.fact(runBegan: epoch(6).stamp, members: []) == .idle(epoch(2)))
+        child.phase = .active
+        #expect(child.fact(runBegan: epoch(4).stamp, members: []) == .held(epoch(2), version: 0, met: .none))
+    }
+
     @Test("a state that was committed once is not trusted by the next target")
     func reoffered() {
         var source = MoveSource(to: "b", under: epoch(3), .handover, at: .zero)
