@@ -1,5 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/// Asks whether a stop would erase what its children owe. Answered by ``HubEvent/debtsChecked(_:owing:)``.
+package struct DebtCheck: Hashable, Sendable {
+    package let number: UInt64
+    /// The only node to tell of the stop; `nil` if the children run nowhere. Across a partition, another node may run
+    /// these ids by another start.
+    package let host: NodeName?
+    /// Its requester has secured nothing.
+    package let isRollback: Bool
+    package var children: [ChildID] = []
+}
+
 /// The children that this node has given up, and whose stops wait until their heirs have what they owe.
 struct Settlements: Equatable, Sendable {
     struct Stop: Equatable, Sendable {
@@ -15,12 +26,15 @@ struct Settlements: Equatable, Sendable {
 }
 
 extension HubContext {
+    /// A sleeper, or a kind that this node does not know, may have a state.
+    func mayOwe(_ slot: Slot?) -> Bool {
+        guard settings.hasHeirs, let kind = slot.flatMap(registry.kind(of:)) else { return settings.hasHeirs }
+        return settings.handovers.contains(kind) || settings.kinds?.contains(kind) != true
+    }
+
     /// Stops a child that has not asked for it, and that no user has stopped.
     mutating func giveUp(_ slot: Slot, because reason: StopReason, isRunning: Bool = false) {
-        // A kind that this node does not know may have a state.
-        guard settings.hasHeirs, let kind = registry.kind(of: slot),
-            settings.handovers.contains(kind) || settings.kinds?.contains(kind) != true
-        else { return stopDesiring(of: slot, because: reason) }
+        guard registry.kind(of: slot) != nil, mayOwe(slot) else { return stopDesiring(of: slot, because: reason) }
         if isGivenUp(slot) { return }
         let child = registry.id(of: slot)
         settlements.stops[child] = .init(since: registry.since(of: slot), reason: reason, isRunning: isRunning)

@@ -40,6 +40,7 @@ package enum HubNote: Equatable, Sendable {
     case searched(UInt64, SearchResult)
     /// Pass what the child owes to its heir, and answer with ``HubEvent/debtsTried(_:since:areSafe:)``.
     case debtsDue(ChildID, since: Stamp, isRunning: Bool)
+    indirect case debtsAsked(DebtCheck)
     /// Another member may run children that no registry lists.
     case unlistedExpected
     /// The child is about to leave this node, or to be taken over by it.

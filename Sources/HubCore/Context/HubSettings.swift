@@ -29,7 +29,7 @@ package struct HubSettings: Sendable {
     package var hasReplicas = false
     /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
     package var sharesStore = false
-    /// Whether replicas or a store keep states, and the driver answers ``HubNote/debtsDue(_:since:isRunning:)``.
+    /// Whether replicas or a store keep states, and the driver answers the notes about debts.
     package var hasHeirs = false
     /// The kinds that only their hosts list while members stay the same. They need a shared store, no replicas and
     /// placement by hashing.

@@ -39,6 +39,8 @@ package enum HubEvent: Equatable, Sendable {
     case searchAsked(UInt64, ChildID?)
     /// Whether the heir of a child that was given up has what that owes. If not, the machine may ask again at once.
     case debtsTried(ChildID, since: Stamp, areSafe: Bool)
+    /// The answer to a ``DebtCheck``, with the children that may still owe. The machine may ask about them again at once.
+    case debtsChecked(UInt64, owing: [ChildID])
     /// A feed of a child that may be unlisted has begun or ended on this node.
     case followed(ChildID, Bool)
 

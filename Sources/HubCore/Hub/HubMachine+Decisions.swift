@@ -11,16 +11,14 @@ extension HubMachine {
         hub.registry.tellDirectly(request.asker, at: hub.now)
         hub.step.waitingTurns = request.chain
         defer { hub.step.waitingTurns = [] }
-        let key = ChunkKey(operation: request.operation, chunk: request.chunk)
-        let forgetAt = hub.now.advanced(by: request.remaining + Limits.decidedTime)
-        guard let chunk = hub.decided.open(key, asker: request.asker, forgetAt: forgetAt) else { return }
+        guard let chunk = open(request) else { return }
         noteLacking(request)
         var foreign: [(owner: NodeName, work: OperationRequest.Work)] = []
         switch request.work {
         case .start(let items, let existing):
             for item in items {
                 let place = ItemPlace(chunk: chunk, place: item.place)
-                if answerKnown(place) { continue }
+                if answerKnown(place) || heldStops.queues(request, for: item.child.id, at: hub.now) { continue }
                 let isLacking = isLacking(item.child.kind)
                 let found = hub.registry.find(item.child.id)
                 if let first = firstToHear(of: item, found, request) {
@@ -50,7 +48,7 @@ extension HubMachine {
         case .stop(let items), .undo(let items):
             for item in items {
                 let place = ItemPlace(chunk: chunk, place: item.place)
-                if answerKnown(place) { continue }
+                if answerKnown(place) || heldStops.queues(request, for: item.child, at: hub.now) { continue }
                 let owner = hub.ownerOrRefuser(of: item.child, hub.registry.find(item.child), kind: nil)
                 guard owner == hub.node else {
                     let work = request.work.isUndo ? OperationRequest.Work.undo([item]) : .stop([item])
@@ -59,9 +57,10 @@ extension HubMachine {
                 }
                 stop(item, request, place)
             }
+            askForChecks()
         case .change(let item):
             let place = ItemPlace(chunk: chunk, place: 0)
-            if answerKnown(place) { return }
+            if answerKnown(place) || heldStops.queues(request, for: item.child, at: hub.now) { return }
             let owner = decider(of: item)
             guard owner == hub.node else {
                 return pass(.change(item), to: owner, request, place, &foreign, now: true)
@@ -69,6 +68,13 @@ extension HubMachine {
             change(item, request, place)
         }
         passOn(foreign, request)
+    }
+
+    /// - Returns: the number under which the answers are kept; `nil` if the requester has given up.
+    mutating func open(_ request: OperationRequest) -> UInt32? {
+        let key = ChunkKey(operation: request.operation, chunk: request.chunk)
+        let forgetAt = hub.now.advanced(by: request.remaining + Limits.decidedTime)
+        return hub.decided.open(key, asker: request.asker, forgetAt: forgetAt)
     }
 
     /// The member that just received another start of the same child, if that is not the owner. This start goes there
@@ -249,7 +255,7 @@ extension HubMachine {
         acknowledgements.say(.decided(.failed(.startFailed(.unknownKind, on: hub.node)), stamp: stamp), place, &hub)
     }
 
-    private mutating func isBegun(_ slot: Slot) -> Bool {
+    mutating func isBegun(_ slot: Slot) -> Bool {
         guard let place = hosting.children.place(of: slot) else { return false }
         return switch hosting.phase(place) {
         case .queued, .claiming, .starting: true
@@ -289,87 +295,7 @@ extension HubMachine {
         look(at: slot)
     }
 
-    // MARK: - Stops and changes
-
-    private mutating func stop(_ item: StopItem, _ request: OperationRequest, _ place: ItemPlace) {
-        let undone = AskedOperation.undone(by: request.operation)
-        let slot = hub.registry.slot(of: item.child)
-        let desired = slot.flatMap { hub.registry.desired(of: $0) }
-        guard let slot, let desired else {
-            if item.isAsleep { return recordStop(of: item.child, request, place) }
-            if item.known > .zero { return }  // the record has not arrived yet; the requester retries
-            return miss(item.child, request, place)
-        }
-        let origin = hub.registry.origin(of: slot)
-        if item.known > hub.registry.stamp(of: slot) { return }
-        // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
-        let isAsleep = hub.registry.isAsleep(slot) || (item.isAsleep && origin != request.operation)
-        if desired == .stopped, !isAsleep || request.work.isUndo {
-            guard origin == request.operation || (request.work.isUndo && origin == undone) else {
-                return miss(item.child, request, place)
-            }
-            return watchStop(slot, hub.registry.stamp(of: slot), hub.registry.tellAgain(slot), place)
-        }
-        if request.work.isUndo { return undoStart(of: slot, request, place) }
-        if hub.registry.stamp(of: slot) > request.stamp {
-            return acknowledgements.say(.outdated(hub.registry.stamp(of: slot)), place, &hub)
-        }
-        recordStop(of: item.child, request, place)
-    }
-
-    /// Handles an operation on a child that does not run, as far as this node knows.
-    private mutating func miss(_ child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
-        guard request.work.isUndo else { return searches.add(child, for: .operation(place)) }
-        acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
-    }
-
-    mutating func tell(_ search: Searches.Search) {
-        switch search.asker {
-        case .caller(let number): hub.step.tell(.searched(number, search.result))
-        case .operation(let place):
-            // The requester retries, and a retry may have found the child meanwhile.
-            guard search.result != .listed, hub.decided.state(of: place) == nil else { return }
-            let outcome = ChildOutcome.failed(search.result == .absent ? .unknown : .partitioned)
-            acknowledgements.say(.decided(outcome, stamp: .zero), place, &hub)
-        }
-    }
-
-    /// Stops the child if the operation that is rolled back has started it.
-    private mutating func undoStart(of slot: Slot, _ request: OperationRequest, _ place: ItemPlace) {
-        var scope = hub.scopeTakingBack(slot, askedAt: request.stamp)
-        let child = hosting.children[slot]
-        let ranBefore = child.map { $0.phase == .active && scope.spares($0.firstEpoch) } ?? false
-        guard hub.registry.starter(of: slot) == AskedOperation.undone(by: request.operation), !ranBefore else {
-            return acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
-        }
-        if let child { scope.add(stateOf: child) }
-        recordStop(of: hub.registry.id(of: slot), request, place, scope: scope)
-    }
-
-    private mutating func recordStop(
-        of child: ChildID, _ request: OperationRequest, _ place: ItemPlace, scope: StopScope? = nil
-    ) {
-        // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
-        let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
-        let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
-        let reason: StopReason = scope.map { .takenBack($0, start: name) } ?? .requested(name)
-        let recorded = hub.registry.setStopped(
-            child, because: reason, since: since, at: hub.now, into: &hub.step.actions)
-        guard let recorded else {
-            return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
-        }
-        if !request.work.isUndo { forgive(child, withKind: false) }
-        watchStop(recorded.slot, recorded.stamp, recorded.mark, place)
-    }
-
-    private mutating func watchStop(_ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, _ place: ItemPlace) {
-        let hosts = hub.possibleHosts(of: slot)
-        for host in hosts { hub.registry.tellDirectly(host, at: hub.now) }
-        let state = ItemState.stopping(stamp: stamp, mark: mark.number, hosts: hosts)
-        hub.decided.set(state, of: place, slot: slot)
-        acknowledgements.watch(slot, place, &hub)
-        look(at: slot)
-    }
+    // MARK: - Changes
 
     private mutating func change(_ item: ChangeItem, _ request: OperationRequest, _ place: ItemPlace) {
         let slot = hub.registry.slot(of: item.child)

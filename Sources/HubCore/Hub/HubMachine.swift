@@ -23,6 +23,7 @@ package struct HubMachine: Machine, Equatable {
     var changes = MemberChanges()
     var refusals = Refusals()
     var passedStarts = PassedStarts()
+    var heldStops = HeldStops()
     var searches = Searches()
     var listing = Listing()
     /// Since when each child has had no instance, of those that this node is to start.
@@ -132,6 +133,7 @@ package struct HubMachine: Machine, Equatable {
         case .debtsTried(let child, let since, let areSafe):
             let mayAbandon = searches.mayAbandon(&hub)
             hub.debtsTried(of: child, since: since, areSafe: areSafe, mayAbandon: mayAbandon)
+        case .debtsChecked(let number, let owing): debtsChecked(number, owing: owing)
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)

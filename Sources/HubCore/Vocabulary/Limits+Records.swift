@@ -76,6 +76,10 @@ extension Limits {
     package static let stopAnnounced: Duration = .seconds(60)
     /// How many children that a node has given up pass on their debts at once.
     package static let parallelSettlements = 256
+    /// How long a request may wait for a held stop without being repeated. It is less than failure detection takes.
+    package static let heldRequest: Duration = .seconds(1)
+    /// The requests that wait for one held stop. Further ones are decided when their requesters repeat them.
+    package static let requestsBehindStop = 256
     /// The states that a member keeps for a backup, because their processes were stopped during it.
     package static let pinnedBytes = 16 << 20
     /// By then, the senders of an heir's receipts have told it to forget them.

@@ -7,13 +7,19 @@ internal import HubWire
 
 /// A stop that waits until the child's heir has what it owes.
 struct ComingStop {
+    enum Purpose {
+        /// With its number in the ``StopBook``.
+        case request(race: Int)
+        case check(UInt64)
+    }
+
     let child: ChildID
-    /// Its number in the ``StopBook``.
-    let race: Int
+    let purpose: Purpose
     let began: Instant
     var options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
     var parcels: [KeptCall] = []
 
+    var isCheck: Bool { if case .check = purpose { true } else { false } }
     var patience: Duration { options.deadline / 4 }
     var end: Instant { began.advanced(by: options.deadline) }
 }
@@ -28,11 +34,27 @@ extension HostedHub {
         let child = chance.pick(StopBook.victims)
         guard isInformed, !isPartitioned, rows[child] != nil || world.plan.conditions.hubs.idle != nil else { return }
         let race = world.stops.beginRace(of: child, until: world.now + HubConditions.longestDeadline)
-        let (stop, number) = (ComingStop(child: child, race: race, began: now), resident.mint())
+        let (stop, number) = (ComingStop(child: child, purpose: .request(race: race), began: now), resident.mint())
         guard world.plan.conditions.hubs.store == .shared else { return secure(stop) }
         comingStops[number] = stop
         // A search for the child also lists it.
         post(.searchAsked(number, hasUnlisted && rows[child] == nil ? child : nil))
+    }
+
+    /// Only victims have debts and are stopped from outside.
+    func checkDebts(_ check: DebtCheck) {
+        let debtors = check.children.filter(StopBook.victims.contains)
+        debtChecks[check.number] = debtors
+        let stops = debtors.map { ComingStop(child: $0, purpose: .check(check.number), began: now) }
+        later(.resumes { $0.endCheck(check.number) }, after: Time(stops.first?.options.deadline ?? .zero))
+        for stop in stops {
+            world.stops.checked(stop.child, at: world.now)
+            later(.resumes { $0.secure(stop) }, after: 0)
+        }
+    }
+
+    private func endCheck(_ number: UInt64) {
+        if let owing = debtChecks.removeValue(forKey: number) { post(.debtsChecked(number, owing: owing)) }
     }
 
     func secure(_ stop: ComingStop) {
@@ -77,7 +99,8 @@ extension HostedHub {
     /// The runtime also stops a child whose state is damaged, and logs that its sends are lost.
     private func secureSavedDebts(_ stop: ComingStop) {
         readRecord(of: stop.child, by: stop.end) { hub, record, copy in
-            guard let record, let copy else { return }
+            guard let record else { return }
+            guard let copy else { return stop.isCheck ? hub.complete(stop) : () }
             var stop = stop
             if hub.rows[stop.child] == nil { stop.options.sleepers[stop.child] = copy.epoch }
             stop.parcels = Parcel(keys: nil).calls(with: record.debts(of: stop.child, at: hub.wall))
@@ -94,7 +117,13 @@ extension HostedHub {
             let heir = coming.child.heir
             return call(heir, pack(parcel, for: heir), for: .parcel(before: rest), mayStart: true)
         }
-        stop([coming.child], coming.options)
-        if let key = operations[lastOperation]?.key { world.stops.asked(key, in: coming.race, at: world.now) }
+        switch coming.purpose {
+        case .request(let race):
+            stop([coming.child], coming.options)
+            if let key = operations[lastOperation]?.key { world.stops.asked(key, in: race, at: world.now) }
+        case .check(let number):
+            debtChecks[number]?.removeAll { $0 == coming.child }
+            if debtChecks[number] == [] { endCheck(number) }
+        }
     }
 }

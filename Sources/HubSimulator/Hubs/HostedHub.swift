@@ -80,6 +80,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var orphans: [UInt64: SimulatedOrphan] = [:]
     /// The stops that wait for a majority or for a host, by the number of their question.
     @exclusivity(unchecked) var comingStops: [UInt64: ComingStop] = [:]
+    /// The children of each ``DebtCheck`` that may still owe.
+    @exclusivity(unchecked) var debtChecks: [UInt64: [ChildID]] = [:]
     @exclusivity(unchecked) var storePlan: StorePlan
     @exclusivity(unchecked) var feeds: [ChildID: SimulatedFeed] = [:]
     @exclusivity(unchecked) var storeOutage: (until: Int64, fails: Bool) = (.min, false)
@@ -261,6 +263,8 @@ extension HostedHub {
             if case .informed(let isInformed) = note { informed(isInformed) }
             if case .sizeChanged(let size) = note { tell(.sizeChanged(size)) }
             if case .searched(let number, let result) = note { searched(number, result) }
+            if case .debtsAsked(let check) = note { checkDebts(check) }
+            if case .debtsDue(let child, let since, _) = note { post(.debtsTried(child, since: since, areSafe: true)) }
             if case .quorumChanged(let hasQuorum, _, _) = note {
                 isPartitioned = !hasQuorum
                 tell(.quorumChanged(hasQuorum))

@@ -12,9 +12,10 @@ struct StopBook {
     /// These are also stopped from outside, which erases their keys.
     static let victims: [ChildID] = ["v0", "v1"]
 
-    /// The time from the look at what a child owes until its stop has arrived.
+    /// The time from its owner's check of what a child owes until its stop has arrived.
     private struct Race {
         let child: ChildID
+        var isChecked = false
         var stop: RequestID?
         var end: Time
     }
@@ -50,6 +51,12 @@ struct StopBook {
         (races[race].stop, races[race].end) = (stop, now + DesiredBook.afterlife)
     }
 
+    mutating func checked(_ child: ChildID, at now: Time) {
+        for race in races.indices where races[race].child == child && races[race].end >= now {
+            races[race].isChecked = true
+        }
+    }
+
     mutating func endRace(_ stop: RequestID, at now: Time) {
         if let race = races.lastIndex(where: { $0.stop == stop }) { races[race].end = now }
     }
@@ -60,7 +67,7 @@ struct StopBook {
         while state > 0, saved.insert(state).inserted {
             let (call, before) = world.calls.step(to: state)
             world.note(call: call, hub, "to \(child) is saved as state \(state)")
-            if !expectsStop, races.contains(where: { $0.child == child && $0.end >= world.now }) {
+            if !expectsStop, races.contains(where: { $0.child == child && $0.isChecked && $0.end >= world.now }) {
                 raced.insert(state)
                 world.marks.reach(.record(.racedStop))
             }

@@ -29,7 +29,7 @@ extension HubEvent {
         case .timePassed: .timePassed
         case .workContinued: .workContinued
         case .startAsked: .startAsked
-        case .stopAsked, .debtsTried: .stopAsked
+        case .stopAsked, .debtsTried, .debtsChecked: .stopAsked
         case .searchAsked, .followed: .searchAsked
         case .changeAsked, .restartAsked: .changeAsked
         case .instancesStarted: .instancesStarted
@@ -179,6 +179,7 @@ extension HubNote {
         case .loadSeen, .undeclared: nil
         case .traps: nil  // No simulated process traps.
         case .debtsDue: nil  // No simulated sender is temporary.
+        case .debtsAsked: nil  // Every stop of a sender has one.
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .memberChanged: .memberChanged

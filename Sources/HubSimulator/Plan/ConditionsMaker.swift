@@ -85,6 +85,7 @@ enum ConditionsMaker {
         (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
         (conditions.hasStops, conditions.children) = (true, 3)
         conditions.settings.handovers.formUnion(conditions.clerks)
+        conditions.settings.hasHeirs = true
         conditions.keys = KeyRetention(
             time: .seconds(chance.pick([2, 10, 86_400])), count: chance.pick([1, 3]), digests: chance.pick([0, 2, 8]))
     }

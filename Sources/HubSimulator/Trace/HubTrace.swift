@@ -20,6 +20,7 @@ extension TraceBytes {
             traced(deadline)
         case .timePassed, .workContinued, .clusterSizeReset: break
         case .debtsTried(let child, _, _): text(child.rawValue)
+        case .debtsChecked(let number, _): varint(number)
         case .searchAsked(_, let child): text(child?.rawValue ?? "")
         case .recalled(let records, let members):
             for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }

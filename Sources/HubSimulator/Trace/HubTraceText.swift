@@ -15,6 +15,7 @@ extension HubEvent {
         case .emptyAsked: "asked to become empty"
         case .moveAsked(let id, let child, let node, _): "asked \(id.number): move \(child) to \(node)"
         case .clusterSizeReset: "nobody is missing"
+        case .debtsChecked(let number, let owing): "check \(number) leaves the debts of \(owing)"
         case .debtsTried(let child, _, let areSafe): "the debts of \(child) are \(areSafe ? "safe" : "not safe")"
         case .searchAsked(let number, let child): "search \(number) for \(child?.rawValue ?? "a majority")"
         case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
@@ -281,6 +282,7 @@ extension HubNote {
         case .redistributed(let child, let node): "\(child) goes to \(node)"
         case .quorumChanged(let hasQuorum, let members, let size):
             "\(hasQuorum ? "quorum" : "no quorum"), \(members) of \(size)"
+        case .debtsAsked(let check): "check \(check.number) of the debts of \(check.children)"
         case .debtsDue(let child, _, _): "the debts of \(child) are due"
         case .undeclared(let child): "nobody declares \(child) any more"
         case .traps: "traps"

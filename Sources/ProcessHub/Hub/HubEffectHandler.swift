@@ -200,6 +200,7 @@ extension HubEffectHandler {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
         case .debtsDue(let child, let since, let isRunning): records.callbacks?.settle(child, since, isRunning)
+        case .debtsAsked(let check): records.callbacks?.check(check)
         case .searched(let number, let result): searches.answer(number, result)
         case .unlistedExpected:
             hasUnlisted.store(true, ordering: .relaxed)

@@ -31,13 +31,15 @@ extension HubRuntime {
         }
     }
 
+    /// - Parameter only: the one node to tell of the stop, instead of all members.
     /// - Throws: if an heir cannot be saved. A process that has given up its outbox then stops itself later.
-    func secureDebts(of children: [ChildID], before stop: ComingStop) async throws {
+    func secureDebts(of children: [ChildID], before stop: ComingStop, telling only: NodeName? = nil) async throws {
+        var told: [NodeName] { only.map { [$0] } ?? members.map(\.name) }
         var left = children.filter { hold.mark.phase(of: $0) != .closed }
         guard !left.isEmpty, !isPartitioned, handler.records.allKnowClerks else { return }
         let patience = min(Limits.pauseLimit * 2, Clock.elapsed().duration(to: stop.end) / 4)
         let lastLook = Clock.elapsed().advanced(by: patience)
-        var round = await announce(stop, of: left, to: members.map(\.name), within: patience)
+        var round = await announce(stop, of: left, to: told, within: patience)
         while true {
             // A silent member may run them, and one with a route may be in the middle of a move.
             let unhosted = left.filter { child in
@@ -57,7 +59,7 @@ extension HubRuntime {
             }
             if !left.allSatisfy(round.hosted.contains) {
                 try await Task.sleep(for: Limits.declaredLook)
-                round = await announce(stop, of: left, to: members.map(\.name), within: patience)
+                round = await announce(stop, of: left, to: told, within: patience)
             }
             if round.owing.isEmpty, left.allSatisfy(round.hosted.contains) { return }
         }
@@ -88,12 +90,45 @@ extension HubRuntime {
                 }
                 driver.post(.debtsTried(child, since: since, areSafe: true))
             } catch {
-                if isOver { return }
-                handler.records.log("a stop waits until what its process owes is saved", child, ["why": "\(error)"])
-                try? await Task.sleep(for: Limits.declaredRetry)
-                driver.post(.debtsTried(child, since: since, areSafe: false))
+                await pause(after: error, of: child)
+                if !isOver { driver.post(.debtsTried(child, since: since, areSafe: false)) }
             }
         }
+    }
+
+    /// For the stops that this node is about to record. See ``DebtCheck``.
+    func checkDebts(_ check: DebtCheck) {
+        let end = Clock.elapsed().advanced(by: Limits.operationDeadline)
+        // The machine holds a child in one check at a time. The task ends by its deadline.
+        Task.detached { [self] in
+            let (stop, host) = (ComingStop(end: end, lapses: end), check.host ?? calls.name)
+            let debtors = possibleDebtors(among: check.children).filter { hold.mark.phase(of: $0) != .closed }
+            // The requester has seen to those, but their host may have been told too late to answer it.
+            let expected = check.isRollback ? [] : debtors.filter(handler.records.isStopAnnounced)
+            var owing = await announce(stop, of: expected, to: [host], within: Limits.pauseLimit).owing
+            owing.formUnion(await secure(Set(debtors).subtracting(expected).sorted(), on: host, before: stop))
+            if isOver { return }
+            if !debtors.isEmpty { handler.records.send(.stopOver(stop.id), to: host) }
+            driver.post(.debtsChecked(check.number, owing: owing.sorted()))
+        }
+    }
+
+    /// - Returns: those that may still owe.
+    private func secure(_ children: [ChildID], on host: NodeName, before stop: ComingStop) async -> Set<ChildID> {
+        guard let first = children.first else { return [] }
+        let result = await calls.deadlines.within(Clock.elapsed().duration(to: stop.end)) {
+            try await self.secureDebts(of: children, before: stop, telling: host)
+        }
+        guard case .failure(let error) = result ?? .failure(unsecured(first, "the deadline passed")) else { return [] }
+        await pause(after: error, of: first)
+        let round = await announce(stop, of: children, to: [host], within: Limits.pauseLimit)
+        return Set(children).subtracting(round.hosted).union(round.owing)
+    }
+
+    private func pause(after error: any Error, of child: ChildID) async {
+        if isOver { return }
+        handler.records.log("a stop waits until what its process owes is saved", child, ["why": "\(error)"])
+        try? await Task.sleep(for: Limits.declaredRetry)
     }
 
     private func unsecured(_ child: ChildID, _ why: String) -> HubError {

@@ -159,7 +159,8 @@ final class HubRuntime: NodeComponent {
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .relaxed) },
-                settle: { [weak self] in self?.settleDebts(of: $0, since: $1, isRunning: $2) }))
+                settle: { [weak self] in self?.settleDebts(of: $0, since: $1, isRunning: $2) },
+                check: { [weak self] in self?.checkDebts($0) }))
     }
 }
 

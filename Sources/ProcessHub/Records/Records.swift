@@ -25,6 +25,7 @@ final class Records: Sendable {
         let isInformed: @Sendable () -> Bool
         /// See ``HubNote/debtsDue(_:since:isRunning:)``.
         let settle: @Sendable (ChildID, Stamp, Bool) -> Void
+        let check: @Sendable (DebtCheck) -> Void
     }
 
     struct State {

@@ -81,6 +81,16 @@ distributed actor Kiosk: Replicated {
     func alterHandoverState(_ received: State) { state = received }
 }
 
+/// Fails to start once the logbook has a line.
+distributed actor Dud: HubProcess {
+    init(_: NoArguments, actorSystem: HubActorSystem) async throws {
+        self.actorSystem = actorSystem
+        let log = try actorSystem.dependency(Logbook.self)
+        try await GuideCluster.until { !log.lines.isEmpty }
+        throw Kiosk.Shut(amount: 0)
+    }
+}
+
 extension TestCluster {
     fileprivate func kiosk(_ id: ChildID, idle: Duration? = nil) throws -> Kiosk {
         try hub.process(id, as: Kiosk.self, orStart: .init(), idle: idle)
@@ -126,6 +136,27 @@ struct DebtTests {
             }
             #expect(try await cluster.kiosk("cart").taken() == [])
             #expect(try await cluster.kiosk("shop").taken() == Array(1...10))
+        }
+    }
+
+    @Test("sends outlive the rollback of their sender's start, through a power cut", arguments: Keeping.allCases)
+    func rollback(keeping: Keeping) async throws {
+        let log = Logbook()
+        try await keeping.run([Kiosk.self, Dud.self], log: log) { cluster in
+            try await cluster.kiosk("shop").shut(true)
+            let start = cluster.hub.start(
+                [Child(Kiosk.self, id: "payer"), Child(Dud.self, id: "dud")],
+                options: .init(deadline: .seconds(120), onFailure: .rollBack))
+            try await GuideCluster.until { cluster.hub.lookup("payer") != nil }
+            try await cluster.hub.process("payer", as: Kiosk.self).pay([1, 2, 3], to: cluster.kiosk("shop"))
+            if keeping != .replicas { try await cluster.setStore(.slow(.milliseconds(100))) }
+            log.add("paid")
+            #expect(try await start.result.rolledBack == ["payer"])
+
+            try await cluster.cutPower(keeping)
+            if keeping != .replicas { try await cluster.setStore(.working) }
+            try await cluster.kiosk("shop").shut(false)
+            try await cluster.advance { try await cluster.kiosk("shop").taken() == [1, 2, 3] }
         }
     }
 
