@@ -70,6 +70,7 @@ enum ExactlyOnceGuide {
         }
 
         // swift-format-ignore
+        // Doc: ExactlyOnce.md
         distributed func reserved(_ answer: SendAnswer<Void>) async throws {
             guard case .value = answer else { return status = .declined }
             try await send(to: account) { try await $0.charge(900) } then: { try await $0.charged($1) }
@@ -84,6 +85,7 @@ enum ExactlyOnceGuide {
             case .givenUp: status = .inDoubt
             }
         }
+        // Doc: end
     }
 }
 
