@@ -131,6 +131,10 @@ struct CallBook {
         if let last = answered[key], contains(state, last) { answered[key] = nil }
     }
 
+    func isOutdated(_ state: State, of child: ChildID, on hub: HostedHub) -> Bool {
+        answered[HubChild(hub: hub.id, child: child)].map { !contains(state, $0) } ?? false
+    }
+
     /// In a lossless world, checks that the surviving state includes every answered call.
     func checkKept(_ state: State, of child: ChildID, on hub: HostedHub) {
         if hub.world.mayFork { return checkNothingDestroyed(state, of: child, on: hub) }

@@ -39,6 +39,8 @@ struct OnceBook {
             hub.complain(.twice, "call \(call) takes effect twice")
         }
         guard isSend, let debt = debts[call], !hub.world.isMortal(debt.receiver) else { return }
+        // A state that lacks an answered call can never answer, which the ``CallBook`` checks.
+        if calls.isOutdated(state, of: debt.receiver, on: hub) { return }
         for (earlier, other) in debts.sorted(by: { $0.key < $1.key })
         where earlier < call && other.hub == debt.hub && other.maker == debt.maker && other.receiver == debt.receiver
             && other.maker != other.receiver && !other.isGivenUp && calls.contains(debt.increment, other.increment)
