@@ -46,7 +46,7 @@ package struct Feed: Sendable {
     }
 
     package let id: UInt64
-    private let mayBeUnlisted: Bool
+    private let isStoreShared: Bool
     private var source = Source.unknown
     /// Where the registry has the process. It is the source, unless the store is awaited.
     private var listed = Source.unknown
@@ -80,8 +80,8 @@ package struct Feed: Sendable {
     package private(set) var wake: Instant?
     private var actions: [Action] = []
 
-    package init(id: UInt64, _ source: Source = .unknown, mayBeUnlisted: Bool = false) {
-        (self.id, self.source, listed, self.mayBeUnlisted) = (id, source, source, mayBeUnlisted)
+    package init(id: UInt64, _ source: Source = .unknown, mayBeUnlisted: Bool = false, isStoreShared: Bool = false) {
+        (self.id, self.source, listed, self.isStoreShared) = (id, source, source, isStoreShared)
         awaitsStore = mayBeUnlisted && (source == .store || source == .unknown)
     }
 
@@ -217,9 +217,15 @@ extension Feed {
         if exchange(&awaitsStore, with: false) { moved(to: listed, at: now) }
     }
 
-    /// An owner that did not know of this feed may have run the process without listing it.
+    /// A node that was out of touch may have run the process, without this one ever hearing of that.
     package mutating func readStoreAgain(at now: Instant) {
-        if mayBeUnlisted, source == .store, !isStopped { ask(resets: true, at: now) }
+        if isStoreShared { slept(at: now) }
+    }
+
+    /// The registry has only the latest news, so a sleep may be all that this node hears of a wake. Call this before
+    /// ``moved(to:at:)``.
+    package mutating func slept(at now: Instant) {
+        if source == .store, !isStopped { ask(resets: true, at: now) }
     }
 
     package mutating func stopped(at now: Instant) {

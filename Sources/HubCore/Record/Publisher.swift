@@ -10,6 +10,7 @@ package struct Publisher: Sendable {
         let feed: UInt64
         var sent: EventCursor
         var isReset = true
+        var waits = false
         var answers: [EventSlice.Answer] = []
     }
 
@@ -21,12 +22,17 @@ package struct Publisher: Sendable {
 
     package var isEmpty: Bool { followers.isEmpty }
 
-    /// - Parameter visible: see ``Agenda/visibleEvents``.
-    package mutating func follow(_ follow: Follow, from node: NodeName, _ log: EventLog, visible: UInt64?) {
+    /// - Parameters:
+    ///   - visible: see ``Agenda/visibleEvents``.
+    ///   - isSuspended: the log may have gone on elsewhere, so the answer waits until the feed asks again.
+    package mutating func follow(
+        _ follow: Follow, from node: NodeName, _ log: EventLog, visible: UInt64?, isSuspended: Bool = false
+    ) {
         let now = visible.map { log.cursor(after: Self.count(through: $0, in: log)) } ?? inherited
         let known = followers.firstIndex { $0.feed == follow.feed && $0.node == node }
         if known == nil { followers.append(Follower(node: node, feed: follow.feed, sent: follow.after ?? now)) }
         let place = known ?? followers.count - 1
+        followers[place].waits = isSuspended
         if follow.resets {
             (followers[place].sent, followers[place].isReset) = (follow.after ?? followers[place].sent, true)
         }
@@ -54,7 +60,7 @@ package struct Publisher: Sendable {
         guard let visible, !followers.isEmpty else { return [] }
         let end = Self.count(through: visible, in: log)
         var slices: [(node: NodeName, slice: EventSlice)] = []
-        for place in followers.indices {
+        for place in followers.indices where isStopped || !followers[place].waits {
             var follower = followers[place]
             var next = 0
             if case .at(let count) = log.place(of: follower.sent) { next = count } else { follower.isReset = true }

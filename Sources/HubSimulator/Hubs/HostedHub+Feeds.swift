@@ -18,7 +18,9 @@ extension HostedHub {
         if guesses, callChance.below(50) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
         guard feeds[child] == nil, feeds.count < (guesses ? 1 : 4) else { return }
         if mayBeUnlisted(child) { post(.followed(child, true)) }
-        var feed = Feed(id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child))
+        var feed = Feed(
+            id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child),
+            isStoreShared: world.plan.conditions.hubs.store == .shared)
         let reader = feed.addReader(after: callChance.below(2) == 0 ? .start : nil, at: now)
         feeds[child] = SimulatedFeed(feed: feed, reader: reader)
         change(feedOf: child) { _ in }
@@ -103,8 +105,9 @@ extension HostedHub {
         switch message {
         case .follow(let child, let follow):
             guard let number = open[child], let agenda = instances[number]?.record?.writer.agenda else { return }
+            let isSuspended = instances[number]?.gate.isSuspended == true
             instances[number]?.record?.publisher.follow(
-                follow, from: peer, agenda.state.events, visible: agenda.visibleEvents)
+                follow, from: peer, agenda.state.events, visible: agenda.visibleEvents, isSuspended: isSuspended)
             sendEvents(of: number)
         case .events(let child, let slice) where feeds[child]?.feed.id == slice.feed:
             change(feedOf: child) { [now] in $0.heard(slice, from: peer, at: now) }

@@ -304,7 +304,7 @@ extension HostedHub {
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
             if durability == nil, world.plan.conditions.callers == 0 { return }
             routes.publish(row)
-            if !feeds.isEmpty { lookAtFeed(of: row.child) }
+            if !feeds.isEmpty { change(feedOf: row.child) { [now] in if case .sleeps = row.end { $0.slept(at: now) } } }
             if !calls.isEmpty { routeChanged(of: row.child) }
         }
     }

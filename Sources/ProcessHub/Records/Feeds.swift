@@ -57,6 +57,7 @@ extension Records {
     func addReader(of child: ChildID, after cursor: EventCursor?) -> EventReader? {
         let (source, callbacks) = (source(of: child), callbacks)
         let mayBeUnlisted = callbacks?.mayBeUnlisted(child) == true
+        let isStoreShared = callbacks?.durability.storage?.isShared == true
         var isNew = false
         let added = state.withLock { state -> (feed: FeedDriver, number: UInt64)? in
             if state.isOver { return nil }
@@ -72,7 +73,7 @@ extension Records {
             let feed = FeedDriver(state.lastFeed, of: child, mayBeUnlisted: mayBeUnlisted)
             (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
             return feed.state.withLock { state in
-                state.feed = Feed(id: feed.id, source, mayBeUnlisted: mayBeUnlisted)
+                state.feed = Feed(id: feed.id, source, mayBeUnlisted: mayBeUnlisted, isStoreShared: isStoreShared)
                 if state.feed.awaitsStore { state.releaseCalls = holdCalls(to: child) }
                 return (feed, state.feed.addReader(after: cursor, at: Clock.elapsed()))
             }
@@ -114,9 +115,9 @@ extension Records {
         }
     }
 
-    /// A node that is gone may have published without listing the process.
+    /// A node that is gone may have published unseen.
     func readStoredEventsAgain() {
-        for feed in state.withLock({ $0.feeds.current.values.filter(\.mayBeUnlisted) }) {
+        for feed in state.withLock({ Array($0.feeds.current.values) }) {
             change(feed) { $0.feed.readStoreAgain(at: Clock.elapsed()) }
         }
     }
@@ -150,6 +151,7 @@ extension Records {
                 }
         }
         for (feed, end) in changed {
+            if case .sleeps = end { change(feed) { $0.feed.slept(at: Clock.elapsed()) } }
             if case .stopped = end { change(feed) { $0.feed.stopped(at: Clock.elapsed()) } } else { look(at: feed) }
         }
     }

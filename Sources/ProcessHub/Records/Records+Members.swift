@@ -67,9 +67,10 @@ extension Records {
 extension Records {
     private func followed(_ child: ChildID, _ follow: Follow, by peer: NodeName) {
         let record = state.withLock { follow.isForStopped ? $0.stopped[child] : $0.publishers[child] }
+        let isSuspended = !follow.isForStopped && instance(of: child)?.readGate { $0.isSuspended } == true
         record?.change { state in
             let (log, visible) = (state.agenda.state.events, state.agenda.visibleEvents)
-            state.publisher?.follow(follow, from: peer, log, visible: visible)
+            state.publisher?.follow(follow, from: peer, log, visible: visible, isSuspended: isSuspended)
         }
     }
 

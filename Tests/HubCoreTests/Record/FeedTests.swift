@@ -17,12 +17,33 @@ struct FeedTests {
         #expect(!feed.awaitsStore && feed.host == "b" && feed.cursor(of: reader) == EventLog().end)
     }
 
-    @Test(
-        "after a broken link, the store is read again if the process may have run unlisted", arguments: [true, false])
-    func relinked(mayBeUnlisted: Bool) {
-        var feed = Feed(id: 1, .store, mayBeUnlisted: mayBeUnlisted)
+    @Test("after a broken link, a shared store is read again", arguments: [true, false])
+    func relinked(isStoreShared: Bool) {
+        var feed = Feed(id: 1, .store, isStoreShared: isStoreShared)
         feed.linked("b", at: .zero)
-        #expect(feed.takeActions().actions == (mayBeUnlisted ? [.lookUp(request: 1)] : []))
+        #expect(feed.takeActions().actions == (isStoreShared ? [.lookUp(request: 1)] : []))
+    }
+
+    @Test("each sleep costs one read of the store, also if its wake was not seen")
+    func slept() {
+        var feed = Feed(id: 1, .noHost)
+        for request: UInt64 in 1...2 {
+            feed.slept(at: .zero)
+            feed.moved(to: .store, at: .zero)
+            #expect(feed.takeActions().actions == [.lookUp(request: request)])
+        }
+    }
+
+    @Test("a suspended instance, whose log may be an old one, keeps its answers until it has resumed")
+    func suspendedHost() {
+        var publisher = Publisher(after: .start)
+        func ask(_ request: UInt64, isSuspended: Bool) -> [UInt64?] {
+            let follow = Follow(feed: 1, request: request, after: nil, resets: true)
+            publisher.follow(follow, from: "b", EventLog(), visible: 0, isSuspended: isSuspended)
+            return publisher.next(EventLog(), visible: 0, EventRetention(count: 1)).map(\.slice.answer?.request)
+        }
+        #expect(ask(1, isSuspended: true) == [])
+        #expect(ask(2, isSuspended: false) == [1, 2])
     }
 
     @Test("a reader that is ahead of its log is told of a loss only by a node that can be sure")

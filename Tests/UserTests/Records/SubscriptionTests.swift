@@ -50,6 +50,29 @@ struct SubscriptionTests {
         }
     }
 
+    @Test(
+        "a reader that was cut off gets what a sleeper published meanwhile",
+        arguments: [Keeping.sharedStore, .directories])
+    func unseenWake(keeping: Keeping) async throws {
+        try await withTestCluster(store: keeping == .sharedStore ? .shared : .perNode) {
+            ($0.processes, $0.partition) = ([Ticker.self], .majority)
+        } body: { cluster in
+            let ticker = try cluster.hub.process("t", as: Ticker.self, orStart: .init(), idle: .seconds(10))
+            try await ticker.tell(1)
+            try await cluster.advance(by: .seconds(60))
+            let away = cluster.nodes[0]
+            var events = try cluster.hub(on: away).process("t", as: Ticker.self).events(after: .start)
+                .makeAsyncIterator()
+            #expect(try await events.next()?.value == 1)
+            try await cluster.partition([away])
+            try await ticker.tell(2)
+            try await cluster.advance(by: .seconds(60))
+            #expect(cluster.hub.lookup("t") == nil)
+            try await cluster.heal()
+            #expect(try await events.next()?.value == 2)
+        }
+    }
+
     @Test("a cursor resumes from its text, unless the log has passed it")
     func cursors() async throws {
         try await Keeping.replicas.run([Ticker.self]) { cluster in
