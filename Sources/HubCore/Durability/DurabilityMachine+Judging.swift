@@ -195,7 +195,11 @@ extension DurabilityMachine {
 
     /// Whether the host has reason to think that it has the newest state, and so does not wait for missing keepers.
     private func hurries(_ fence: Fence) -> Bool {
-        if let id = fence.flow { return flows[id].map { !$0.policy.isSynchronous || !$0.wasInDoubt } ?? true }
+        if let id = fence.flow {
+            // The missing keepers may have started the same id, and have acknowledged its calls.
+            let isNew = clusterSize != nil && fence.reach == nil && !fence.activating.isHandedOver
+            return flows[id].map { !$0.policy.isSynchronous || !($0.wasInDoubt || isNew) } ?? true
+        }
         if fence.activating.isHandedOver { return true }
         // The lost host sent its states to this node.
         guard case .recovery = fence.purpose, let kept = vault[fence.child] else { return false }

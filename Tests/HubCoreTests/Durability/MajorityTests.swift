@@ -175,6 +175,18 @@ struct MajorityTests {
         #expect(host.recoveries.map { if case .run = $0 { true } else { false } } == [false, true])
     }
 
+    @Test("a new process waits for a silent node that may have the only state of its id")
+    func silentTwin() {
+        let host = Host()
+        host.see(["a": 1], gone: .silent)
+        host.keepers[0].id = 3
+        host.see(["a": 3])
+        host.begin()
+        #expect(!host.call())
+        host.wait(host.machine.settings.formerMembersTime)
+        #expect(host.call())
+    }
+
     @Test("a process whose holders cannot read their directories sleeps late, and a repair follows")
     func failedHolders() {
         let host = Host(store: .local, size: 1)
