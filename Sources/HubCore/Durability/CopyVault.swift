@@ -9,6 +9,8 @@ package struct CopyVault: Sendable {
         package var since: Instant
         /// When the host last sent the copy or was asked about it.
         package var heard: Instant
+        /// The host has been lost since, so a member of its name may not have the state.
+        var isOrphan = false
 
         package var epoch: Epoch { copy.epoch }
     }
@@ -35,7 +37,7 @@ package struct CopyVault: Sendable {
             let known = all.values[place].copy
             guard copy.isNewer(than: known) else {
                 let isSame = known.number == copy.number && known.epoch == copy.epoch
-                if isSame { all[child]?.heard = now }
+                if isSame { (all.values[place].heard, all.values[place].isOrphan) = (now, false) }
                 return isSame
             }
             if known.epoch != copy.epoch, known.hasState, !copy.covers(known) { addStray(known, of: child) }
@@ -101,6 +103,10 @@ package struct CopyVault: Sendable {
     /// Whether a state is here that has had no new host since this one was lost.
     func hasState(from host: NodeName, before instant: Instant) -> Bool {
         all.values.contains { $0.host == host && $0.since <= instant && $0.copy.hasState }
+    }
+
+    mutating func noteLoss(of host: NodeName) {
+        for child in all.compactMap({ $0.value.host == host ? $0.key : nil }) { all[child]?.isOrphan = true }
     }
 
     var childrenWithStates: [ChildID] { all.compactMap { $0.value.copy.hasState ? $0.key : nil }.sorted() }

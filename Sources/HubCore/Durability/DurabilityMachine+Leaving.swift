@@ -47,9 +47,8 @@ extension DurabilityMachine {
         guard let listed = listing(child) else { return false }
         if let host = listed.route?.node, placement.present.contains(host) {
             // Such a host has the state, and dismisses this copy only when it sees the leave.
-            if vault[child]?.host == host, view?[host]?.service != .draining, needsDrainingHolder(of: listed.kind) {
-                return false
-            }
+            let hasState = vault[child].map { $0.host == host && !$0.isOrphan } ?? false
+            if hasState, view?[host]?.service != .draining, needsDrainingHolder(of: listed.kind) { return false }
             return host != node && !roster.isEarlierRelease(host)
         }
         // Unless its host has just been lost, no member may be able to run it.

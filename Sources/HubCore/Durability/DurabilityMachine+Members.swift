@@ -55,9 +55,14 @@ extension DurabilityMachine {
         view = new
         members.names = [node] + new.members.map(\.name).filter { $0 != node }
         let (arrivals, changes) = placement.see(new, at: now)
-        for member in old?.members ?? [] where !new.contains(member.name) {
+        for member in old?.members ?? [] where new[member.name]?.incarnation != member.incarnation {
             let isLost = new.departure(of: member.name, member.incarnation) != .left && member.traits.weight > 0
-            if isLost { members.lostAt = now }
+            if isLost, member.name != node {
+                members.lostAt = now
+                vault.noteLoss(of: member.name)
+            }
+            // One that restarts at once is never absent from a view.
+            if new.contains(member.name) { continue }
             if isLost, settings.store == .local, roster.isEarlierRelease(member.name) {
                 members.lostEarlier[member.name] = now
             }

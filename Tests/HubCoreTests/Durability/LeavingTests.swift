@@ -41,10 +41,11 @@ struct LeavingTests {
             return epoch
         }
 
-        func see(_ others: [NodeName]) {
+        func see(_ others: [NodeName], restarted: NodeName? = nil) {
             version += 1
             let members = (others + ["holder"]).map {
-                Member(name: $0, incarnation: Incarnation(rawValue: UInt64($0.rawValue.utf8.first ?? 0)))
+                let number = UInt64($0.rawValue.utf8.first ?? 0) + ($0 == restarted ? 1_000 : 0)
+                return Member(name: $0, incarnation: Incarnation(rawValue: number))
             }
             tell(.viewChanged(MemberView(version: version, node: "holder", standing: .serving, members: members)))
         }
@@ -93,6 +94,20 @@ struct LeavingTests {
         holder.wait(.seconds(1))
         #expect(holder.asked == ["a", "b"] && holder.outcome == nil)
         holder.tell(.received(.dropped(["c"]), from: "b"))
+        #expect(holder.hasLeft)
+    }
+
+    @Test("it stays through the failover of a host that has crashed and is back in the next view")
+    func restart() {
+        let holder = Holder()
+        holder.see(["a", "b"], restarted: "a")
+        holder.host(on: nil, at: 2)
+        holder.leave()
+        holder.wait(.seconds(1))
+        #expect(holder.outcome == nil)
+        holder.host(on: "a", at: 2)
+        holder.wait(.seconds(1))
+        holder.tell(.received(.dropped(["c"]), from: "a"))
         #expect(holder.hasLeft)
     }
 
