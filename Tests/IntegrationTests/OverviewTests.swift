@@ -61,6 +61,8 @@ struct OverviewTests {
             _ = try await hub.start(Counter.self, id: "c", .init())
             try await hub.move("c", to: "b")
             _ = try await hub.node.drain()
+            // Until it knows of the cordon, b would hand the process back.
+            try await ask(until: { $0.first?.service == .draining }) { cluster.hubs[1].members }
             cluster.hubs[1].node.leave()
             let sick = try await ask(until: { $0.failingCount == 1 }) { try await overview(cluster) }
             #expect(sick.failing.first?.stalled?.hasSuffix("it waits for a member that can run its kind.") == true)
