@@ -47,6 +47,12 @@ extension Hosting {
     }
 
     mutating func refused(_ instance: InstanceID, _ wait: Duration, _ hub: inout HubContext) {
+        // The owner runs the child, so the source of this move had lost it and will release nothing.
+        if wait > .zero, let (place, slot) = findClaim(instance, &hub), children[place]?.arriving != nil,
+            hub.activation(of: slot) != nil
+        {
+            return discard(place, &hub)
+        }
         if putOff(instance, wait, &hub) { return }
         guard let (place, slot) = find(instance, &hub), let child = children[place], child.phase != .ending else {
             return

@@ -79,11 +79,15 @@ final class HubCluster {
 
     private(set) var nodes: [NodeName: Node] = [:]
     var weather = Weather()
+    /// What arrives of a message.
+    var censor: (HubMessage) -> HubMessage? = { $0 }
     var settings = HubSettings()
     /// How nodes went that are in a view no longer; who is not named here fell silent.
     var departures: [Departure] = []
     /// What the authority grants has to be above it.
     var highestGranted = Epoch.none
+    /// The owners, if the authority is to refuse the claims of other nodes.
+    var owners: [ChildID: Route]?
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
     /// Instances that end only when the test says so.
@@ -368,6 +372,7 @@ final class HubCluster {
 
     private func send(_ message: HubMessage, from node: Node, to target: NodeName) {
         guard let peer = nodes[target], peer.isUp, !cuts.contains([node.name, target].sorted()) else { return }
+        guard let message = censor(message) else { return }
         sent += 1
         for _ in 0..<(chance(weather.duplication) ? 2 : 1) where !chance(weather.loss) {
             let delay = Int64.random(in: weather.delay, using: &random)
@@ -398,8 +403,8 @@ final class HubCluster {
     }
 
     private func seal(_ instance: InstanceID, _ node: Node) {
-        guard node.instances[instance] == .running else { return }
-        node.instances[instance] = .sealed
+        guard node.instances[instance] == .running || node.instances[instance] == .suspended else { return }
+        if node.instances[instance] == .running { node.instances[instance] = .sealed }
         let count = node.counts[instance] ?? 0
         let gate = GateCopy(epoch: instance.epoch, version: UInt64(count), since: instance.epoch)
         let state = HandedState(bytes: Array(repeating: 1, count: count), gate: gate)
@@ -496,6 +501,7 @@ final class HubCluster {
 
     /// An authority that answers late and sometimes refuses.
     private func answer(_ action: AuthorityAction, _ node: Node) {
+        if owners != nil { return answerByOwners(action, node) }
         guard case .claim(let claims) = action else { return }
         let instances = claims.map(\.instance)
         let isOutdated = instances.contains { $0.epoch < highestGranted }
@@ -504,6 +510,21 @@ final class HubCluster {
             ? .outdated(instances, by: highestGranted)
             : chance(0.2) ? .refused(instances, wait: .zero) : .granted(instances)
         post(.authorityAnswered(answer), to: node.name, after: Int64.random(in: 1_000_000...50_000_000, using: &random))
+    }
+
+    private func answerByOwners(_ action: AuthorityAction, _ node: Node) {
+        switch action {
+        case .release(let claims):
+            for claim in claims where owners?[claim.child]?.node == node.name { owners?[claim.child] = nil }
+        case .claim(let claims):
+            for claim in claims {
+                let isFree = owners?[claim.child].map { $0.node == node.name || $0.epoch == claim.predecessor } ?? true
+                if isFree { owners?[claim.child] = Route(node: node.name, epoch: claim.epoch) }
+                let answer: AuthorityAnswer =
+                    isFree ? .granted([claim.instance]) : .refused([claim.instance], wait: .seconds(1))
+                post(.authorityAnswered(answer), to: node.name, after: 1_000_000)
+            }
+        }
     }
 
     private func tell(_ note: HubNote, _ node: Node) {

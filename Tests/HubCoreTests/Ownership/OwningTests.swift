@@ -45,6 +45,48 @@ struct OwningTests {
         #expect(before.allSatisfy { cluster["a"].instances[$0] == .running })
     }
 
+    @Test("a move by a former owner ends if a node that its source does not see has taken over", arguments: 1...6)
+    func givenByFormerOwner(seed: UInt64) throws {
+        let cluster = HubCluster(seed: seed)
+        cluster.settings.authority = .asked
+        cluster.settings.handovers = ["cart"]
+        cluster.owners = [:]
+        let (all, ids): ([NodeName], _) = (["a", "b", "c"], (0..<18).map { ChildID("c-\($0)") })
+        for name in all { cluster.boot(name) }
+        cluster.view(of: all)
+        cluster.start(ids.map { Child(id: $0, kind: "cart") }, on: "a")
+        try #require(cluster.run { cluster.runsOnceEverywhere(ids) })
+        let own = cluster["a"].running
+
+        cluster.cut("a", "b")
+        cluster.cut("a", "c")
+        cluster.post(.authorityAnswered(.lost), to: "a")
+        cluster.post(.authorityAnswered(.stranded), to: "a")
+        cluster.owners = cluster.owners?.filter { $0.value.node != "a" }
+        cluster.view(of: ["a"])
+        cluster.view(of: ["b", "c"])
+        try #require(cluster.run { own.allSatisfy { ["b", "c"].map { [$0] }.contains(cluster.hosts(of: $0)) } })
+        try #require(own.contains { cluster.hosts(of: $0) == ["c"] })
+        for id in own { #expect(cluster.increment(id)) }
+
+        // The stranded node meets only one of the others, and hands it what it has.
+        cluster.heal()
+        cluster.cut("a", "c")
+        cluster.view(of: ["a", "b"], for: ["a"])
+        cluster.view(of: all, for: ["b"])
+        try #require(cluster.run { cluster["a"].instances.isEmpty })
+        cluster.run(.seconds(3))
+
+        cluster.heal()
+        cluster.view(of: all)
+        cluster.post(.authorityAnswered(.regained), to: "a")
+        #expect(cluster.run { cluster.runsOnceEverywhere(ids) && cluster["a"].running == own })
+        cluster.run(.seconds(5))
+        #expect(cluster.live.map(\.instances.count).reduce(0, +) == ids.count)
+        for id in own { #expect(cluster.counts(of: id) == [1], "\(id)") }
+        #expect(cluster.faults.isEmpty)
+    }
+
     @Test("an instance owned by another node is stopped, and the next claim exceeds the highest epoch")
     func taken() throws {
         let cluster = cluster(["a"])
