@@ -56,7 +56,7 @@ struct Searches: Equatable, Sendable {
     func answer(_ number: UInt64, _ children: [ChildID], to peer: NodeName, _ hub: inout HubContext) {
         guard hub.registry.isReady else { return }
         var listed: [ChildID] = []
-        for child in children where hub.list(child) { listed.append(child) }
+        for child in children where hub.list(child) || hub.runsAheadOfItsStart(child) { listed.append(child) }
         hub.step.send(.listed(number, listed), to: peer)
     }
 
@@ -99,7 +99,7 @@ struct Searches: Equatable, Sendable {
             let (isRunning, found) = (hub.list(child), hub.registry.find(child))
             if isRunning, let slot = found.slot, !hub.registry.isWithheld(slot) {
                 search.result = .listed
-            } else if doubt == nil, !isRunning, !round.listed.contains(child) {
+            } else if doubt == nil, !isRunning, !round.listed.contains(child), !hub.runsAheadOfItsStart(child) {
                 search.result = .absent
             } else if doubt == .noQuorum || doubt == .silent || round.end <= hub.now {
                 search.result = .unsure(doubt ?? .unreported)
@@ -150,4 +150,12 @@ struct Searches: Equatable, Sendable {
     func mayAbandon(_ hub: inout HubContext) -> Bool { !hub.settings.sharesStore || silent.count <= hub.otherMembers }
 
     mutating func forgetSilent() { silent = [:] }
+}
+
+extension HubContext {
+    /// Whether a member runs a child whose start has not arrived here. Copies and starts travel apart.
+    fileprivate mutating func runsAheadOfItsStart(_ child: ChildID) -> Bool {
+        guard let slot = registry.slot(of: child), registry.desired(of: slot) == nil else { return false }
+        return activation(of: slot) != nil
+    }
 }

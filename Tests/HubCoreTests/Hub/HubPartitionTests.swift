@@ -147,6 +147,29 @@ struct HubPartitionTests {
         #expect(search("new", on: "c", in: cluster) == .listed)
     }
 
+    @Test("a process exists if members know of its instance, and not yet of its start")
+    func copyBeforeStart() throws {
+        let all: [NodeName] = ["a", "b", "c"]
+        let cluster = cluster(all, MajorityQuorum(), children: false)
+        cluster.censor = { message in
+            guard case .registry(var news) = message else { return message }
+            guard case .delta(var delta) = news.body else { return nil }
+            delta.desiredEntries = []
+            news.body = .delta(delta)
+            return .registry(news)
+        }
+        cluster.start([Child(id: "new", kind: "ok")], on: "a", StartOptions(deadline: .seconds(60)))
+        cluster.run(.seconds(1))
+        let host = try #require(cluster.hosts(of: "new").first)
+        let asker = try #require(all.last { $0 != host })
+        cluster.cut(host, asker)
+        #expect(search("new", on: asker, in: cluster) == .unsure(.unreported))
+        cluster.censor = { $0 }
+        cluster.heal()
+        #expect(cluster.run { cluster.runsOnceEverywhere(["new"]) })
+        #expect(search("new", on: asker, in: cluster) == .listed)
+    }
+
     @Test("a roll call fails from the moment of a cut, for as long as it lasts", arguments: [false, true])
     func rollCall(hasQuorum: Bool) {
         let cluster = cluster(["a", "b", "c"], hasQuorum ? MajorityQuorum() : Divergence(), children: false)
