@@ -54,6 +54,7 @@ extension HostedHub {
         world.desiredEntries.ordered(id, on: self)
         if guesses { checkAlone(order) }
         if order.cause == .failover { checkAfresh(id.child) }
+        if order.cause == .start, durability == nil { world.lookForDivision(startOf: id.child, on: self) }
         if order.cause == .start || !Behaviour(order.child.kind).handsOver {
             world.calls.beginsAnew(id.child, on: self)
         }
@@ -99,6 +100,8 @@ extension HostedHub {
         guard let number = places[id], let instance = instances[number] else { return order.refusal.map(report) ?? () }
         switch (order, instance.life.phase) {
         case (.stop(let order), .hidden) where order.cause == .shutdown: leaveBehind(child)
+        // Between the commit and the opening, the hidden instance is the one that a stop ends.
+        case (.stop, .hidden) where isStopped(child): world.calls.beginsAnew(child, on: self)
         case (.stop(let order), .serving):
             if isForgotten(by: order, instance) { world.calls.beginsAnew(child, on: self) }
             if instance.book.isSealed, case .superseded(_?) = order.cause { world.calls.dropped(child, on: self) }
@@ -108,6 +111,10 @@ extension HostedHub {
         default: break
         }
         post(order, to: number)
+    }
+
+    private func isStopped(_ child: ChildID) -> Bool {
+        machine.registry.peek(child).flatMap { machine.registry.desired(of: $0) } == .stopped
     }
 
     /// The node is leaving, and no other node took the child in time.

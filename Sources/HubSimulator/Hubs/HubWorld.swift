@@ -7,6 +7,7 @@ internal import HubWire
 final class HubWorld {
     let plan: Plan
     let meddler: (any Meddler)?
+    private let barriers: Barriers
     @exclusivity(unchecked) var chance: SeededGenerator
     /// Simulated time, set before anything happens.
     @exclusivity(unchecked) var now: Time = 0
@@ -60,8 +61,9 @@ final class HubWorld {
     @exclusivity(unchecked) var operationsEnded: UInt64 = 0
     @exclusivity(unchecked) var scratch = ByteWriter(capacity: 4_096)
 
-    init(_ plan: Plan, meddler: (any Meddler)?) {
+    init(_ plan: Plan, _ barriers: Barriers, meddler: (any Meddler)?) {
         self.plan = plan
+        self.barriers = barriers
         self.meddler = meddler
         chance = Chance.hubs.stream(of: ~plan.seed)
         residents = Array(repeating: nil, count: plan.seats)
@@ -129,6 +131,14 @@ final class HubWorld {
         let serving = hubs(of: id).filter { $0.servesSince.map { $0 < now - .seconds(2) } ?? false }
         let isDivided = serving.contains { one in serving.contains { !one.sees($0) } }
         if isDivided || areIslands(hubs(of: id)) { dividedUntil[id] = now + .seconds(20) }
+    }
+
+    /// Detects a second start of a child across a cut that no view shows yet.
+    func lookForDivision(startOf child: ChildID, on hub: HostedHub) {
+        let isSecond = hubs(of: hub.id).contains { other in
+            barriers.isCut(from: other.seat, to: hub.seat, at: now) && other.places.keys.contains { $0.child == child }
+        }
+        if isSecond { dividedUntil[hub.id] = now + .seconds(20) }
     }
 
     /// Whether two new hubs run children without knowing of each other.

@@ -20,7 +20,7 @@ struct HubInspection {
         self.id = id
         self.world = world
         self.bounds = bounds
-        hubs = world.hubs ?? HubWorld(world.plan, meddler: nil)
+        hubs = world.hubs ?? HubWorld(world.plan, world.barriers, meddler: nil)
         all = hubs.hubs(of: id)
         let living = all.filter { !world.nodes[$0.seat].isPaused(at: world.now) }
         serving = living.filter { $0.view?.standing == .serving }

@@ -54,7 +54,7 @@ package final class World {
         losses = Chance.losses.stream(of: plan.seed)
         drivers = Chance.drivers.stream(of: plan.seed)
         machineSeeds = Chance.machines.stream(of: plan.seed)
-        hubs = plan.conditions.hubs.hubs > 0 ? HubWorld(plan, meddler: meddler) : nil
+        hubs = plan.conditions.hubs.hubs > 0 ? HubWorld(plan, barriers, meddler: meddler) : nil
         build(seats)
         guard let hubs, reporter != nil else { return }
         hubs.reporter = { [unowned self] seat, text in report(seat, text) }
