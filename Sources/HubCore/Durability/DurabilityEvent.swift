@@ -145,6 +145,9 @@ package struct BegunInstance: Sendable {
         self.turns = turns
         self.fenced = fenced
     }
+
+    /// What holds until the first ``DurabilityEffect/expectSnapshots(_:_:)``, because turns may end before that.
+    package func expectsSnapshots(isSynchronous: Bool) -> Bool { isSynchronous && fenced != nil }
 }
 
 /// What a hub's store keeps for its ``DurabilityMachine``.

@@ -14,7 +14,7 @@
 /// and then *guesses*: it begins a new line, so that what it missed shows as a fork and is not overwritten.
 package struct DurabilityMachine: Machine {
     let node: NodeName
-    let settings: DurabilitySettings
+    package let settings: DurabilitySettings
     /// Reads the table that the hub's machine publishes.
     let listing: @Sendable (ChildID) -> ListedChild?
     var random: SeededGenerator

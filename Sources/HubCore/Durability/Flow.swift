@@ -56,7 +56,7 @@ struct Flow: Sendable {
     var unstored: Set<NodeName> = []
     /// Too few holders are left, and the flow may not go on with fewer.
     var isShort = false
-    var expectsSnapshots = false
+    var expectsSnapshots: Bool
     /// A timer will check that it has committed.
     var isWatched = false
     var wake: Instant?
@@ -78,6 +78,7 @@ struct Flow: Sendable {
         epoch = instance.activating.epoch
         self.policy = policy
         fencesLate = instance.fenced == nil
+        expectsSnapshots = instance.expectsSnapshots(isSynchronous: policy.isSynchronous)
         (began, latestAt) = (now, now)
         // Replicas without state count no turns, however many the instance has behind it.
         source = CopySource(every: policy.interval, version: policy.hasState ? instance.turns : 0)

@@ -200,9 +200,12 @@ extension HostedHub {
         var flow = SimulatedFlow()
         flow.idleness = instance.order.child.idle.map { Idleness($0, turns: instance.gate.version, at: now) }
         if let next = flow.idleness?.next { errands.add(.idles(number), at: next.nanoseconds) }
-        instances[number]?.flow = flow
         let activating = start.activating(instance.order.child)
-        tell(.began(BegunInstance(number, activating, turns: instance.gate.version, fenced: start.fenced)))
+        let begun = BegunInstance(number, activating, turns: instance.gate.version, fenced: start.fenced)
+        let isSynchronous = durability?.settings.kinds[activating.child.kind]?.isSynchronous == true
+        flow.expectsSnapshots = begun.expectsSnapshots(isSynchronous: isSynchronous)
+        instances[number]?.flow = flow
+        tell(.began(begun))
     }
 
     func callersWait(of number: UInt64) -> Duration {

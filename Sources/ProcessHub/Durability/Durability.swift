@@ -258,7 +258,9 @@ extension Durability: CopyKeeper {
         if storage != nil, flow.child.idle != nil, instance.kind.entity?.origin(of: instance.child) != nil {
             instance.info.entity?.state.withLock { $0.mayBeBlank = true }
         }
-        driver.postSoon(.began(BegunInstance(flow.id, activating, turns: turns, fenced: fenced)))
+        let begun = BegunInstance(flow.id, activating, turns: turns, fenced: fenced)
+        flow.expectsSnapshots.store(begun.expectsSnapshots(isSynchronous: flow.isSynchronous), ordering: .relaxed)
+        driver.postSoon(.began(begun))
         if let time = idleTime(of: flow.child, instance.kind) { idle.watch(instance, flow.id, time, turns: turns) }
     }
 
