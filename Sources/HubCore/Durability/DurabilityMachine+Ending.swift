@@ -16,10 +16,12 @@ extension DurabilityMachine {
     mutating func endSealing(_ flow: inout Flow) {
         guard let sealing = flow.sealing.take() else { return }
         var state = sealing.state
+        flow.handed = nil
         if flow.standing == .serving, state.gate.epoch == flow.epoch {
             // Replies that wait for copies are sent before the move.
             if flow.policy.isSynchronous { took(state, changed: state.gate.version, isLast: false, &flow) }
             label(&state, &flow)
+            if !flow.policy.isSynchronous, settings.store != .none { flow.handed = state }
             return effects.append(.labelled(sealing.ticket, state))
         }
         // Turns that were never acknowledged must not outweigh a state whose turns were.
@@ -51,6 +53,7 @@ extension DurabilityMachine {
         scheduleRepair(afterEndOf: flow)
 
         if flow.standing == .serving, isReached(node, flow.reach) || settings.store == .none {
+            takeHanded(&flow)
             // The last state may not be queued yet if the store is still writing an earlier one.
             if let latest = flow.latest, latest.epoch == flow.epoch, settings.store != .none,
                 !flow.source.holds(latest.number, on: node)
@@ -64,6 +67,14 @@ extension DurabilityMachine {
         flows[id] = flow
         lingering.insert(id)
         change(id) { $0.chooseHolders(&$1) }
+    }
+
+    /// Makes a moved state the last one, because its target may stop before it saves, as when all nodes leave.
+    private mutating func takeHanded(_ flow: inout Flow) {
+        guard let handed = flow.handed, handed.gate.epoch == flow.epoch else { return }
+        // The target does not cover a line that began since, so the state would look like a fork there.
+        flow.line = handed.line
+        took(handed, changed: handed.gate.version, isLast: true, &flow)
     }
 
     /// Whether an ended instance's last state still waits for the store to answer its fence, or to keep it.

@@ -276,6 +276,7 @@ extension DurabilityMachine {
             return flow.source.notTaken(at: now)
         }
         if flow.policy.hasState { label(&state, &flow) }
+        flow.handed = nil
         let last = flow.latest?.state
         var lastLine = last?.line
         lastLine?.confirmed = state.line?.confirmed

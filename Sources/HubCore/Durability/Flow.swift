@@ -46,6 +46,8 @@ struct Flow: Sendable {
     /// The last snapshot of an instance that ended before its fence was decided.
     var last: HandedState?
     var sealing: Sealing?
+    /// The state that was given to a move, if no snapshot has been taken since. It is saved when the instance ends.
+    var handed: HandedState?
 
     var source: CopySource
     /// How much of a journal each holder was sent. The entry of this node is for those that were sent nothing yet.

@@ -2,6 +2,7 @@
 
 import Distributed
 import HubStores
+import HubTesting
 import Synchronization
 import TestSupport
 import Testing
@@ -28,6 +29,20 @@ distributed actor Meter: Handover {
 /// The same, whose answers wait for the store.
 distributed actor SafeMeter: Handover {
     static var saving: CopyPace { .synchronous }
+    private var count = 0
+    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
+    func prepareHandoverState() -> Int { count }
+    func alterHandoverState(_ received: Int) { count = received }
+
+    distributed func add(_ n: Int) -> Int {
+        count += n
+        return count
+    }
+}
+
+/// The same, which no test waits for to be saved.
+distributed actor LazyMeter: Handover {
+    static var saving: CopyPace { .every(.seconds(3_600)) }
     private var count = 0
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
     func prepareHandoverState() -> Int { count }
@@ -150,6 +165,26 @@ struct StoreTests {
             // Begun anew it is another one.
             let anew = try await cluster.hubs[1].start(Meter.self, id: ids[0])
             #expect(try await anew.add(1) == 1)
+        }
+    }
+
+    @Test("a node that leaves saves what it hands over, because the target may never save it")
+    func handedOver() async throws {
+        try await withTestCluster(nodes: 2, store: .shared) {
+            $0.processes = [LazyMeter.self]
+        } body: { cluster in
+            let meter = try await cluster.hub.start(LazyMeter.self, id: "m")
+            try await cluster.settle()
+            let source = try #require(cluster.hub.lookup("m")?.host?.node)
+            let target: NodeName = source == "a" ? "b" : "a"
+            try await cluster.setStore(.unavailable, on: target)
+            #expect(try await meter.add(7) == 7)
+            try await cluster.leave(source)
+            #expect(cluster.hub.lookup("m")?.host?.node == target)
+            try await cluster.crash(target)
+            try await cluster.setStore(.working)
+            try await cluster.restart(source)
+            #expect(try await meter.add(1) == 8)
         }
     }
 
