@@ -70,6 +70,8 @@ package struct Feed: Sendable {
     /// The request that last asked the host to begin anew.
     private var reset: UInt64 = 0
     private var pause = Limits.followRetry.lowerBound
+    /// When a shared store is read once more after a change of links or members.
+    private var rereadAt: Instant?
     /// Set once the process is known to be stopped: until when its last events are waited for.
     private var stoppedUntil: Instant?
     package private(set) var hasEnded = false
@@ -217,9 +219,13 @@ extension Feed {
         if exchange(&awaitsStore, with: false) { moved(to: listed, at: now) }
     }
 
-    /// A node that was out of touch may have run the process, without this one ever hearing of that.
+    /// A node that was out of touch may have run the process, without this one ever hearing of that. It may go on
+    /// doing so until the two are members to each other, because their registries do not exchange sleeps.
     package mutating func readStoreAgain(at now: Instant) {
-        if isStoreShared { slept(at: now) }
+        guard isStoreShared else { return }
+        slept(at: now)
+        rereadAt = now.advanced(by: Limits.followRetry.upperBound)
+        Instant.lower(&wake, to: rereadAt)
     }
 
     /// The registry has only the latest news, so a sleep may be all that this node hears of a wake. Call this before
@@ -238,9 +244,11 @@ extension Feed {
 
     package mutating func timePassed(at now: Instant) {
         guard let due = wake, due <= now else { return }
-        (wake, woken) = (nil, nil)
+        let rereads = rereadAt.map { $0 <= now } ?? false
+        if rereads { rereadAt = nil }
+        (wake, woken) = (rereadAt, nil)
         if let stoppedUntil, stoppedUntil <= now { hasEnded = true }
-        guard !hasEnded, answered < asked || stoppedUntil != nil else { return }
+        guard !hasEnded, answered < asked || stoppedUntil != nil || (rereads && source == .store) else { return }
         pause = min(pause * 2, Limits.followRetry.upperBound)
         ask(resets: true, at: now)
     }

@@ -24,6 +24,23 @@ struct FeedTests {
         #expect(feed.takeActions().actions == (isStoreShared ? [.lookUp(request: 1)] : []))
     }
 
+    @Test("the store is read once more, for a wake and a sleep between a new link and the meeting of its nodes")
+    func reread() {
+        var feed = Feed(id: 1, .store, isStoreShared: true)
+        feed.linked("b", at: .zero)
+        var reads: [Instant] = []
+        var now: Instant? = .zero
+        while let time = now, reads.count < 5 {
+            feed.timePassed(at: time)
+            for case .lookUp(let request) in feed.takeActions().actions {
+                reads.append(time)
+                feed.found(EventLog(), for: request, at: time)
+            }
+            now = feed.wake
+        }
+        #expect(reads == [.zero, Instant.zero.advanced(by: Limits.followRetry.upperBound)])
+    }
+
     @Test("each sleep costs one read of the store, also if its wake was not seen")
     func slept() {
         var feed = Feed(id: 1, .noHost)
