@@ -40,20 +40,6 @@ distributed actor SafeMeter: Handover {
     }
 }
 
-/// The same, which no test waits for to be saved.
-distributed actor LazyMeter: Handover {
-    static var saving: CopyPace { .every(.seconds(3_600)) }
-    private var count = 0
-    init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
-    func prepareHandoverState() -> Int { count }
-    func alterHandoverState(_ received: Int) { count = received }
-
-    distributed func add(_ n: Int) -> Int {
-        count += n
-        return count
-    }
-}
-
 /// Has as much text as it is told, and waits for the store.
 distributed actor Page: Handover {
     static var saving: CopyPace { .synchronous }
@@ -171,9 +157,9 @@ struct StoreTests {
     @Test("a node that leaves saves what it hands over, because the target may never save it")
     func handedOver() async throws {
         try await withTestCluster(nodes: 2, store: .shared) {
-            $0.processes = [LazyMeter.self]
+            $0.processes = [SeldomSaved.self]
         } body: { cluster in
-            let meter = try await cluster.hub.start(LazyMeter.self, id: "m")
+            let meter = try await cluster.hub.start(SeldomSaved.self, id: "m")
             try await cluster.settle()
             let source = try #require(cluster.hub.lookup("m")?.host?.node)
             let target: NodeName = source == "a" ? "b" : "a"
