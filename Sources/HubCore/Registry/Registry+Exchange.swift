@@ -114,10 +114,7 @@ extension Registry {
     mutating func finishRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         guard place < peers.count, let round = peers[place].comparedRound(), let theirs = round.theirs else { return }
         let name = peers[place].name
-        guard !round.isIncomplete else {
-            peers[place].round = nil
-            return
-        }
+        guard !round.isIncomplete else { return abandonRound(place, at: now) }
         guard hasSlice(of: place, upTo: round.sliceTarget) else { return }
         peers[place].round = nil
         fillVacancies(of: peers[place].incarnation, before: round.number)
@@ -125,11 +122,23 @@ extension Registry {
         complete(place, horizon: theirs.horizon, mark: round.mark, at: now, into: &actions)
     }
 
+    /// Ends an exchange that did not complete. The next one begins soon if wakes or a takeover wait for it.
+    private mutating func abandonRound(_ place: Int, at now: Instant) {
+        peers[place].round = nil
+        guard peers[place].isMember, !peers[place].isExchanged || hasVacancies(of: peers[place].incarnation) else {
+            return
+        }
+        let pause = settings.resend * (1 << min(peers[place].abandonedRounds, 3))
+        peers[place].abandonedRounds += 1
+        peers[place].roundDue = min(peers[place].roundDue, now.advanced(by: pause))
+    }
+
     /// Records a successful exchange, on either side.
     mutating func complete(
         _ place: Int, horizon: Stamp, mark: UInt64, at now: Instant, into actions: inout [RegistryAction]
     ) {
         let name = peers[place].name
+        peers[place].abandonedRounds = 0
         if !peers[place].isExchanged {
             peers[place].isExchanged = true
             if settings.passesOn { met(place, at: now) }
@@ -154,10 +163,8 @@ extension Registry {
     mutating func retryRound(_ place: Int, at now: Instant, into actions: inout [RegistryAction]) {
         guard let round = peers[place].round else { return }
         guard round.attempts < Limits.exchangeAttempts else {
-            peers[place].round = nil
-            peers[place].roundDue = now.advanced(by: settings.resend)
-            if isReady { peers[place].roundDue = nextRound(place, at: now) }
-            return
+            peers[place].roundDue = isReady ? nextRound(place, at: now) : now.advanced(by: settings.resend)
+            return abandonRound(place, at: now)
         }
         peers[place].round?.attempts += 1
         peers[place].round?.retryAt = now.advanced(by: settings.resend * (2 << min(round.attempts, 3)))

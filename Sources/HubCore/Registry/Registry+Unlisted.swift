@@ -63,9 +63,14 @@ extension Registry {
         // A sleep is that of another instance.
         if entry.stopReason == .sleep { return true }
         if isAsleep(slot) || entry.version > version(of: slot) { return false }
-        // An older entry that runs nowhere may be from before a sleep, which would come back and end this instance.
-        let isStale = entry.isOfSleeper && ownCopy(of: slot) != nil && !hasForeignCopy(slot)
-        if entry.isRunning, exposure(of: slot).isGuess, !isStale { return false }
+        if exposure(of: slot).isGuess {
+            // No exchange completes while a guess stands against a peer's entry, and a guess that has not begun may
+            // be waiting for that exchange. Its askers start the child again, in the registry.
+            guard ownCopy(of: slot) != nil else { return false }
+            // An older entry that runs nowhere may be from before a sleep, which would come back and end this instance.
+            let isStale = entry.isOfSleeper && !hasForeignCopy(slot)
+            if entry.isRunning, !isStale { return false }
+        }
         list(slot, at: now, into: &actions)
         return true
     }

@@ -53,6 +53,8 @@ struct RegistryPeer: Equatable, Sendable {
     var owed: [Receipt] = []
 
     var round: ExchangeRound?
+    /// The exchanges in a row that something has waited for in vain.
+    var abandonedRounds = 0
     /// The exchange that the peer started.
     var answered: Answered?
     var roundDue: Instant
