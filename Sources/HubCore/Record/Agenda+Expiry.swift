@@ -19,6 +19,14 @@ extension KeptTimer {
 }
 
 extension Agenda {
+    /// Gives a record its expiry, because it may be saved although no method runs, as when a key is repeated.
+    mutating func beginExpiry(at wall: WallTime) {
+        guard let expiry = settings.expiry, state.timers[KeptTimer.expiryName] == nil, !state.isStopAsked else {
+            return
+        }
+        renew(expiry: expiry, at: wall)
+    }
+
     /// Notes a call. That changes the record at most once in an eighth of the expiry.
     package mutating func renew(expiry: Duration, at wall: WallTime) {
         if let timer = state.timers[KeptTimer.expiryName], wall <= timer.lastCall, timer.period == expiry.eighth {

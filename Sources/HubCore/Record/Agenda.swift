@@ -15,6 +15,8 @@ package struct AgendaSettings: Equatable, Sendable {
     package var isHeir = false
     /// The process's kind, for the dead letters of its call-backs.
     package var kind: ProcessKind?
+    /// How long an entity lives without a call.
+    package var expiry: Duration?
     /// How long one attempt of a send may take.
     package var callDeadline = Limits.callDeadline
 
@@ -159,6 +161,7 @@ extension Agenda {
             initialTimers = (initialTimers + [timer.name]).suffix(Limits.initialTimers)
             if state.timers[timer.name] == nil { record(.timer(timer)) }
         }
+        beginExpiry(at: wall)
         resumeSends()
         guard let since else { return nil }
         isChanged = false

@@ -18,6 +18,7 @@ extension CallServer {
         (settings.keys, settings.events) = (plan.keys, plan.events ?? EventRetention())
         (settings.isConcurrent, settings.callDeadline) = (kind?.isConcurrent ?? false, callDeadline)
         (settings.kind, settings.isHeir) = (kind?.kind, kind?.kind == .heir)
+        settings.expiry = kind?.entity?.expiry
         let least = rig == nil ? Limits.leastJournalBytes : Limits.leastTestJournalBytes
         let record = info.adopt(
             ProcessRecord(plan, origin: mintEpoch().stamp, settings, leastJournalBytes: least))

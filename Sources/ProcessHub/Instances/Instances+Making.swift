@@ -146,7 +146,9 @@ extension Instances {
             if let entity = plan.entity, let process { await entity.made(process) }
         }
         instance.embody(process, info)
-        if plan.record.isJournaled || plan.record.events != nil { _ = calls.server.record(of: info, plan) }
+        // A guess is made for a call or a timer, which brings a record. No call may follow any other start.
+        let expires = plan.entity?.expiry != nil && order.guess == nil
+        if plan.record.isJournaled || plan.record.events != nil || expires { _ = calls.server.record(of: info, plan) }
         if order.isHidden {
             if plan.record.isJournaled { await owner.records?.catchUp(instance) }
             return .made(nil)

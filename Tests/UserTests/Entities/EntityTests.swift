@@ -200,6 +200,20 @@ struct EntityTests {
         }
     }
 
+    @Test("an entity expires although no method has run: after a repeated key, or a start")
+    func expiryWithoutCall() async throws {
+        try await Keeping.sharedStore.run([Diary.self]) { cluster in
+            let diary = cluster.hub[Diary.self, "a"]
+            _ = try await withIdempotencyKey("first") { try await diary.write([1]) }
+            try await cluster.advance(by: .seconds(9_001))
+            _ = try await withIdempotencyKey("first") { try await diary.write([1]) }
+            #expect(try await cluster.hub.stored().map(\.id) == ["Diary:a"])
+            _ = try await cluster.hub.start(Diary.self, id: "Diary:b", tags: ["new"])
+            try await cluster.advance(by: .seconds(9_001))
+            #expect(try await cluster.hub.stored() == [])
+        }
+    }
+
     @Test("a backup brings entities back", arguments: [Keeping.sharedStore, .directories])
     func backup(keeping: Keeping) async throws {
         let path = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString).path
