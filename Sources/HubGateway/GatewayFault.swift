@@ -60,7 +60,9 @@ struct GatewayFault: Error {
 
     private init(_ error: HubError) {
         // That a process of another kind has the id is not the client's business.
-        let code = error.code == .wrongKind ? .unknownProcess : error.code
+        var code = error.code == .wrongKind ? .unknownProcess : error.code
+        // A start that ran out of time may succeed later, unlike one whose initializer threw.
+        if code == .startFailed, let cause = error.cause as? HubError { code = cause.code }
         self.init(code.status, "\(code)")
         switch (code, error.outcome) {
         case (_, .executed), (.keyReused, _): wire.outcome = .executed
@@ -68,6 +70,7 @@ struct GatewayFault: Error {
         case (_, .unknown): (wire.outcome, wire.retry) = (.unknown, true)
         case (.quarantined, _): break
         case (.unknownMethod, _), (.unknownKind, _), (.stale, _), (.processStopped, _): wire.retry = true
+        case (.rolledBack, _), (.deadlock, _): wire.retry = true
         default: wire.retry = status.kind == .serverError
         }
     }

@@ -28,6 +28,30 @@ struct GatewayTests {
         "\(status) {'error':{'code':'\(code)','outcome':'\(outcome)','retry':\(retry)}}"
     }
 
+    @Test("a process that cannot get its state from the store is worth another attempt")
+    func storeAway() async throws {
+        try await Site.run { site throws in
+            try await site.cluster.setStore(.unavailable, on: "a")
+            let answer = try await site.post("{'name':'look','id':'pad','input':{}}")
+            #expect(answer == fault(503, "notStored", retry: true))
+        }
+    }
+
+    @Test("trouble that passes is marked for retry, and a mistake is not")
+    func retries() {
+        let passing: Set<HubError.Code> = [
+            .cancelled, .connectionLost, .deadlineExceeded, .deadlock, .internalFault, .noOwner, .nodeNotRunning,
+            .nodeStopped, .notStored, .overloaded, .partitioned, .processStopped, .rolledBack, .stale, .trapped,
+            .unknownKind, .unknownMethod,
+        ]
+        for code in HubError.Code.all {
+            let fault = GatewayFault(calling: HubError(code, "", outcome: .notExecuted))
+            #expect(fault.wire.retry == passing.contains(code), "\(code)")
+        }
+        let cause = HubError(.deadlineExceeded, "", outcome: .notExecuted)
+        #expect(GatewayFault(calling: HubError(.startFailed, "", outcome: .notExecuted, cause: cause)).wire.retry)
+    }
+
     @Test("a request that is refused starts nothing")
     func refusals() async throws {
         try await Site.run { site throws in

@@ -140,7 +140,7 @@ final class CallSender: NodePart, Sendable {
             case .unsure(let doubt): return absent(HubError(unsureOf: call.place, doubt))
             case .failed(let fault):
                 let why = "\(call.place): the process could not start: \(fault.message)"
-                return absent(HubError(fault.code, why, outcome: .notExecuted))
+                return absent(HubError(fault.code, why, outcome: .notExecuted, cause: fault.cause))
             }
         }
         guard let route = entry.route else {

@@ -76,11 +76,16 @@ extension HubError {
         case .undecodableArguments(let reason):
             self.init(.undecodableArguments, "\(child) on \(node): \(reason)", outcome: .notExecuted)
         case .initializerThrew(let text):
-            let (code, reason) = fault.refusal ?? (.startFailed, "its initializer threw \(text)")
-            self.init(code, "\(child) on \(node): \(reason)", outcome: .notExecuted)
+            guard let (code, reason) = fault.refusal else {
+                self.init(.startFailed, "\(child) on \(node): its initializer threw \(text)", outcome: .notExecuted)
+                return
+            }
+            // A host says `startFailed` itself only if it could not get the saved state.
+            self.init(code == .startFailed ? .notStored : code, "\(child) on \(node): \(reason)", outcome: .notExecuted)
         case .timedOut:
             self.init(
-                .startFailed, "\(child) on \(node): its initializer did not return in time", outcome: .notExecuted)
+                .startFailed, "\(child) on \(node): its initializer did not return in time", outcome: .notExecuted,
+                cause: HubError(.deadlineExceeded, "the start took too long", outcome: .notExecuted))
         case .nodeLeaves:
             self.init(.nodeStopped, "\(child): \(node) leaves", outcome: .notExecuted)
         }
