@@ -108,12 +108,36 @@ package struct TimerIndex: Equatable, Sendable {
         return (sweeps % Limits.sweepsPerWholeSweep == 0 ? 0 : min(floor, now))...now
     }
 
-    /// - Parameter first: the time of the first hint that stays.
+    /// What a look or a sweep has found.
+    package struct Pass: Sendable {
+        /// The times of the first hint among those that were visited, and of the first one after them.
+        package var first: UInt64?
+        package var next: UInt64?
+        /// The entries that were read, including tombstones.
+        package var entries = 0
+        /// Whether a process was asked to wake. That may have failed.
+        package var hasWoken = false
+
+        package init() {}
+
+        /// Adds a pass over earlier times.
+        package mutating func add(earlier: Pass) {
+            first = earlier.first ?? first
+            entries += earlier.entries
+            hasWoken = hasWoken || earlier.hasWoken
+        }
+    }
+
+    /// Sweeps take about a tenth of the time. What a sweep has waited beyond its work does not count: timers are most
+    /// likely to be overdue just after the store was slow or away.
+    ///
     /// - Returns: the pause until the next sweep.
-    package mutating func didSweep(_ times: ClosedRange<UInt64>, first: UInt64?, took: Duration) -> Duration {
+    package mutating func didSweep(_ times: ClosedRange<UInt64>, _ pass: Pass, took: Duration) -> Duration {
         let recent = times.upperBound - min(times.upperBound, Limits.sweptAgainMilliseconds)
-        (floor, sweeps) = (min(first ?? recent, recent), sweeps + 1)
-        return min(max(Limits.sweepPause.lowerBound, took * 10), Limits.sweepPause.upperBound)
+        (floor, sweeps) = (min(pass.first ?? recent, recent), sweeps + 1)
+        let work = min(took, Limits.sweptEntry * pass.entries)
+        let least = pass.hasWoken ? Limits.clockLook : Limits.sweepPause.lowerBound
+        return min(max(least, work * 10), Limits.sweepPause.upperBound)
     }
 
     /// Whether this node acts on a hint in a shared store. Once it is late, any node does.

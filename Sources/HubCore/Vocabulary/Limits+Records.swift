@@ -20,6 +20,8 @@ extension Limits {
     /// The first page of each pass over the index.
     package static let firstHints = 16
     package static let sweepPause: ClosedRange<Duration> = .seconds(5) ... .seconds(60)
+    /// The most time that counts as a sweep's work on one entry.
+    package static let sweptEntry: Duration = .microseconds(200)
     package static let sweepsPerWholeSweep = 60
     package static let sweptAgainMilliseconds: UInt64 = 60_000
     /// After this time, any node acts on a hint in a shared store.

@@ -40,15 +40,16 @@ extension HubRuntime {
     }
 
     private func sweepRepeatedly() async {
-        var pause = Duration.zero
+        var (pause, failures) = (Duration.zero, 0)
         while (try? await Task.sleep(for: pause)) != nil {
             do {
-                pause = try await sweepIndex() ?? Limits.clockLook
+                (pause, failures) = (try await sweepIndex() ?? Limits.clockLook, 0)
             } catch {
                 if Task.isCancelled { return }
+                (pause, failures) = (Limits.clockLook, failures + 1)
+                guard failures % 20 == 1 else { continue }
                 logger.error(
                     "the timers of sleeping processes cannot be read", metadata: ["why": "\(Escaped("\(error)"))"])
-                pause = Limits.sweepPause.lowerBound * 4
             }
         }
     }
@@ -70,21 +71,14 @@ extension HubRuntime {
     func sweepIndex() async throws -> Duration? {
         guard readsIndex else { return nil }
         let (times, began) = (state.withLock { $0.index.sweep(at: calls.wall) }, Clock.elapsed())
-        var first: UInt64?
-        for part in state.withLock({ $0.index.parts(of: times) }) { first = try await visit(part).first ?? first }
-        return state.withLock { $0.index.didSweep(times, first: first, took: began.duration(to: Clock.elapsed())) }
-    }
-
-    struct IndexPass {
-        /// The times of the first hint among those that were visited, and of the first one after them.
-        var first: UInt64?
-        var next: UInt64?
-        var hasWoken = false
+        var pass = TimerIndex.Pass()
+        for part in state.withLock({ $0.index.parts(of: times) }) { pass.add(earlier: try await visit(part)) }
+        return state.withLock { $0.index.didSweep(times, pass, took: began.duration(to: Clock.elapsed())) }
     }
 
     /// - Parameter isAll: whether to act on the hints of other members too.
-    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false) async throws -> IndexPass {
-        var (pass, last) = (IndexPass(), StoredForm.hints(from: times.lowerBound))
+    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false) async throws -> TimerIndex.Pass {
+        var (pass, last) = (TimerIndex.Pass(), StoredForm.hints(from: times.lowerBound))
         // Most looks find nothing, so the first page is small.
         var limit = Limits.firstHints
         while let storage, pass.next == nil, !isOver,
@@ -92,6 +86,7 @@ extension HubRuntime {
         {
             (last, limit) = (page.last?.key.child ?? last, Limits.storePage)
             let entries = page.map { StoredForm.hint(in: StoredState($0)) }
+            pass.entries += entries.count
             pass.next = entries.first { $0.time > times.upperBound && ($0.hint != nil || !isAll) }?.time
             var due = entries.compactMap { $0.time <= times.upperBound ? $0.hint : nil }
             pass.first = pass.first ?? due.first?.time

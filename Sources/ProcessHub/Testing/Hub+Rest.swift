@@ -41,7 +41,7 @@ extension Hub {
     /// - Returns: when the next one is due, and whether any was.
     package func runTimers() async -> (next: HubClock.Instant?, hasRun: Bool) {
         let alarms = runtime.handler.records.alarms.ring()
-        var index: HubRuntime.IndexPass?
+        var index: TimerIndex.Pass?
         if runtime.storage?.hasSleepers == true, runtime.isInformed, !runtime.isPartitioned {
             index = try? await runtime.visit(0...UInt64(max(0, node.calls.wall)) / 1_000_000, isAll: true)
         }

@@ -11,6 +11,17 @@ struct WakeHintTests {
         return FoundCopy(state: state, number: number, child: Child(id: "a", kind: "any"))
     }
 
+    @Test("waiting for the store does not put off the next sweep, and a wake hurries it")
+    func sweepPause() {
+        var (index, pass) = (TimerIndex(), TimerIndex.Pass())
+        pass.entries = 20
+        #expect(index.didSweep(0...1, pass, took: .seconds(8)) == .seconds(5))
+        pass.hasWoken = true
+        #expect(index.didSweep(0...1, pass, took: .seconds(8)) == .seconds(1))
+        pass.entries = 100_000
+        #expect(index.didSweep(0...1, pass, took: .seconds(2)) == .seconds(20))
+    }
+
     @Test("a shared store keeps a hint until it has the state that outdates it", arguments: [false, true])
     func outdated(isShared: Bool) {
         let stored = copy(1, due: 5)

@@ -143,7 +143,7 @@ struct StoreUpkeepTests {
         let parts = index.parts(of: times)
         #expect(parts.count < 20 && parts[0].count == 60_000)
         #expect(parts.map { $0.upperBound + 1 } + [0] == [times.upperBound + 1] + parts.map(\.lowerBound))
-        _ = index.didSweep(times, first: nil, took: .zero)
+        _ = index.didSweep(times, TimerIndex.Pass(), took: .zero)
         #expect(index.parts(of: times) == [times])
     }
 
