@@ -108,7 +108,7 @@ extension PostgresStore: ReadingInWrites {
         }
         var (refused, found) = (try await write(Array(records[..<last.startIndex])), [StoredRecord]())
         var all = parameters(writing: last) + parameters(for: keys).dropFirst()
-        all.append(.number(Int64(PostgresLimits.readInWriteBytes)))
+        all.append(.number(Int64(Limits.readInWriteBytes)))
         for row in try await database.rows(of: Self.writingAndReading, all, columns: 6) {
             let record = StoredRecord(key: try key(in: row), version: row[3], value: row[4])
             if row[5].isEmpty { found.append(record) } else { refused.insert(record.key) }

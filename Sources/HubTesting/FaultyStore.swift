@@ -3,15 +3,15 @@
 internal import ProcessHub
 
 /// A store as one node sees it: slow or unavailable if the test says so, and out of reach once the node has crashed.
-struct FaultyStore: HubStore {
-    let base: any HubStore
+struct FaultyStore<Base: HubStore>: HubStore {
+    let base: Base
     let stores: TestStores
     let access: NodeAccess
 
     var isShared: Bool { base.isShared }
 
     func store(for cluster: ClusterName) throws(HubError) -> any HubStore {
-        FaultyStore(base: try base.store(for: cluster), stores: stores, access: access)
+        try base.store(for: cluster).faulty(by: stores, for: access)
     }
 
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
@@ -30,7 +30,7 @@ struct FaultyStore: HubStore {
         try await reached().states(of: hub, after: last, limit: limit)
     }
 
-    private func reached() async throws -> any HubStore {
+    private func reached() async throws -> Base {
         let began = ContinuousClock.now
         var patience = Patience()
         while !access.hasEnded, let delay = stores.condition(on: access.name).delay {
@@ -38,5 +38,20 @@ struct FaultyStore: HubStore {
             try await patience.pause()
         }
         throw HubError(.notStored, "the test has made the store unavailable", outcome: .notExecuted)
+    }
+}
+
+extension FaultyStore: ReadingInWrites where Base: ReadingInWrites {
+    func write(_ records: [StoredRecord], reading keys: [StoredRecord.Key]) async throws -> (
+        refused: Set<StoredRecord.Key>, found: [StoredRecord]
+    ) {
+        try await reached().write(records, reading: keys)
+    }
+}
+
+extension HubStore {
+    /// The hub takes the same path through the result as through this store.
+    func faulty(by stores: TestStores, for access: NodeAccess) -> any HubStore {
+        FaultyStore(base: self, stores: stores, access: access)
     }
 }

@@ -139,7 +139,7 @@ extension TestCluster {
             hub.store = stores.store(of: node.name)
             hub.formerMembersTime = TestTiming.formerMembersTime
             try configure(&hub, node.name)
-            hub.store = hub.store.map { FaultyStore(base: $0, stores: stores, access: node.access) }
+            hub.store = hub.store?.faulty(by: stores, for: node.access)
             settings = hub
         }
         node.runs(hub, as: settings)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
 public import ProcessHub
 internal import Synchronization
 
@@ -62,7 +63,7 @@ final class TestStores: Sendable {
 
     func store(of node: NodeName) -> (any HubStore)? {
         guard let isShared = kind.isShared else { return nil }
-        if isShared { return shared }
+        if isShared { return SharedStore(records: shared) }
         return state.withLock { state in
             let records = state.own[node] ?? MemoryStore()
             state.own[node] = records
@@ -83,12 +84,29 @@ final class TestStores: Sendable {
     }
 }
 
-/// A store in memory that belongs to one node.
-private struct OwnStore: HubStore {
+/// A store that belongs to one node.
+private struct OwnStore: StoreInMemory {
     let records: MemoryStore
 
     var isShared: Bool { false }
+}
 
+/// A store that reads in its writes, as PostgreSQL does, so that hubs take the same path through it.
+private struct SharedStore: StoreInMemory, ReadingInWrites {
+    let records: MemoryStore
+
+    func write(_ new: [StoredRecord], reading keys: [StoredRecord.Key]) -> (
+        refused: Set<StoredRecord.Key>, found: [StoredRecord]
+    ) {
+        (records.write(new), records.read(keys).filter { $0.value.count <= Limits.readInWriteBytes })
+    }
+}
+
+private protocol StoreInMemory: HubStore {
+    var records: MemoryStore { get }
+}
+
+extension StoreInMemory {
     func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> { records.write(new) }
 
     func delete(_ old: [StoredRecord]) async -> Bool { await records.delete(old) }

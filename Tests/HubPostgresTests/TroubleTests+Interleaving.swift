@@ -188,7 +188,7 @@
         @Test("a write leaves out rows that are missing, large or being written, and waits for none", .live)
         func leftOut() async throws {
             let (a, b) = try await sessions(.direct)
-            let large = PostgresTests.state("large", 2, .init(repeating: 1, count: PostgresLimits.readInWriteBytes + 1))
+            let large = PostgresTests.state("large", 2, .init(repeating: 1, count: Limits.readInWriteBytes + 1))
             _ = try await a.store.write([large, fence(1)])
             try await b.run("begin")
             _ = try await b.store.write([fence(2)])

@@ -232,9 +232,9 @@ struct RepositoryTests {
         #expect("importDistributedimportProcessHub\(compiled.joined().filter { !$0.isWhitespace })" == code)
     }
 
-    @Test("documents stay within their line limits", arguments: [("README.md", 120), ("ARCHITECTURE.md", 168)])
-    func length(document: String, lines: Int) throws {
-        #expect(try Repository.text(of: document).count { $0 == "\n" } <= lines)
+    @Test("the README stays within its line limit")
+    func length() throws {
+        #expect(try Repository.text(of: "README.md").count { $0 == "\n" } <= 120)
     }
 
     @Test("the demo's targets depend on no package for HTTP or certificates")

@@ -37,6 +37,9 @@ struct NodeRoutes: Sendable {
         guard node.hubs.allSatisfy(\.isInformed) else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node has not yet synchronized with the members")
         }
+        if node.hubs.contains(where: \.hasSteppedAside) {
+            throw AdminFault(.serviceUnavailable, "notReady", "the node cannot save, while most members can")
+        }
         return .text("ready\n")
     }
 

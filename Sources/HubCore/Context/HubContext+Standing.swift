@@ -79,9 +79,12 @@ extension HubContext {
     /// Whether this node may run nothing, because it lost its authority or quorum.
     var isHalted: Bool { isAuthorityLost || isPartitioned }
 
-    /// Whether this node moves its suspended instances to members that reach the authority.
+    /// Whether this node is stranded, and moves its instances to members that are not.
     var isEvacuating: Bool {
-        mutating get { stranding.isOwn && !isPartitioned && candidates.leavesOutStranded && now >= stranding.movesFrom }
+        mutating get {
+            stranding.isOwn && !isPartitioned && candidates.leavesOutStranded
+                && (stranding.isAside || now >= stranding.movesFrom)
+        }
     }
 
     /// Whether children of unreachable members may be taken over: those members now know that they lack quorum.

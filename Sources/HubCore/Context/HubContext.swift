@@ -78,7 +78,7 @@ struct Intake: Equatable, Sendable {
         case .operation(.answered(_, _, let items)): items.count
         case .sought(_, let children), .listed(_, let children), .follows(let children): children.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
-            .share, .unknown:
+            .saving, .share, .unknown:
             1
         }
     }

@@ -43,6 +43,9 @@ package enum HubNote: Equatable, Sendable {
     indirect case debtsAsked(DebtCheck)
     /// Another member may run children that no registry lists.
     case unlistedExpected
+    /// Wakes have waited too long for these members to say what they run, and go on.
+    case sharesUnanswered(by: [NodeName])
+    case saving(SavingNote)
     /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
     /// A member's load from 0 to 1, and its previous value.

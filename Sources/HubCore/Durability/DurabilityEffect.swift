@@ -119,6 +119,8 @@ package enum DurabilityNote: Equatable, Sendable {
     case tooFewNodes(processes: Int)
     case repaired(copied: Int)
     case repairFailed(String)
+    /// Pass ``SavingEvent/doubted`` to the hub's machine.
+    case storeDoubted
 }
 
 // MARK: - The store

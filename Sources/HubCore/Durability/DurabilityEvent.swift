@@ -16,6 +16,8 @@ package enum DurabilityEvent: Sendable {
     case quorumChanged(Bool)
     /// See ``HubNote/sizeChanged(_:)``.
     case sizeChanged(Int)
+    /// See ``SavingNote/storeAway(_:)``.
+    case storeAway(Bool)
     case linkUp(NodeName)
     /// It may be lost, duplicated, delayed or reordered.
     case received(CopyMessage, from: NodeName)

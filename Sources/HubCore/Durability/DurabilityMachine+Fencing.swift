@@ -144,25 +144,27 @@ extension DurabilityMachine {
 
     mutating func askSharedStore(_ question: FenceQuestion) {
         let (number, child) = (question.number, question.child)
-        if question.epoch == .none || !recordsFences {
+        if storeHealth.isAway {
+            ownStoreFailed(number, Self.storeAway)
+        } else if question.epoch == .none || !recordsFences {
             loadFromSharedStore(number)
         } else {
             let expires = fences.open[number].flatMap { settings.kinds[$0.activating.child.kind] }?.mayBeBlank == true
-            effects.append(.store(.fence(number), .saveFence(child, question.epoch, expires: expires)))
+            askStore(.fence(number), .saveFence(child, question.epoch, expires: expires))
         }
     }
 
     private mutating func loadFromSharedStore(_ number: UInt64) {
         guard let fence = fences.open[number] else { return }
         let known = fence.own.map { [fence.child: $0.mark] } ?? [:]
-        effects.append(.store(.fence(number), .loadStates([fence.child], known: known)))
+        askStore(.fence(number), .loadStates([fence.child], known: known))
     }
 
     mutating func sharedStoreAnswered(_ number: UInt64, _ answer: StoreAnswer) {
         guard let fence = fences.open[number], !fence.answered.contains(node) else { return }
         switch answer {
         case .done: loadFromSharedStore(number)
-        case .refused: effects.append(.store(.fence(number), .loadFence(fence.child)))
+        case .refused: askStore(.fence(number), .loadFence(fence.child))
         case .fence(let epoch): heard(FenceAnswer(number: number, .refused(epoch)), 0, from: node)
         case .states(let states, let faults):
             if let why = faults[fence.child] { return ownStoreFailed(number, why) }

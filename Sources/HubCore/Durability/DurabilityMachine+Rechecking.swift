@@ -28,7 +28,7 @@ extension DurabilityMachine {
         guard flow.rechecks.needed > flow.rechecks.passed, !flow.rechecks.isReading else { return }
         flow.rechecks.begun += 1
         flow.rechecks.isReading = true
-        effects.append(.store(.recheck(flow.id, flow.epoch), .loadFence(flow.child.id)))
+        askStore(.recheck(flow.id, flow.epoch), .loadFence(flow.child.id))
     }
 
     mutating func rechecked(under epoch: Epoch, _ answer: StoreAnswer, _ flow: inout Flow) {

@@ -224,7 +224,7 @@ extension DurabilityMachine {
         switch answer {
         case .done where recordsFences && flow.policy.isSynchronous:
             flow.rechecks.saveReads(after: flow.turns)
-            effects.append(.store(.ownState(flow.id, flow.epoch, number: number), .loadFence(flow.child.id)))
+            askStore(.ownState(flow.id, flow.epoch, number: number), .loadFence(flow.child.id))
         case .fence(let epoch) where epoch > flow.epoch: outrank(&flow, by: epoch)
         case .done, .fence: flow.source.held(number, by: node)
         case .refused:
@@ -257,6 +257,8 @@ extension DurabilityMachine {
             if isHeld { flow.replies.append((ticket, turns, flow.rechecks.number(forReplyAfter: turns))) }
         }
         if !isHeld { effects.append(.release(id, [ticket], .ended)) }
+        guard storeHealth.isAway else { return }
+        change(id) { if !$1.replies.isEmpty { $0.failReplies(&$1, .notStored(Self.storeAway)) } }
     }
 
     mutating func failReplies(_ flow: inout Flow, _ loss: CopyLoss) {
@@ -346,7 +348,7 @@ extension DurabilityMachine {
             guard settings.storeReadsInWrites, recordsFences, flow.policy.isSynchronous else { return save(copy, flow) }
             flow.rechecks.saveReads(after: flow.turns)
             let ticket = StoreTicket.checkedState(flow.id, copy.epoch, number: copy.number)
-            effects.append(.store(ticket, .saveState(flow.child.id, copy)))
+            askStore(ticket, .saveState(flow.child.id, copy))
         } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer]?.id != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {
@@ -363,7 +365,7 @@ extension DurabilityMachine {
 
     mutating func save(_ copy: FoundCopy, _ flow: Flow) {
         if copy.state.isImplied { return }
-        effects.append(.store(.ownState(flow.id, copy.epoch, number: copy.number), .saveState(flow.child.id, copy)))
+        askStore(.ownState(flow.id, copy.epoch, number: copy.number), .saveState(flow.child.id, copy))
     }
 
     private mutating func release(_ flow: inout Flow) {

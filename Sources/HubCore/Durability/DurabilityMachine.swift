@@ -45,6 +45,7 @@ package struct DurabilityMachine: Machine {
     var fences = Fences()
     /// The flows that have been unable to commit, and since when.
     var stalled: [FlowID: Instant] = [:]
+    var storeHealth = StoreHealth()
 
     // This node as a keeper.
     var promises = Promises()
@@ -69,6 +70,7 @@ package struct DurabilityMachine: Machine {
         case fence(UInt64)
         case reading(UInt64)
         case slowDisk
+        case storeHealth
         case writeCounts
         case promise(ChildID)
         case membersSettled
@@ -119,6 +121,7 @@ package struct DurabilityMachine: Machine {
         case .sizeChanged(let size):
             if settings.sendsCopies, settings.store != .shared { clusterSize = size }
             membersChanged()
+        case .storeAway(let isAway): become(storeAway: isAway)
         case .linkUp(let peer): linked(peer)
         case .received(let message, let peer): receive(message, from: peer)
         case .stopped(let children, let isAwaited): for child in children { erase(child, isAwaited: isAwaited) }
@@ -198,6 +201,7 @@ package struct DurabilityMachine: Machine {
     }
 
     private mutating func storeAnswered(_ ticket: StoreTicket, _ answer: StoreAnswer) {
+        noteHealth(answer)
         switch (ticket, answer) {
         case (.ownState, .done), (.heldState, .done), (.floor, .done), (.adopted, .done): countWrite()
         default: break
@@ -230,6 +234,7 @@ package struct DurabilityMachine: Machine {
             case .fence(let number): fenceIsDue(number)
             case .reading(let number): readingIsLate(number)
             case .slowDisk: answerForSlowDisk()
+            case .storeHealth: checkStore()
             case .promise(let child): if listing(child) == nil, current[child] == nil { promises.forget(child) }
             case .membersSettled: membersSettled()
             case .writeCounts: saveWriteCounts()

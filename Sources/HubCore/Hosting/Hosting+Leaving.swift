@@ -245,6 +245,11 @@ extension Hosting {
             return
         }
         hub.step.tell(.moveFailed(instance.child, to: move.target, why))
+        if why == .mayBeOutdated, hub.isEvacuating, hub.settings.sharesStore, let child = children[place] {
+            // This node cannot find out, and has acknowledged none of the changes. The owner starts from the store.
+            abandonMove(of: place, child, &hub)
+            return order(place, .superseded(nil), &hub)
+        }
         if case .tooLarge = why { return declined(place, rest: Limits.largeStateRest, &hub) }
         declined(place, &hub)
     }

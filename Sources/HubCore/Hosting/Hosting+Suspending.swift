@@ -7,7 +7,7 @@ extension Hosting {
     ///
     /// - Returns: whether to skip reconciling the child for now.
     mutating func staysSealed(_ slot: Slot, _ hub: inout HubContext) -> Bool {
-        if hub.isEvacuating { withdrawClaim(slot, &hub) }
+        if hub.isEvacuating { withdrawStart(slot, &hub) }
         guard !hub.quorum.isIdle || hub.settings.authority == .asked, let place = children.place(of: slot),
             let child = children[place], child.phase == .active, hub.registry.desired(of: slot) == .running
         else { return false }
@@ -27,13 +27,24 @@ extension Hosting {
         return false
     }
 
-    /// Lets a child move whose claim would wait for as long as the authority is out of reach.
-    private mutating func withdrawClaim(_ slot: Slot, _ hub: inout HubContext) {
-        guard let place = children.place(of: slot), phase(place) == .claiming, let instance = instance(place, &hub),
+    /// Lets another node have a child whose start would wait for as long as this node is stranded.
+    private mutating func withdrawStart(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), let child = children[place], let instance = instance(place, &hub),
             hub.owner(of: slot).map({ $0 != hub.node }) ?? false
         else { return }
-        release(instance.child, under: instance.epoch, &hub)
-        _ = putOff(instance, .zero, &hub)
+        switch (child.phase, child.arriving) {
+        case (.claiming, _):
+            release(instance.child, under: instance.epoch, &hub)
+            _ = putOff(instance, .zero, &hub)
+        case (.queued, nil) where hub.isHalted:
+            rest(place, until: hub.now.advanced(by: Limits.moveBackoffMinimum), &hub)
+        // The source of the move takes the child back. If it has left, the store has the state.
+        case (.hidden, let move?), (.opening, let move?):
+            guard hub.settings.sharesStore else { return }
+            let due = move.madeAt.advanced(by: Limits.pauseLimit * 2)
+            if due <= hub.now { discard(place, &hub) } else { wake(place, at: due, &hub) }
+        default: break
+        }
     }
 
     private mutating func suspend(_ place: UInt32, _ child: HostedChild, _ hub: inout HubContext) {

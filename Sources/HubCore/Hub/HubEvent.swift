@@ -77,6 +77,7 @@ package enum HubEvent: Equatable, Sendable {
     case instanceOutdated(InstanceID)
     indirect case traps(TrapEvent)
     case authorityAnswered(AuthorityAnswer)
+    case saving(SavingEvent)
 
     // MARK: From the distribution strategy
 

@@ -132,10 +132,12 @@ extension HubMachine {
         case .outdated(let instances, let epoch): hosting.outdated(instances, by: epoch, &hub)
         case .freed(let instances): for instance in instances { hosting.freed(instance, &hub) }
         case .lost: become(isAuthorityLost: true)
-        case .stranded: become(isStranded: hub.isAuthorityLost)
+        case .stranded:
+            changeStranding { [isLost = hub.isAuthorityLost] in $0.lacksAuthority = isLost }
+            take(SavingEvent.doubted)
         case .regained:
             become(isAuthorityLost: false)
-            become(isStranded: false)
+            changeStranding { $0.lacksAuthority = false }
         }
     }
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A node is stranded while it reaches its peers but not the authority. It says so, all members leave it out of
-// placement, and it moves its suspended instances to their new owners. If every node is stranded, nothing moves.
+// A node is stranded while it reaches its peers but not the authority, or has stepped aside. It says so, all members leave
+// it out of placement, and it moves its instances to their new owners. If every node is stranded, nothing moves.
 
 extension HubMachine {
-    mutating func become(isStranded: Bool) {
-        guard hub.stranding.isOwn != isStranded else { return }
-        hub.stranding.isOwn = isStranded
+    mutating func changeStranding(_ change: (inout Stranding) -> Void) {
+        let before = hub.stranding
+        change(&hub.stranding)
+        guard hub.stranding != before else { return }
         announceStranding()
         strandingChanged()
     }

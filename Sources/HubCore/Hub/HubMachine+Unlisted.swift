@@ -122,15 +122,25 @@ extension HubMachine {
         return (listing.isExchanging && exchangeShares()) || hasFollows
     }
 
+    /// A member with a large registry needs longer to list what it gives up. This node's own tells the size.
+    private var awaitedShareRepeats: Int {
+        mutating get {
+            Int(Double(Limits.shareRepeats) * max(1, hub.settings.distance))
+                + hub.registry.slotCapacity / Limits.rowsPerShareRepeat
+        }
+    }
+
     private mutating func exchangeShares() -> Bool {
         var shares = exchange(&hub.shares, with: Shares(node: hub.node))
         let hasChanged = shares.takeNews { hub.registry.hasSlice(of: $0, upTo: $1) }
         // A silent member runs its share until it knows that it has no quorum.
         let hasSettled = !hub.registry.isViewPartial && hub.isPastMargin() && shares.settle()
+        let hasGivenUp = hub.isPastMargin() && shares.stopWaiting(after: awaitedShareRepeats)
+        if hasGivenUp { hub.step.tell(.sharesUnanswered(by: shares.unanswered)) }
         hub.shares = shares
-        if hasChanged || hasSettled {
+        if hasChanged || hasSettled || hasGivenUp {
             beginSweep()
-            if hasSettled { listing.follows.tellAll() }
+            if hasSettled || hasGivenUp { listing.follows.tellAll() }
             return true
         }
         guard sweep.left == 0, !hub.registry.hasDirty else { return false }

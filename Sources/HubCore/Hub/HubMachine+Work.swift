@@ -128,6 +128,7 @@ extension HubMachine {
             if let incarnation = next.incarnation { declarations.note(Set(children), of: incarnation) }
         case .traps(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
         case .stranded(let isStranded): heard(isStranded: isStranded, from: next.node)
+        case .saving(let report): heard(report, from: next.node)
         case .sought(let number, let children): searches.answer(number, children, to: next.node, &hub)
         case .listed(let number, let children): searches.heard(number, children, from: next.node, &hub)
         case .share(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
@@ -172,6 +173,7 @@ extension HubMachine {
 
     mutating func timePassed() {
         trapsDue()
+        savingDue()
         hub.registry.timePassed(at: hub.now, into: &hub.step.actions)
         act()
         var done = 0

@@ -26,6 +26,7 @@ package struct HubMachine: Machine, Equatable {
     var heldStops = HeldStops()
     var searches = Searches()
     var listing = Listing()
+    var saving: SavingWatch
     /// Since when each child has had no instance, of those that this node is to start.
     var unstarted: [ChildID: Instant] = [:]
 
@@ -38,6 +39,10 @@ package struct HubMachine: Machine, Equatable {
     /// The last value reported by ``HubNote/quorumChanged(_:members:of:)``. Until then, callers assume quorum.
     var reportedQuorum = true
     var reportedSize: Int?
+    /// The shared store did not take the last probe.
+    var hasProbeFailed = false
+    /// The last value reported by ``SavingNote/storeAway(_:)``.
+    var isStoreAway = false
     /// Quorum or authority is back. Suspended instances are checked once all members have reported their copies.
     var opensOnceConfirmed = false
     /// A ``HubEffect/continueWork`` is pending.
@@ -59,6 +64,7 @@ package struct HubMachine: Machine, Equatable {
         id = hub
         self.hub = HubContext(node: node, incarnation: incarnation, seed: seed, settings: settings, clock: clock)
         hosting = Hosting(parallelMoves: settings.parallelMoves)
+        saving = SavingWatch(node: node, returnsAfter: Limits.wellBeforeReturn * settings.distance)
     }
 
     package static var timePassed: HubEvent { .timePassed }
@@ -73,6 +79,7 @@ package struct HubMachine: Machine, Equatable {
         Instant.lower(&next, to: hub.decided.nextForgetting)
         Instant.lower(&next, to: flushDue)
         Instant.lower(&next, to: hub.traps.nextTick)
+        Instant.lower(&next, to: saving.nextTick)
         Instant.lower(&next, to: hosting.withheld.first?.until)
         return next
     }
@@ -153,6 +160,7 @@ package struct HubMachine: Machine, Equatable {
         case .instanceOutdated(let instance):
             if let (_, slot) = hosting.find(instance, &hub) { hosting.endToRestart(slot, &hub) }
         case .traps(let event): take(event)
+        case .saving(let event): take(event)
         case .authorityAnswered(let answer): authority(answer)
         case .placed(let reason, let answer): placed(reason, answer)
         case .loadMeasured(let load): placer.measured(load, children: hosting.children.count, &hub)

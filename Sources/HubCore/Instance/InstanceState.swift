@@ -424,7 +424,7 @@ extension InstanceState {
     /// The replies that wait for the copies are sent before a move.
     private mutating func labelled(_ state: HandedState?, _ step: inout Step) {
         guard let state, case .move(let order) = pauses[0].purpose else {
-            return abort(0, .noState("it may be outdated"), &step)
+            return abort(0, .mayBeOutdated, &step)
         }
         guard step.facts.copies == .synchronous else { return handOver(state, &step) }
         ask(.awaitCopies, as: .copies(state, limit: step.after(order.retention)), within: Limits.pauseLimit / 2, &step)

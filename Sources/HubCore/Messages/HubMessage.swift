@@ -17,8 +17,9 @@ package enum HubMessage: Equatable, Sendable {
     case copy(CopyMessage)
     case traps(TrapNews)
     indirect case record(RecordMessage)
-    /// Whether the sender cannot reach the authority, and is no candidate for any child.
+    /// Whether the sender cannot reach the authority or has stepped aside, and is no candidate for any child.
     case stranded(Bool)
+    case saving(SavingReport)
     /// Asks which of these children are desired.
     case sought(UInt64, [ChildID])
     /// Those of them that are.

@@ -139,6 +139,9 @@ package struct StopOrder: Equatable, Sendable {
 }
 
 extension SealFault {
+    /// No fence vouches for the instance, so its state must not replace another.
+    static let mayBeOutdated = SealFault.noState("it may be outdated")
+
     /// A description for operators.
     package var text: String {
         switch self {

@@ -10,7 +10,7 @@ package struct Candidates: Sendable {
     package let loadMeasurement: LoadMeasurement?
     /// Incremented with each view, because the candidates may have changed.
     package private(set) var changes: UInt64 = 0
-    /// The nodes that cannot reach the authority. A change takes effect with the next view.
+    /// See ``Stranding``. A change takes effect with the next view.
     package var stranded: Set<NodeName> = []
     /// Whether they are no candidates, because others remain.
     package private(set) var leavesOutStranded = false

@@ -8,7 +8,8 @@
 /// 4. An answer does not count while it names a candidate that this node has not met.
 /// 5. Where two shares overlap, the node with the lower name has the id.
 ///
-/// This only keeps calls from failing. Fences and claims keep a state safe whatever the views are.
+/// This only keeps calls from failing. Fences and claims keep a state safe whatever the views are, so the wait of rule 3
+/// has a bound: see ``stopWaiting(after:)``.
 package struct Shares: Hashable, Sendable {
     package enum Verdict: Sendable {
         /// No member can run it unseen, and this node may.
@@ -39,6 +40,8 @@ package struct Shares: Hashable, Sendable {
     private var stamp = Stamp.zero
     /// This node's other shares, back to the last one that all members answered.
     private var earlier: Set<Share> = []
+    /// How often the current share was repeated. It stands in for a clock, which would count this node's own pauses.
+    private var repeats = 0
     private var members: Set<NodeName> = []
     private var peers: [NodeName: Peer] = [:]
     /// The peers by their shares. Where views agree, there is one group.
@@ -56,6 +59,9 @@ package struct Shares: Hashable, Sendable {
         earlier.isEmpty
             ? [] : peers.filter { $1.news.map { $0.heard != stamp || !isMet($0.share) } ?? true }.keys.sorted()
     }
+
+    /// The members that have not answered this node's share.
+    package var unanswered: [NodeName] { peers.filter { $1.news?.heard != stamp }.keys.sorted() }
 
     package func has(_ peer: NodeName) -> Bool { peers[peer] != nil }
 
@@ -85,12 +91,12 @@ package struct Shares: Hashable, Sendable {
         self.members = members
         peers = peers.filter { others[$0] == $1.incarnation }
         for (name, incarnation) in others where peers[name] == nil { peers[name] = Peer(incarnation: incarnation) }
-        for place in groups.indices { groups[place].nodes = groups[place].nodes.filter { peers[$0]?.news != nil } }
-        groups.removeAll(where: \.nodes.isEmpty)
+        dropUnheard()
         guard isNewcomer || new != share else { return }
         if isNewcomer || earlier.count >= Limits.earlierShares { earlier = [.empty] } else { earlier.insert(share) }
         (share, stamp) = (new, fresh)
         askAgain()
+        repeats = 0
     }
 
     package mutating func hear(_ news: ShareNews, from name: NodeName, _ incarnation: Incarnation) {
@@ -129,6 +135,18 @@ package struct Shares: Hashable, Sendable {
         return true
     }
 
+    /// Goes on without the members that have left so many repeats unanswered. Their last shares are out of date, and
+    /// count no more.
+    ///
+    /// - Returns: whether wakes that have waited may go on.
+    package mutating func stopWaiting(after limit: Int) -> Bool {
+        guard !earlier.isEmpty, repeats >= limit else { return false }
+        for name in unanswered { peers[name]?.news = nil }
+        dropUnheard()
+        earlier = []
+        return true
+    }
+
     /// The messages to send. Call this only when all is listed that may not be kept.
     package mutating func tell(slice: UInt64) -> [(news: ShareNews, to: NodeName)] {
         peers.filter(\.value.isOwed).sorted { $0.key < $1.key }.map { name, peer in
@@ -140,7 +158,13 @@ package struct Shares: Hashable, Sendable {
 
     /// Repeats the share to those that have not answered it.
     package mutating func askAgain() {
+        if !earlier.isEmpty { repeats += 1 }
         for (name, peer) in peers where peer.news?.heard != stamp { peers[name]?.isOwed = true }
+    }
+
+    private mutating func dropUnheard() {
+        for place in groups.indices { groups[place].nodes = groups[place].nodes.filter { peers[$0]?.news != nil } }
+        groups.removeAll(where: \.nodes.isEmpty)
     }
 
     private func isMet(_ share: Share) -> Bool { share.candidates.allSatisfy { members.contains($0.name) } }

@@ -5,6 +5,9 @@ extension Limits {
     package static let earlierShares = 16
     /// How often a share is repeated to a member that has not answered.
     package static let shareRepeat: Duration = .milliseconds(250)
+    /// The repeats after which wakes go on without an answer, and the rows of the registry that add one more.
+    package static let shareRepeats = 12
+    package static let rowsPerShareRepeat = 12_500
     /// How often readers' nodes repeat which processes they follow. Owners forget after twice that, at the earliest.
     package static let followsRepeat: Duration = .seconds(20)
     /// The operations that may wait for one guess. Further ones are repeated by their askers.

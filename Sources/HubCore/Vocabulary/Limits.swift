@@ -271,6 +271,8 @@ package enum Limits {
     /// Records per store write, and their approximate total size.
     package static let storeBatch = 1_000
     package static let storeBatchBytes = 4 * 1_024 * 1_024
+    /// The largest value that a write brings back. Larger ones would hold up the saves behind it.
+    package static let readInWriteBytes = 16 << 10
     /// Children that are read from a store at a time.
     package static let storePage = 1_000
     /// How long the record of a stop is copied from store to store. A store may delete it after that time.

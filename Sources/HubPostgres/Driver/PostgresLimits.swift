@@ -6,8 +6,6 @@ enum PostgresLimits {
     static let usesToPrepare = 8
     /// The values in one statement, unless one alone is larger. PostgreSQL refuses a message of a gigabyte.
     static let statementBytes = 16 << 20
-    /// The largest value that a write brings back. Larger ones would hold up the saves behind it.
-    static let readInWriteBytes = 16 << 10
     /// Statements that wait for a connection.
     static let waitingStatements = 10_000
     /// How long libpq tries each address, unless the connection string has `connect_timeout`.

@@ -54,7 +54,7 @@ extension DurabilityEffect {
         case .snapshot: .snapshot
         case .release(_, _, let loss): loss == nil ? .release : .loss
         case .merge: .merge
-        case .fenced, .tell(.directoryWentBack): nil
+        case .fenced, .tell(.directoryWentBack), .tell(.storeDoubted): nil
         case .outranked: .outranked
         case .outdated: .outdated
         case .wake: .wake

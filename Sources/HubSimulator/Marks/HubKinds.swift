@@ -45,7 +45,7 @@ extension HubEvent {
         case .instanceOutranked: .instanceOutranked
         case .instanceOutdated: .instanceOutdated
         case .instanceFenced: .instanceFenced
-        case .authorityAnswered: .authorityAnswered
+        case .authorityAnswered, .saving: .authorityAnswered
         case .placed, .loadMeasured: .placed
         }
     }
@@ -118,7 +118,7 @@ extension HubMessage {
         case .sought: .sought
         case .listed: .listed
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
-        case .load, .declares, .stranded, .share, .follows, .unknown: nil
+        case .load, .declares, .stranded, .saving, .share, .follows, .unknown: nil
         case .traps: nil  // No simulated process traps.
         case .copy, .record: nil  // They have marks of their own.
         }
@@ -180,6 +180,7 @@ extension HubNote {
         case .traps: nil  // No simulated process traps.
         case .debtsDue: nil  // No simulated sender is temporary.
         case .debtsAsked: nil  // Every stop of a sender has one.
+        case .saving, .sharesUnanswered: nil
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .memberChanged: .memberChanged

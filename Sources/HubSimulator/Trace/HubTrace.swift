@@ -71,6 +71,7 @@ extension TraceBytes {
         case .authorityAnswered(let answer): traced(answer)
         case .placed(_, let answer): text("\(answer)")
         case .traps(let event): text("\(event)")
+        case .saving(let event): text("\(event)")
         case .loadMeasured(let load): u64(load.total.bitPattern)
         }
     }

@@ -48,6 +48,7 @@ extension HubEvent {
             "placed: \(rows.prefix(8).map { $0.map(\.rawValue).joined(separator: ",") }.joined(separator: " "))"
         case .placed(_, let answer): "placed: \(answer)"
         case .traps(let event): "\(event)"
+        case .saving(let event): "saving: \(event)"
         case .loadMeasured(let load): "load \(load.total)"
         }
     }
@@ -112,6 +113,7 @@ extension HubMessage {
             "share \(news.stamp) among \(news.share.candidates.map(\.name.rawValue)), heard \(news.heard)"
         case .follows(let children): "follows \(children.map(\.rawValue))"
         case .stranded(let isStranded): "stranded \(isStranded)"
+        case .saving(let report): "saving: \(report)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
@@ -288,6 +290,8 @@ extension HubNote {
         case .traps: "traps"
         case .sizeChanged(let size): "the cluster has \(size)"
         case .unlistedExpected: "members may run unlisted children"
+        case .sharesUnanswered(let members): "wakes go on without the shares of \(members.map(\.rawValue))"
+        case .saving(let note): "saving: \(note)"
         case .searched(let number, let result): "search \(number): \(result)"
         case .loadSeen(let node, let load, _): "load of \(node): \(load)"
         }

@@ -56,6 +56,9 @@ extension HubMessage {
                 writer.u8(14)
                 try writer.rowCount(children.count)
                 try writer.names(children)
+            case .saving(let report):
+                writer.u8(15)
+                writer.u8(report.rawValue)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -76,7 +79,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 14
+    private static let lastTag: UInt8 = 15
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -101,6 +104,7 @@ extension HubMessage {
         case 12: return .listed(try fields.u64(), try fields.names(try fields.rowCount()))
         case 13: return .share(try ShareNews(from: &fields))
         case 14: return .follows(try fields.names(try fields.rowCount()))
+        case 15: return SavingReport(rawValue: try fields.u8()).map(HubMessage.saving)
         default: return nil
         }
     }

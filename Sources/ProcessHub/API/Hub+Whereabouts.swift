@@ -11,6 +11,9 @@ extension Hub {
     /// Whether this node knows what the hub runs on all members.
     package var isInformed: Bool { runtime.isInformed }
 
+    /// Whether this node cannot save while a majority can, and has left its processes to them.
+    package var hasSteppedAside: Bool { runtime.hasSteppedAside }
+
     /// Returns once lookups find the child, or no member runs it.
     ///
     /// - Throws: ``HubError/Code/partitioned`` if the members cannot be asked.

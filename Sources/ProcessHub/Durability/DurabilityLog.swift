@@ -53,6 +53,7 @@ final class DurabilityLog: Sendable {
             logger.notice(
                 "too few nodes for all copies: more are created when nodes join",
                 metadata: ["processes": "\(processes)"])
+        case .storeDoubted: break
         case .repaired(let copied): logger.info("stored states are replicated", metadata: ["copied": "\(copied)"])
         case .repairFailed(let why):
             logger.warning("stored states could not be copied, retrying", metadata: ["why": "\(Escaped(why))"])

@@ -132,6 +132,9 @@ final class StoreReader: Sendable {
     /// A store may never respond, for example over a half-open connection.
     func inTime<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
         let late = HubStorage.Fault(description: "no answer in \(Limits.storeAnswer)")
-        return try await (deadlines.within(Limits.storeAnswer, body) ?? .failure(late)).get()
+        let result = await deadlines.within(Limits.storeAnswer, body) ?? .failure(late)
+        // Many reads have no ticket, and a node without calls makes no others.
+        if case .failure(let error) = result { tell([.storeAnswered(.none, .failed("\(error)"))]) }
+        return try result.get()
     }
 }

@@ -20,6 +20,8 @@ final class HubEffectHandler: Sendable {
     let isInformed = Atomic(false)
     /// This node's side of the cluster may run nothing.
     let isPartitioned = Atomic(false)
+    /// This node cannot save while a majority can, and leaves its processes to them.
+    let hasSteppedAside = Atomic(false)
     /// Whether some member may run entities that only it lists.
     let hasUnlisted = Atomic(false)
     /// Whether children are being redistributed.
@@ -61,7 +63,10 @@ final class HubEffectHandler: Sendable {
             configuration, kinds: kinds.compactMap(instances.calls.kinds.plan(of:)), margin: margin)
         let callbacks = Durability.HubCallbacks(
             send: { sender.add($0, to: $1) }, flush: { sender.flushCopies() }, post: { state.post($0) },
-            tell: { if case .setAside(let entry) = $0 { dispatcher.tell(.stateSetAside, SetAsideState(entry)) } })
+            tell: { note in
+                if case .setAside(let entry) = note { dispatcher.tell(.stateSetAside, SetAsideState(entry)) }
+                if case .storeDoubted = note { state.post(.saving(.doubted)) }
+            })
         let records = Records(hub, instances, dispatcher, logger)
         self.records = records
         let durability = Durability(hub, settings, storage, instances, records, logger, callbacks)
@@ -199,6 +204,11 @@ extension HubEffectHandler {
         switch note {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
+        case .saving(let note): perform(note)
+        case .sharesUnanswered(let members):
+            logger.warning(
+                "members have not said which entities they run: wakes go on without them",
+                metadata: ["members": "\(members.prefix(10).map(\.rawValue).joined(separator: ", "))"])
         case .debtsDue(let child, let since, let isRunning): records.callbacks?.settle(child, since, isRunning)
         case .debtsAsked(let check): records.callbacks?.check(check)
         case .searched(let number, let result): searches.answer(number, result)
@@ -256,6 +266,21 @@ extension HubEffectHandler {
 }
 
 extension HubEffectHandler {
+    private func perform(_ note: SavingNote) {
+        switch note {
+        // The task ends when the store answers or its time is up.
+        case .probe: Task.detached { self.post(.saving(.probed(isSaved: await self.storage?.takesProbe() ?? true))) }
+        case .storeAway(let isAway): durability.post(.storeAway(isAway))
+        case .steppedAside(let isAside):
+            hasSteppedAside.store(isAside, ordering: .relaxed)
+            if isAside {
+                logger.error("this node cannot save while most members can: it leaves its processes to them")
+            } else {
+                logger.notice("this node takes processes again")
+            }
+        }
+    }
+
     /// Fills in the real activation: the machine does not know whether a replacement instance restored any state.
     private func withActivation(_ note: HubNote) -> HubNote {
         guard case .activated(let id, .fresh, let cause) = note, cause != .start,

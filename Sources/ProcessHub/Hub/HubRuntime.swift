@@ -251,6 +251,8 @@ extension HubRuntime {
     var isInformed: Bool { handler.isInformed.load(ordering: .relaxed) }
     /// After a full restart, whether the members that may hold newer state have returned or timed out.
     var isReunited: Bool { driver.look { $0.isReunited(at: Clock.elapsed()) } }
+    var hasSteppedAside: Bool { handler.hasSteppedAside.load(ordering: .relaxed) }
+
     var isLocked: Bool { handler.isLocked.load(ordering: .relaxed) }
 
     /// The desired child with this id.

@@ -90,6 +90,8 @@ final class HubCluster {
     var owners: [ChildID: Route]?
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
+    /// How long a node's probe of the shared store takes; `nil` if it gets no answer.
+    var probeTime: (NodeName) -> Duration? = { _ in .milliseconds(2) }
     /// Instances that end only when the test says so.
     var lingering: Set<InstanceID> = []
     var now = Instant(nanoseconds: 0, wallMilliseconds: 1_700_000_000_000)
@@ -536,6 +538,9 @@ final class HubCluster {
         case .deactivated(let instance, _):
             if node.activated[instance] != 1 { faults.append("\(instance) deactivated without activation (S13)") }
             node.activated[instance] = 0
+        case .saving(.probe):
+            let time = min(probeTime(node.name) ?? Limits.storeProbe, Limits.storeProbe)
+            post(.saving(.probed(isSaved: time < Limits.storeProbe)), to: node.name, after: time.wholeNanoseconds)
         default: break
         }
     }

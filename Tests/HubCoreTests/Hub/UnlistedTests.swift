@@ -118,7 +118,7 @@ struct UnlistedTests {
         #expect(registry.exposure(of: slot) == .announced)
     }
 
-    @Test("a paused member holds back only the ids that have changed owners, until it is declared dead")
+    @Test("a paused member holds back only the ids that have changed owners, and only for three seconds")
     func paused() {
         let (cluster, gained, kept) = (cluster(["a", "b"]), id(["c", "b", "a"]), id(["a", "b", "c"]))
         wake(gained, from: "a", in: cluster)
@@ -128,14 +128,43 @@ struct UnlistedTests {
         cluster.view(of: ["a", "b", "c"], for: ["a", "c"])
         cluster.run(.seconds(1))
         for id in [gained, kept] { wake(id, from: "a", in: cluster) }
-        cluster.run(.seconds(5))
+        cluster.run(.milliseconds(1_500))
         #expect(cluster.hosts(of: gained) == ["b"] && cluster.hosts(of: kept) == ["a"])
-        cluster.view(of: ["a", "c"])
         #expect(cluster.run(.seconds(1)) { cluster.hosts(of: gained).contains("c") })
+        #expect(cluster["c"].notes.contains(.sharesUnanswered(by: ["b"])))
+        cluster.view(of: ["a", "c"])
         cluster.heal()
         cluster.renew("b")
         cluster.view(of: ["a", "b", "c"])
         #expect(cluster.run { cluster.runsOnceEverywhere([gained]) })
+    }
+
+    @Test("a guess that waits for the shares gives way to an earlier stop, so that the exchange before them ends")
+    func guessAfterStop() {
+        let (cluster, id) = (cluster(["a", "b"]), id(["c", "a", "b"]))
+        wake(id, from: "a", in: cluster, guesses: false)
+        cluster.run(.milliseconds(50))
+        cluster.boot("c")
+        cluster.view(of: ["a", "b", "c"])
+        cluster.run(.seconds(3))
+        for other in ["a", "b"] as [NodeName] { cluster.cut("c", other) }
+        cluster.view(of: ["a", "b"])
+        cluster.post(.instanceSlept(cluster["c"].instances.keys.first ?? InstanceID(child: id, epoch: .none)), to: "c")
+        cluster.run(.seconds(2))
+        cluster.stop([id], on: "a")
+        cluster.run(.seconds(90))
+
+        // The node returns, and gets a call before it hears of the stop.
+        cluster.renew("c")
+        cluster.view(of: ["a", "b", "c"])
+        let guess = wake(id, from: "c", in: cluster)
+        cluster.run(.milliseconds(10))
+        cluster.heal()
+        cluster.view(of: ["a", "b", "c"])
+        #expect(cluster.run(.seconds(1)) { cluster.answers[guess]?[id] == .failed(.unknown) })
+        wake(id, from: "c", in: cluster, guesses: false)
+        #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere([id]) })
+        #expect(!cluster.live.flatMap(\.notes).contains { if case .sharesUnanswered = $0 { true } else { false } })
     }
 
     private static func orders(_ steps: [Int]) -> [[Int]] {

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What the machine knows of the shared store's health. The hub's ``SavingWatch`` decides what follows from it.
+struct StoreHealth: Sendable {
+    /// When the first request left since the store last answered one.
+    var unansweredSince: Instant?
+    var hasFailed = false
+    /// A timer will look at the two.
+    var isWatched = false
+    /// See ``SavingNote/storeAway(_:)``.
+    var isAway = false
+}
+
+extension DurabilityMachine {
+    static let storeAway = "this node cannot reach the store, and has stepped aside"
+
+    /// Asks for something that a start or a reply waits for.
+    mutating func askStore(_ ticket: StoreTicket, _ request: StoreRequest) {
+        effects.append(.store(ticket, request))
+        guard settings.store == .shared, storeHealth.unansweredSince == nil else { return }
+        storeHealth.unansweredSince = now
+        watchStore(from: now)
+    }
+
+    mutating func noteHealth(_ answer: StoreAnswer) {
+        storeHealth.unansweredSince = nil
+        guard case .failed = answer, settings.store == .shared else { return }
+        storeHealth.hasFailed = true
+        watchStore(from: now)
+    }
+
+    mutating func checkStore() {
+        storeHealth.isWatched = false
+        if storeHealth.hasFailed || storeHealth.unansweredSince?.duration(to: now) ?? .zero >= Limits.storeDoubt {
+            (storeHealth.hasFailed, storeHealth.unansweredSince) = (false, nil)
+            effects.append(.tell(.storeDoubted))
+        }
+        if let since = storeHealth.unansweredSince { watchStore(from: since) }
+    }
+
+    private mutating func watchStore(from start: Instant) {
+        if exchange(&storeHealth.isWatched, with: true) { return }
+        due.add(.storeHealth, at: start.advanced(by: Limits.storeDoubt))
+    }
+
+    /// Fails the replies and starts that wait for the store. They would keep their processes from moving.
+    mutating func become(storeAway isAway: Bool) {
+        storeHealth.isAway = isAway
+        guard isAway else { return }
+        for id in flows.keys.filter({ flows[$0]?.replies.isEmpty == false }).sorted() {
+            change(id) { $0.failReplies(&$1, .notStored(Self.storeAway)) }
+        }
+        for number in fences.open.keys.sorted() where fences.open[number]?.answered.contains(node) == false {
+            ownStoreFailed(number, Self.storeAway)
+        }
+    }
+}

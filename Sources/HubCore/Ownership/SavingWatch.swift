@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// What a member says about its saves. Reports are sent only while some member is in trouble.
+package enum SavingReport: UInt8, Equatable, Sendable {
+    /// The sender has just saved a probe promptly, and has its lease if it needs one.
+    case works = 0
+    /// The sender has just saved a probe, but slowly.
+    case slow = 1
+    /// The sender's last probe has failed. It asks for the receiver's report.
+    case fails = 2
+    /// The sender has stepped aside. It asks for the receiver's report.
+    case steppedAside = 3
+}
+
+package enum SavingEvent: Equatable, Sendable {
+    /// A request to the shared store has failed or is late.
+    case doubted
+    /// The answer to ``SavingNote/probe``.
+    case probed(isSaved: Bool)
+}
+
+package enum SavingNote: Equatable, Sendable {
+    /// Write ``StoreWrite/probe`` past the store's queue, and answer within ``Limits/storeProbe``.
+    case probe
+    /// This node has stepped aside, or has returned.
+    case steppedAside(Bool)
+    /// Whether nothing on this node should wait for the store, because the node has stepped aside and still cannot save.
+    case storeAway(Bool)
+}
+
+/// Decides whether this node steps aside, because it cannot save while a majority of the members can.
+///
+/// A node in doubt writes a probe. While its probes fail it tells the members, and each answers with a probe of its own.
+/// A slow or absent database therefore gives nobody a majority. Nothing is written or sent while all is well.
+///
+/// No state is safe or unsafe because of this. It only decides which nodes get processes.
+package struct SavingWatch: Equatable, Sendable {
+    private enum Phase: Equatable, Sendable {
+        /// → failing
+        case well
+        /// The last probe has failed. → well, aside
+        case failing
+        /// `wellSince` is the time of the first probe after the last failed one. → well, failing
+        case aside(wellSince: Instant?)
+    }
+
+    private struct Heard: Equatable, Sendable {
+        let report: SavingReport
+        let at: Instant
+    }
+
+    private let node: NodeName
+    private let returnsAfter: Duration
+    private var phase = Phase.well
+    private var isDoubted = false
+    private var nextRound = Instant(nanoseconds: .min)
+    /// When the probe began that is under way, and the last one that has failed.
+    private var probeBegan: Instant?
+    private var failedProbeBegan = Instant(nanoseconds: .min)
+    /// The members that wait for the result of the next probe.
+    private var askers: Set<NodeName> = []
+    private var reports: [NodeName: Heard] = [:]
+    /// Since when a majority has been saving without a break.
+    private var majoritySince: Instant?
+    /// Whether half of the members have failed together with this node. They may reconnect a little sooner than it does.
+    private var wasOutage = false
+
+    /// - Parameter returnsAfter: how long all probes must succeed before a node that has stepped aside returns.
+    package init(node: NodeName, returnsAfter: Duration) { (self.node, self.returnsAfter) = (node, returnsAfter) }
+
+    package var isAside: Bool { if case .aside = phase { true } else { false } }
+
+    /// Whether the last probe has failed.
+    package var isFailing: Bool { phase == .failing || phase == .aside(wellSince: nil) }
+
+    /// When ``round(among:at:)`` is due.
+    package var nextTick: Instant? {
+        phase != .well || (probeBegan == nil && (isDoubted || !askers.isEmpty)) ? nextRound : nil
+    }
+
+    package mutating func doubt() { isDoubted = true }
+
+    package mutating func hear(_ report: SavingReport, from member: NodeName, at now: Instant) {
+        reports[member] = Heard(report: report, at: now)
+        if report == .fails || report == .steppedAside { askers.insert(member) }
+    }
+
+    /// - Parameter others: the other members.
+    /// - Returns: what to tell all of them, and whether to begin a probe.
+    package mutating func round(among others: [NodeName], at now: Instant) -> (report: SavingReport?, probes: Bool) {
+        guard let due = nextTick, due <= now else { return (nil, false) }
+        nextRound = now.advanced(by: Limits.savingRound)
+        judge(among: others, at: now)
+        let probes = probeBegan == nil
+        if probes { (probeBegan, isDoubted) = (now, false) }
+        return (phase == .well ? nil : isAside ? .steppedAside : .fails, probes)
+    }
+
+    /// - Returns: the answer for the members that have asked; `nil` if the next round tells them.
+    package mutating func probed(isSaved: Bool, among others: [NodeName], at now: Instant) -> (
+        report: SavingReport, askers: [NodeName]
+    )? {
+        guard let began = probeBegan.take() else { return nil }
+        let asked = exchange(&askers, with: []).sorted()
+        switch (phase, isSaved) {
+        case (.well, false): (phase, majoritySince, wasOutage) = (.failing, nil, false)
+        case (.failing, true): phase = .well
+        case (.aside, false): phase = .aside(wellSince: nil)
+        case (.aside(let since), true):
+            phase = (since ?? now).duration(to: now) >= returnsAfter ? .well : .aside(wellSince: since ?? now)
+        case (.well, true), (.failing, false): break
+        }
+        if !isSaved { failedProbeBegan = began }
+        judge(among: others, at: now)
+        return phase == .well ? (began.duration(to: now) <= Limits.promptProbe ? .works : .slow, asked) : nil
+    }
+
+    private mutating func judge(among others: [NodeName], at now: Instant) {
+        reports = reports.filter { others.contains($0.key) && $0.value.at.duration(to: now) < Limits.savingReport }
+        let members = others.count + 1
+        func count(_ report: SavingReport) -> Int { reports.values.count { $0.report == report } }
+        switch phase {
+        case .well: break
+        case .failing:
+            if (count(.fails) + 1) * 2 > members { wasOutage = true }
+            let saving = reports.values.count { $0.report == .works && $0.at.duration(to: now) < Limits.recentSave }
+            majoritySince = saving * 2 > members ? majoritySince ?? now : nil
+            // Of several nodes in trouble, the one with the lowest name goes first.
+            let isNext = count(.steppedAside) == 0 && !reports.contains { $0.key < node && $0.value.report == .fails }
+            guard isNext, let since = majoritySince, since <= failedProbeBegan,
+                since.duration(to: now) >= (wasOutage ? Limits.asideAfterOutage : Limits.asideAfter)
+            else { return }
+            phase = .aside(wellSince: nil)
+        case .aside(let wellSince):
+            // Half are enough to stay aside, so that a deploy of a small cluster does not bring the node back.
+            let hasSupport = (count(.works) + count(.slow)) * 2 >= members
+            guard !hasSupport || reports.contains(where: { $0.key < node && $0.value.report == .steppedAside }) else {
+                return
+            }
+            (phase, majoritySince, wasOutage) = (wellSince == nil ? .failing : .well, nil, !hasSupport)
+        }
+    }
+}

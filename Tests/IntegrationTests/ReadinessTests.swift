@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import NIOHTTP1
+import ProcessHub
+import Synchronization
+import TestSupport
+import Testing
+
+/// A store that fails for the first node that is configured with it, once it is broken.
+private final class BreakingStore: Sendable {
+    struct Broken: Error {}
+    let isBroken = Atomic(false)
+    private let records = MemoryStore()
+    private let hasFirst = Atomic(false)
+
+    func next() -> any HubStore { hasFirst.exchange(true, ordering: .relaxed) ? records : Way(store: self) }
+
+    private struct Way: HubStore {
+        let store: BreakingStore
+
+        func write(_ new: [StoredRecord]) throws -> Set<StoredRecord.Key> {
+            if store.isBroken.load(ordering: .relaxed) { throw Broken() }
+            return store.records.write(new)
+        }
+
+        func read(_ keys: [StoredRecord.Key]) throws -> [StoredRecord] {
+            if store.isBroken.load(ordering: .relaxed) { throw Broken() }
+            return store.records.read(keys)
+        }
+
+        func children(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+            if store.isBroken.load(ordering: .relaxed) { throw Broken() }
+            return store.records.children(of: hub, after: last, limit: limit)
+        }
+
+        func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+            if store.isBroken.load(ordering: .relaxed) { throw Broken() }
+            return store.records.states(of: hub, after: last, limit: limit)
+        }
+    }
+}
+
+@Suite("Readiness", .live)
+struct ReadinessTests {
+    @Test("a node that alone cannot use the store is not ready, and says why")
+    func cannotSave() async throws {
+        let store = BreakingStore()
+        try await AdminCluster.run(["a", "b", "c"], configure: { $0.store = store.next() }) { cluster in
+            try await ask(until: { $0.status == 200 }) { try await cluster.send(.GET, "/ready") }
+            store.isBroken.store(true, ordering: .relaxed)
+            _ = try? await cluster.hubs[0].stored()
+            let answer = try await ask(until: { $0.status == 503 }) { try await cluster.send(.GET, "/ready") }
+            #expect(answer.text.contains("cannot save"))
+            #expect(cluster.hubs.map(\.hasSteppedAside) == [true, false, false])
+        }
+    }
+}
