@@ -28,15 +28,6 @@ struct GatewayTests {
         "\(status) {'error':{'code':'\(code)','outcome':'\(outcome)','retry':\(retry)}}"
     }
 
-    @Test("a process that cannot get its state from the store is worth another attempt")
-    func storeAway() async throws {
-        try await Site.run { site throws in
-            try await site.cluster.setStore(.unavailable, on: "a")
-            let answer = try await site.post("{'name':'look','id':'pad','input':{}}")
-            #expect(answer == fault(503, "notStored", retry: true))
-        }
-    }
-
     @Test("trouble that passes is marked for retry, and a mistake is not")
     func retries() {
         let passing: Set<HubError.Code> = [

@@ -54,6 +54,8 @@ package struct SavingWatch: Equatable, Sendable {
     private var phase = Phase.well
     private var isDoubted = false
     private var nextRound = Instant(nanoseconds: .min)
+    /// The second probe waits a round for the members' reports, because only one that begins after them counts.
+    private var nextProbe = Instant(nanoseconds: .min)
     /// When the probe began that is under way, and the last one that has failed.
     private var probeBegan: Instant?
     private var failedProbeBegan = Instant(nanoseconds: .min)
@@ -91,7 +93,7 @@ package struct SavingWatch: Equatable, Sendable {
         guard let due = nextTick, due <= now else { return (nil, false) }
         nextRound = now.advanced(by: Limits.savingRound)
         judge(among: others, at: now)
-        let probes = probeBegan == nil
+        let probes = probeBegan == nil && nextProbe <= now
         if probes { (probeBegan, isDoubted) = (now, false) }
         return (phase == .well ? nil : isAside ? .steppedAside : .fails, probes)
     }
@@ -103,7 +105,9 @@ package struct SavingWatch: Equatable, Sendable {
         guard let began = probeBegan.take() else { return nil }
         let asked = exchange(&askers, with: []).sorted()
         switch (phase, isSaved) {
-        case (.well, false): (phase, majoritySince, wasOutage) = (.failing, nil, false)
+        case (.well, false):
+            (phase, majoritySince, wasOutage) = (.failing, nil, false)
+            nextProbe = now.advanced(by: Limits.savingRound)
         case (.failing, true): phase = .well
         case (.aside, false): phase = .aside(wellSince: nil)
         case (.aside(let since), true):

@@ -51,6 +51,15 @@ struct UnlistedEntityTests {
         }
     }
 
+    @Test("a wake fails with notStored if only its owner cannot read the store")
+    func storeAway() async throws {
+        try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Jar.self] }) { cluster in
+            try await cluster.setStore(.unavailable, on: "a")
+            let error = await #expect(throws: HubError.self) { try await cluster.jar("a").sum }
+            #expect(error?.code == .notStored && error?.outcome == .notExecuted)
+        }
+    }
+
     @Test("its timer fires after a crash, and its tags outlast a sleep")
     func crash() async throws {
         try await run { cluster in
