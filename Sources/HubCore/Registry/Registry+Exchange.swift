@@ -75,11 +75,14 @@ extension Registry {
         _ differences: BucketDifferences, from place: Int, at now: Instant, into actions: inout [RegistryAction]
     ) {
         guard let round = peers[place].round, round.number == differences.round else { return }
+        var wanted = differences.wanted
         for desiredEntry in differences.desiredEntries {
-            _ = learn(desiredEntry, from: place, isExchange: true, at: now, into: &actions)
+            let taken = learn(desiredEntry, from: place, isExchange: true, at: now, into: &actions)
+            // The keys name no sleeper, so the peer cannot ask for one that replaces its entry.
+            if case .older(let slot) = taken, isAsleep(slot) { wanted.append(desiredEntry.id) }
         }
         for key in differences.covered { drop(key, at: now, into: &actions) }
-        send(differences.wanted, to: place, into: &actions)
+        send(wanted, to: place, into: &actions)
         let equal = Set(differences.equal)
         let answered = equal.union(differences.unequal)
         guard let flight = round.asked.firstIndex(where: { !answered.isDisjoint(with: $0) }) else { return }
