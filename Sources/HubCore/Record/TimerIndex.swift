@@ -60,8 +60,8 @@ package struct WakeHint: Equatable, Sendable {
     /// - Parameter newest: what all members have.
     package static func verdict(on stored: FoundCopy, newest: FoundCopy?, isShared: Bool, at wall: WallTime) -> Verdict
     {
-        guard let newest else { return .remove(version: stored.version) }
-        guard newest.isNewer(than: stored), newest.state.due ?? .max > wall else { return .wake }
+        // There is none if a stop is about to erase the state.
+        if let newest, !newest.isNewer(than: stored) || newest.state.due ?? .max <= wall { return .wake }
         return isShared ? .keep : .remove(version: stored.version)
     }
 }

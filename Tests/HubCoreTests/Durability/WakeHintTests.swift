@@ -30,6 +30,6 @@ struct WakeHintTests {
         }
         let removal = WakeHint.Verdict.remove(version: stored.version)
         let outdated = isShared ? .keep : removal
-        #expect(verdicts == [.wake, .wake, outdated, outdated, removal])
+        #expect(verdicts == [.wake, .wake, outdated, outdated, outdated])
     }
 }
