@@ -70,6 +70,10 @@ package struct OutgoingCall: Hashable, Sendable {
         if case .sent(let node, _, _) = phase { node } else { nil }
     }
 
+    /// Whether the driver should look for its process. A call that has been sent asks again if it is refused. To look
+    /// now would start an on-demand process that this very call has stopped.
+    package var needsRoute: Bool { !isEnded && sentTo == nil }
+
     /// Whether the call would go to a route, unless it knows a better one.
     package func accepts(_ route: Route) -> Bool {
         guard case .awaitingRoute(let above) = phase else { return route.epoch >= seen }

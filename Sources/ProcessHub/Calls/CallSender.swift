@@ -100,11 +100,10 @@ final class CallSender: NodePart, Sendable {
         }
     }
 
-    /// Gives a waiting call the current route. One that has been sent asks again if it is refused. Asking for it now
-    /// would start an on-demand process that this very call has stopped.
+    /// Gives a waiting call the current route.
     func reroute(_ call: RemoteCall) -> CallAction {
         call.tell { machine in
-            if machine.isEnded || machine.sentTo != nil { return .none }
+            guard machine.needsRoute else { return .none }
             return machine.routeChanged(routing(for: call, machine), at: Clock.elapsed())
         }
     }
@@ -114,9 +113,8 @@ final class CallSender: NodePart, Sendable {
         routing(table[call.id], for: call, machine)
     }
 
-    /// The id of a call's process, with what the call starts. Nothing is started only to forget a send.
+    /// The id of a call's process, with what the call starts.
     private func startable(_ call: RemoteCall) -> ProcessID {
-        if case .forget? = call.once { return call.id }
         return kinds.origin(of: call.id, call.method.kind).map { ProcessID(call.id, origin: ChildOrigin($0)) }
             ?? call.id
     }
@@ -129,12 +127,13 @@ final class CallSender: NodePart, Sendable {
         }
         if waiting.isHeld(call.id) { return .noHost }
         guard let entry else {
-            if isLearning(call.id.hub) { return .noHost }
-            if let route = home?.recentRoute(of: call.id, calledAt: call.missedAt(), isCast: call.isCast) {
-                if machine.accepts(route) { return .route(route) }
-                if case .forget? = call.once { return absent(nil) }
+            let missed = MissedCall(
+                machine, to: call.id.child, once: call.once, isCast: call.isCast, calledAt: call.missedAt())
+            if let known = home?.routing(for: missed, in: call.id.hub) {
+                return known == .unknownProcess ? absent(nil) : known
             }
-            switch home?.wakeIfPossible(startable(call), calledAt: call.missedAt()) ?? .unknown {
+            let id = missed.onlyForgets ? call.id : startable(call)
+            switch home?.wakeIfPossible(id, calledAt: missed.calledAt) ?? .unknown {
             case .underWay: return .noHost
             case .unknown: return absent(nil)
             case .unsure(let doubt): return absent(HubError(unsureOf: call.place, doubt))

@@ -137,10 +137,12 @@ protocol Home: AnyObject, Sendable {
     func records(of hub: HubID) -> (any RecordKeeper)?
     /// Whether the node has this hub and the hub's initial sync is pending.
     func isLearning(_ hub: HubID) -> Bool
+    /// See ``WakeMachine/routing(for:_:)``.
+    func routing(for call: MissedCall, in hub: HubID) -> Routing?
     /// Requests an on-demand start of a process that is not running. Waiting callers are notified when it has ended.
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress
     /// Where an unlisted process ran when this node last asked.
-    func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route?
+    func recentRoute(of id: ProcessID, calledAt: Instant) -> Route?
     func raiseRecentRoute(of id: ProcessID, to route: Route)
     /// Whether a partition bars this side of the cluster from running the hub's processes.
     func isPartitioned(_ hub: HubID) -> Bool

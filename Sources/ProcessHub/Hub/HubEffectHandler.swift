@@ -46,7 +46,7 @@ final class HubEffectHandler: Sendable {
     private var calls: CallDriver { instances.calls }
 
     init(
-        _ hub: HubID, kinds: Set<ProcessKind>, _ configuration: HubConfiguration, margin: Duration,
+        _ hub: HubID, kinds: Set<ProcessKind>, _ configuration: HubConfiguration, _ settings: DurabilitySettings,
         instances: Instances, hooks dispatcher: HookDispatcher, logger: Logger
     ) {
         let state = Outbox()
@@ -59,8 +59,6 @@ final class HubEffectHandler: Sendable {
         self.state = state
         let sender = HubSender(hub, instances.calls, instances.carrier) { state.post($0) }
         let storage = configuration.store.map { HubStorage($0, of: hub, instances.calls, logger) }
-        let settings = DurabilitySettings(
-            configuration, kinds: kinds.compactMap(instances.calls.kinds.plan(of:)), margin: margin)
         let callbacks = Durability.HubCallbacks(
             send: { sender.add($0, to: $1) }, flush: { sender.flushCopies() }, post: { state.post($0) },
             tell: { note in

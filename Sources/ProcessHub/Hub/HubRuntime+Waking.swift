@@ -45,46 +45,49 @@ final class Wakes: Sendable {
 extension HubRuntime {
     func isKnown(_ child: ChildID) -> Bool { calls.table[ProcessID(hub: id, child: child)] != nil }
 
-    func recentRoute(of child: ChildID, calledAt: Instant, isCast: Bool) -> Route? {
-        guard hasUnlisted, !isPartitioned else { return nil }
-        return wakes.driver.look { $0.route(of: child, calledAt: calledAt, isCast: isCast) }
+    private var routingFacts: RoutingFacts {
+        RoutingFacts(isInformed: isInformed, isPartitioned: isPartitioned, hasUnlisted: hasUnlisted)
     }
 
-    private func mayGuess(_ origin: Child) -> Bool {
-        if hasUnlisted, origin.idle != nil, calls.kinds.plan(of: origin.kind)?.entity != nil {
-            return origin.tags.isEmpty && origin.metadata.isEmpty
-        }
-        return storage != nil && isHashed && !awaitsReunion
-            && WakeMachine<HubError>.mayGuess(
-                origin, hasState: durability.settings.kinds[origin.kind]?.hasState == true,
-                hasStartHooks: hooks.preparesStarts || hooks.altersChildren)
+    func recentRoute(of child: ChildID, calledAt: Instant) -> Route? {
+        let facts = routingFacts
+        return wakes.driver.look { $0.recentRoute(of: child, calledAt: calledAt, facts) }
+    }
+
+    func routing(for call: MissedCall) -> Routing? {
+        let facts = routingFacts
+        return wakes.driver.look { $0.routing(for: call, facts) }
+    }
+
+    private func request(toWake child: ChildID, origin: Child?, calledAt: Instant) -> WakeRequest {
+        var request = WakeRequest(child, origin: origin, calledAt: calledAt, routingFacts, durability.settings)
+        request.isEntity = origin.flatMap { calls.kinds.plan(of: $0.kind) }?.entity != nil
+        request.hasStartHooks = hooks.preparesStarts || hooks.altersChildren
+        (request.awaitsReunion, request.restorePhase) = (awaitsReunion, hold.mark.phase(of: child))
+        (request.isDeclaring, request.hasHubEnded) = (isDeclaring(child), isOver)
+        request.isShortOfMemory = durability.memory.refusesWakes
+        return request
     }
 
     func wakeIfPossible(_ process: ProcessID, calledAt: Instant) -> WakeProgress {
-        let (child, origin) = (process.child, process.origin)
-        switch hold.mark.phase(of: child) {
-        case .closed: return .failed(HubError(restoring: id))
-        case .opening: return .underWay
-        case .open: break
-        }
-        if isDeclaring(child) { return .underWay }
-        guard !isOver else { return origin == nil ? .unknown : .failed(left()) }
-        // Making a reference to an entity checks nothing.
-        do { try origin?.id.validate() } catch { return .failed(error) }
-        // Each member pays for a listed start, even for one that its host refuses.
-        if durability.memory.refusesWakes, !hasUnlisted, let origin, calls.kinds.plan(of: origin.kind)?.entity != nil {
+        let request = request(toWake: process.child, origin: process.origin, calledAt: calledAt)
+        switch wakes.driver.look({ $0.admit(request) }) {
+        case .wakes(let event):
+            if let spans = handler.spans, request.origin != nil || storage != nil {
+                wakes.beginSpan(of: request.child, spans)
+            }
+            // Not at once, because the caller may hold the lock of a call.
+            wakes.driver.postSoon(event)
+            return .underWay
+        case .waits: return .underWay
+        case .unknown: return .unknown
+        case .unsure(let doubt): return .unsure(doubt)
+        case .failed(let fault), .invalidID(let fault): return .failed(fault)
+        case .restoring: return .failed(HubError(restoring: id))
+        case .hubEnded: return .failed(left())
+        case .shortOfMemory:
             return .failed(HubError(.overloaded, "\(calls.name) is short of memory", outcome: .notExecuted))
         }
-        switch wakes.driver.look({ $0.failure(of: child, hasOrigin: origin != nil, calledAt: calledAt) }) {
-        case .unknown?: return .unknown
-        case .unsure(let doubt)?: return .unsure(doubt)
-        case .fault(let fault)?: return .failed(fault)
-        case nil: break
-        }
-        if let spans = handler.spans, origin != nil || storage != nil { wakes.beginSpan(of: child, spans) }
-        // Not at once, because the caller may hold the lock of a call.
-        wakes.driver.postSoon(origin.flatMap { mayGuess($0) ? .guessed($0) : nil } ?? .called(child, origin: origin))
-        return .underWay
     }
 
     fileprivate func perform(_ effect: WakeEffect<HubError>) {
@@ -120,9 +123,10 @@ extension HubRuntime {
     /// Each child's callers go on as soon as it is decided, however long the others take.
     private func wake(_ children: [Child], _ options: StartOptions, as number: UInt64) {
         @Sendable func event(_ child: ChildID, _ outcome: OperationOutcome.One) -> WakeEvent<HubError> {
-            if case .done(let done) = outcome, let route = done.unlistedRoute { return .located(number, child, route) }
-            // One that has stopped again already is started anew by the calls that still wait.
-            return .started(number, child, outcome.error(of: child).flatMap { $0.code == .unknownProcess ? nil : $0 })
+            if case .done(let done) = outcome {
+                return WakeEvent(done, of: child, in: number) { outcome.error(of: child) }
+            }
+            return .started(number, child, outcome.error(of: child))
         }
         let driver = wakes.driver
         let record = OperationRecord(children.map(\.id)) { answers in
@@ -169,7 +173,10 @@ extension HubRuntime {
     /// Starts sleeping children, and waits a while for them to run.
     func wake(_ sleepers: [SleepingChild], atMost time: Duration) async {
         var sleepers = sleepers
-        let unlisted = sleepers.filter { mayRunUnlisted($0.child.id) && mayGuess($0.child) }
+        let unlisted = sleepers.filter {
+            mayRunUnlisted($0.child.id)
+                && request(toWake: $0.child.id, origin: $0.child, calledAt: Clock.elapsed()).mayGuess
+        }
         if !unlisted.isEmpty {
             let record = start(unlisted, isGuess: true)
             let outcome = try? await calls.deadlines.within(time) { try await record.outcome() }?.get()

@@ -66,33 +66,9 @@ final class HubRuntime: NodeComponent {
         var logger = instances.logger
         logger[metadataKey: "hub"] = "\(id)"
         let calls = instances.calls
-        var settings = HubSettings()
-        settings.distribution = configuration.distribution
-        settings.migration = configuration.migration
-        settings.hasReplicas = !(configuration.redundancy is SingleInstance)
-        settings.partition = configuration.partition
-        settings.distance = calls.rig?.distance ?? distance
-        settings.synchronization = configuration.synchronization
-        settings.minimumMembers = configuration.minimumMembers
-        settings.hasHeirs = settings.hasReplicas || configuration.store != nil
-        settings.sharesStore = configuration.store?.isShared == true
-        settings.registry.isRecorded = configuration.store != nil
-        settings.registry.tombstoneLifetime = configuration.stopRetention
-        settings.reunion = configuration.formerMembersTime
-        settings.kinds = kinds
-        settings.authority = configuration.authority == nil ? .local : .asked
-        settings.restarts = configuration.restarts
-        settings.release = configuration.release.map(Release.init(named:)) ?? .current
-        settings.declared = configuration.children.map(\.id)
-        settings.undeclared = configuration.undeclaredChildren
-        for type in configuration.processes where type.startDeadline != settings.startDeadline {
-            settings.startDeadlines[type.kind] = type.startDeadline
-        }
-        settings.handovers = kinds.filter { calls.kinds.plan(of: $0)?.handover != nil }
-        settings.entities = kinds.filter { calls.kinds.plan(of: $0)?.entity != nil }
-        if settings.sharesStore, !settings.hasReplicas, configuration.distribution is RendezvousHashing {
-            settings.unlisted = settings.entities
-        }
+        let plans = kinds.compactMap(calls.kinds.plan(of:))
+        let (settings, copying) = HubSetup(configuration, kinds: plans, distance: calls.rig?.distance ?? distance)
+            .settings()
         let machine = HubMachine(
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)
@@ -102,8 +78,7 @@ final class HubRuntime: NodeComponent {
             environment: environment,
             check: { child throws(HubError) in try ChildRules.check(child) })
         let handler = HubEffectHandler(
-            id, kinds: kinds, configuration, margin: settings.takeoverMargin, instances: instances, hooks: hooks,
-            logger: logger)
+            id, kinds: kinds, configuration, copying, instances: instances, hooks: hooks, logger: logger)
         handler.hasUnlisted.store(!settings.unlisted.isEmpty, ordering: .relaxed)
         let distribution = HubDistribution(configuration.distribution, handler, calls)
         self.id = id

@@ -125,11 +125,12 @@ public final class Node: Service, Home {
     func records(of hub: HubID) -> (any RecordKeeper)? { (components[hub] as? HubRuntime)?.handler.records }
 
     func isLearning(_ hub: HubID) -> Bool { components[hub].map { !$0.isInformed } ?? false }
+    func routing(for call: MissedCall, in hub: HubID) -> Routing? { components[hub]?.routing(for: call) }
     func wakeIfPossible(_ id: ProcessID, calledAt: Instant) -> WakeProgress {
         components[id.hub]?.wakeIfPossible(id, calledAt: calledAt) ?? .unknown
     }
-    func recentRoute(of id: ProcessID, calledAt: Instant, isCast: Bool) -> Route? {
-        (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt, isCast: isCast)
+    func recentRoute(of id: ProcessID, calledAt: Instant) -> Route? {
+        (components[id.hub] as? HubRuntime)?.recentRoute(of: id.child, calledAt: calledAt)
     }
     func raiseRecentRoute(of id: ProcessID, to route: Route) {
         (components[id.hub] as? HubRuntime)?.wakes.redirected(id.child, to: route)

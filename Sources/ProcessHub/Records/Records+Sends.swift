@@ -90,10 +90,9 @@ extension Records {
     private func tellIfAwake(_ send: EndedSend) async -> Delivery {
         func tell(_ receiver: Receiver, _ method: MethodName) async -> Delivery? {
             let id = ProcessID(hub: receiver.hub, child: receiver.child)
-            guard
-                calls.table[id] != nil
-                    || calls.home?.recentRoute(of: id, calledAt: Clock.elapsed(), isCast: false) != nil
-            else { return nil }
+            guard calls.table[id] != nil || calls.home?.recentRoute(of: id, calledAt: Clock.elapsed()) != nil else {
+                return nil
+            }
             let end = Clock.elapsed().advanced(by: calls.callDeadline)
             return await calls.sender.deliver(KeptCall(method, []), to: receiver, start: nil, .forget(send.id), by: end)
         }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import HubCore
 import Testing
 
-@testable import ProcessHub
+@testable import HubCore
 
 @Suite("Isolation")
 struct IsolationTests {

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
-
 /// Finds out, from the notes that nodes leave with their leases, whether this node is cut off from a larger group.
 ///
 /// A note says how many working nodes its writer sees. While the writer misses a holder of a lease, it also counts its
 /// notes. That tells a living node from one whose lease has yet to expire.
-struct Isolation: Sendable {
+package struct Isolation: Sendable {
     /// This node's side of the cluster.
-    struct Side: Sendable {
-        var members: Set<NodeName>
+    package struct Side: Sendable {
+        package var members: Set<NodeName>
         /// How many of them can run processes; none without a quorum.
         var workers: Int
         /// Whether this node is one of those. Only they speak for their side.
@@ -29,12 +27,14 @@ struct Isolation: Sendable {
     private var count = 0
 
     /// The note to leave next; `nil` to keep the last one.
-    private(set) var note: String?
+    package private(set) var note: String?
     /// Whether this node must give up its children.
-    private(set) var yields = false
+    package private(set) var yields = false
+
+    package init() {}
 
     /// Takes the notes of all leases, read when ``note`` was left.
-    mutating func read(_ notes: [NodeName: String], on side: Side) {
+    package mutating func read(_ notes: [NodeName: String], on side: Side) {
         let before = strangers
         strangers = [:]
         for (node, note) in notes where !side.members.contains(node) {
@@ -53,7 +53,7 @@ struct Isolation: Sendable {
 }
 
 extension Isolation.Side {
-    init(of node: NodeName, among members: [Member], hasQuorum: Bool) {
+    package init(of node: NodeName, among members: [Member], hasQuorum: Bool) {
         let workers = members.filter { hasQuorum && $0.traits.weight > 0 }
         self.init(
             members: Set(members.map(\.name)), workers: workers.count, works: workers.contains { $0.name == node })

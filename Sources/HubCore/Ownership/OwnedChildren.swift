@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-internal import HubCore
-
-/// One node's claims in a hub, and its queue of requests for the authority. Used under a lock.
-struct OwnedChildren: Sendable {
+/// One node's claims in a hub, and its queue of requests for the authority.
+package struct OwnedChildren: Sendable {
     private struct Claimed {
         var epoch: Epoch
         /// A granted claim may be confirmed under a later lease.
@@ -24,9 +22,11 @@ struct OwnedChildren: Sendable {
     private var claims = PiecedQueue<OwnershipClaim>()
     private var releases = PiecedQueue<OwnershipClaim>()
 
-    var waiting: (claims: Int, releases: Int) { (claims.count, releases.count) }
+    package init() {}
 
-    mutating func ask(_ action: AuthorityAction) {
+    package var waiting: (claims: Int, releases: Int) { (claims.count, releases.count) }
+
+    package mutating func ask(_ action: AuthorityAction) {
         switch action {
         case .claim(let new):
             for claim in new {
@@ -46,7 +46,7 @@ struct OwnedChildren: Sendable {
     }
 
     /// Dequeues claims to send, skipping superseded ones.
-    mutating func nextClaims(atMost count: Int) -> [OwnershipClaim] {
+    package mutating func nextClaims(atMost count: Int) -> [OwnershipClaim] {
         var next: [OwnershipClaim] = []
         while next.count < count, let claim = claims.popFirst() {
             guard claimed[claim.child]?.epoch == claim.epoch else { continue }
@@ -56,15 +56,15 @@ struct OwnedChildren: Sendable {
         return next
     }
 
-    mutating func nextReleases(atMost count: Int) -> [OwnershipClaim] {
+    package mutating func nextReleases(atMost count: Int) -> [OwnershipClaim] {
         var next: [OwnershipClaim] = []
         while next.count < count, let claim = releases.popFirst() { next.append(claim) }
         return next
     }
 
-    mutating func releaseAgain(_ claims: [OwnershipClaim]) { for claim in claims { releases.append(claim) } }
+    package mutating func releaseAgain(_ claims: [OwnershipClaim]) { for claim in claims { releases.append(claim) } }
 
-    mutating func wasGranted(_ claim: OwnershipClaim) {
+    package mutating func wasGranted(_ claim: OwnershipClaim) {
         guard claimed[claim.child]?.epoch == claim.epoch else { return }
         claimed[claim.child]?.isGranted = true
         pending[claim.child] = nil
@@ -73,15 +73,15 @@ struct OwnedChildren: Sendable {
     /// Records that claims wait for other owners.
     ///
     /// - Returns: those that can be retried at once.
-    mutating func wait(_ instances: [InstanceID]) -> [InstanceID] {
+    package mutating func wait(_ instances: [InstanceID]) -> [InstanceID] {
         instances.filter {
             claimed[$0.child]?.epoch == $0.epoch && pending.updateValue(.refused, forKey: $0.child) == .overtaken
         }
     }
 
     /// - Returns: the refused claims that are worth retrying after this change.
-    mutating func freed(by change: OwnershipChange) -> [InstanceID] {
-        let children = if case .released(let children) = change { children } else { Array(pending.keys) }
+    package mutating func freed(by change: OwnershipChange) -> [InstanceID] {
+        let children = if case .released(let children) = change { children } else { pending.keys.sorted() }
         return children.compactMap { child in
             guard let before = pending[child], let epoch = claimed[child]?.epoch else { return nil }
             pending[child] = .overtaken
@@ -90,13 +90,12 @@ struct OwnedChildren: Sendable {
     }
 
     /// Another node owns the child.
-    mutating func wasRefused(_ claim: OwnershipClaim) {
+    package mutating func wasRefused(_ claim: OwnershipClaim) {
         if claimed[claim.child]?.epoch == claim.epoch { claimed[claim.child] = nil }
     }
 
-    var granted: [OwnershipClaim] {
-        claimed.compactMap { child, known in
-            known.isGranted ? OwnershipClaim(child: child, epoch: known.epoch) : nil
-        }
+    package var granted: [OwnershipClaim] {
+        claimed.compactMap { $1.isGranted ? OwnershipClaim(child: $0, epoch: $1.epoch) : nil }
+            .sorted { $0.child < $1.child }
     }
 }

@@ -108,13 +108,6 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         return .fault(fault)
     }
 
-    /// Whether a wake can do without a search by the caller: the owner's search then comes before the initializer.
-    ///
-    /// - Parameter hasStartHooks: whether users' code would see the child before that search.
-    package static func mayGuess(_ origin: Child, hasState: Bool, hasStartHooks: Bool) -> Bool {
-        origin.idle != nil && origin.nodes.isEmpty && origin.restart != .temporary && hasState && !hasStartHooks
-    }
-
     /// The options for starting children that slept under these epochs.
     package static func options(sleepers: [ChildID: Epoch]) -> StartOptions {
         // Concurrent callers on any node share one start.

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A hub's configuration and kinds as plain values. The runtime and the simulator both get the settings of their
+/// machines from ``settings()``, so the simulator cannot test a combination that no configuration gives.
+package struct HubSetup: Sendable {
+    /// How soon a change is copied.
+    package struct Pace: Equatable, Sendable {
+        package var interval: Duration
+        package var isSynchronous: Bool
+
+        package init(interval: Duration, isSynchronous: Bool) {
+            (self.interval, self.isSynchronous) = (interval, isSynchronous)
+        }
+
+        package static let synchronous = Pace(interval: .zero, isSynchronous: true)
+    }
+
+    /// What the machines must know of a process type.
+    package struct Kind: Equatable, Sendable {
+        /// How its state gets to a store; `nil` if it hands over no state.
+        package var saving: Pace?
+        /// How its state gets to replicas; `nil` if it is not replicated.
+        package var replication: Pace?
+        package var isEntity = false
+        /// Whether it may have a `run()`, which can change its state without a call.
+        package var mayHaveBody = false
+        package var isConcurrent = false
+        package var hasReplicaReads = false
+        package var startDeadline = Limits.operationDeadline
+
+        package init() {}
+    }
+
+    /// The kinds that the hub may run on this node, with the clerks.
+    package var kinds: [ProcessKind: Kind] = [:]
+    package var declared: [ChildID] = []
+    package var undeclared = UndeclaredChildren.keep
+    package var restarts = RestartSettings()
+    package var release = Release(0)
+
+    package var distribution: any DistributionStrategy = RendezvousHashing()
+    package var migration: any MigrationStrategy = HotSwap()
+    package var redundancy: any RedundancyStrategy = SingleInstance()
+    package var partition: any PartitionStrategy = Divergence()
+    package var synchronization: any SynchronizationStrategy = PubSub()
+
+    package var store = DurabilitySettings.Store.none
+    /// See ``DurabilitySettings/storeReadsInWrites``.
+    package var storeReadsInWrites = false
+    package var hasAuthority = false
+    package var minimumMembers = 1
+    package var formerMembersTime = Limits.reunion
+    package var waitsForMissingMembers = false
+    package var stopRetention = Limits.tombstoneLifetime
+    /// See ``HubSettings/distance``.
+    package var distance = 1.0
+    package var sleepsAboveMemory: Double?
+    package var memoryLimit = UInt64.max
+
+    package init() {}
+
+    package func settings() -> (hub: HubSettings, durability: DurabilitySettings) {
+        let hub = hubSettings
+        return (hub, durabilitySettings(beside: hub))
+    }
+
+    private var hubSettings: HubSettings {
+        var settings = HubSettings()
+        settings.kinds = Set(kinds.keys)
+        settings.handovers = Set(kinds.filter { $1.saving != nil }.keys)
+        settings.entities = Set(kinds.filter(\.value.isEntity).keys)
+        settings.startDeadlines = kinds.mapValues(\.startDeadline).filter { $1 != Limits.operationDeadline }
+        (settings.declared, settings.undeclared) = (declared, undeclared)
+        (settings.restarts, settings.release) = (restarts, release)
+        (settings.distribution, settings.migration, settings.partition) = (distribution, migration, partition)
+        settings.synchronization = synchronization
+        (settings.minimumMembers, settings.reunion, settings.distance) = (minimumMembers, formerMembersTime, distance)
+        settings.authority = hasAuthority ? .asked : .local
+        settings.hasReplicas = !(redundancy is SingleInstance)
+        settings.hasHeirs = settings.hasReplicas || store != .none
+        settings.sharesStore = store == .shared
+        (settings.registry.isRecorded, settings.registry.tombstoneLifetime) = (store != .none, stopRetention)
+        if settings.sharesStore, !settings.hasReplicas, distribution is RendezvousHashing {
+            settings.unlisted = settings.entities
+        }
+        return settings
+    }
+
+    private func durabilitySettings(beside hub: HubSettings) -> DurabilitySettings {
+        var settings = DurabilitySettings()
+        settings.kinds = kinds.mapValues(policy(of:))
+        (settings.store, settings.storeReadsInWrites, settings.hasAuthority) = (store, storeReadsInWrites, hasAuthority)
+        (settings.redundancy, settings.distribution, settings.margin) = (redundancy, distribution, hub.takeoverMargin)
+        (settings.formerMembersTime, settings.neverGuesses) = (formerMembersTime, waitsForMissingMembers)
+        settings.restarts = restarts
+        settings.sleepsAboveMemory = hub.entities.isEmpty ? nil : sleepsAboveMemory
+        settings.memoryLimit = memoryLimit
+        return settings
+    }
+
+    private func policy(of kind: Kind) -> CopyPolicy {
+        // Replicas and the store get the same states, at the faster of the two paces.
+        let paces = [kind.replication, store == .none ? nil : kind.saving].compactMap(\.self)
+        var policy = CopyPolicy()
+        policy.hasState = !paces.isEmpty
+        policy.interval = paces.map(\.interval).min() ?? .zero
+        policy.isSynchronous = paces.contains(where: \.isSynchronous)
+        (policy.isRestless, policy.isConcurrent) = (kind.mayHaveBody, kind.isConcurrent)
+        (policy.hasReplicaReads, policy.mayBeBlank) = (kind.hasReplicaReads, kind.isEntity)
+        return policy
+    }
+}

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// A call whose process is not in the read table asks `routing(for:_:)`, and if that has no answer, `admit(_:_:)`. The
+// two are apart because most calls to entities end at the first, and the facts of the second cost several locks.
+
+/// A call whose process is not in its node's read table.
+package struct MissedCall: Sendable {
+    package let child: ChildID
+    package let outgoing: OutgoingCall
+    /// When its process was first found missing.
+    package let calledAt: Instant
+    package let isCast: Bool
+    /// It only tells its receiver to forget a send, and nothing is woken for that.
+    package let onlyForgets: Bool
+
+    package init(_ outgoing: OutgoingCall, to child: ChildID, once: Once?, isCast: Bool, calledAt: Instant) {
+        (self.child, self.outgoing, self.calledAt, self.isCast) = (child, outgoing, calledAt, isCast)
+        onlyForgets = if case .forget? = once { true } else { false }
+    }
+}
+
+/// What a hub's machine has last told its node.
+package struct RoutingFacts: Sendable {
+    /// See ``HubNote/informed(_:)``.
+    package var isInformed: Bool
+    package var isPartitioned: Bool
+    /// Whether some member may run entities that only it lists.
+    package var hasUnlisted: Bool
+
+    package init(isInformed: Bool, isPartitioned: Bool, hasUnlisted: Bool) {
+        (self.isInformed, self.isPartitioned, self.hasUnlisted) = (isInformed, isPartitioned, hasUnlisted)
+    }
+}
+
+/// A child that a call needs, and what its node knows that may keep it from waking.
+package struct WakeRequest: Sendable {
+    package let child: ChildID
+    /// How to start the child if it is not asleep.
+    package let origin: Child?
+    package let calledAt: Instant
+    private let hasUnlisted: Bool
+    private let hasStore: Bool
+    private let isHashed: Bool
+    /// Whether this node stores the states of the origin's kind.
+    private let hasState: Bool
+    /// Whether the origin is of a kind of entity. This node need not run that kind.
+    package var isEntity = false
+    /// Whether users' code sees a child before it starts.
+    package var hasStartHooks = false
+    /// Members from before a restart are missing, and their directories may have the newest state.
+    package var awaitsReunion = false
+    package var restorePhase = RestoreMark.Phase.open
+    /// The configuration declares the child, and its first start is under way.
+    package var isDeclaring = false
+    package var hasHubEnded = false
+    package var isShortOfMemory = false
+
+    package init(
+        _ child: ChildID, origin: Child?, calledAt: Instant, _ facts: RoutingFacts, _ settings: DurabilitySettings
+    ) {
+        (self.child, self.origin, self.calledAt, hasUnlisted) = (child, origin, calledAt, facts.hasUnlisted)
+        (hasStore, isHashed) = (settings.store != .none, settings.distribution is RendezvousHashing)
+        hasState = origin.flatMap { settings.kinds[$0.kind] }?.hasState == true
+    }
+
+    /// Whether the wake can do without a search by the caller: the owner's search then comes before the initializer.
+    package var mayGuess: Bool {
+        guard let origin, origin.idle != nil else { return false }
+        if hasUnlisted, isEntity { return origin.tags.isEmpty && origin.metadata.isEmpty }
+        return hasStore && isHashed && !awaitsReunion && hasState && !hasStartHooks && origin.nodes.isEmpty
+            && origin.restart != .temporary
+    }
+
+    /// Each member pays for a listed start, even for one that its host refuses.
+    fileprivate var costsMemory: Bool { isEntity && !hasUnlisted }
+}
+
+/// Whether a call may wake its process.
+package enum WakeAdmission<Fault: Sendable>: Sendable {
+    /// Post the event. The call waits for ``WakeEffect/ended(_:_:)``.
+    case wakes(WakeEvent<Fault>)
+    /// A restore or a declaration is about to list the process. The call waits for that.
+    case waits
+    /// No member runs it, it is not asleep, and the caller did not say how to start it.
+    case unknown
+    /// The members could not be asked whether it runs.
+    case unsure(ViewDoubt)
+    /// Its last wake has just failed.
+    case failed(Fault)
+    case invalidID(HubError)
+    case restoring
+    case hubEnded
+    case shortOfMemory
+}
+
+extension WakeMachine {
+    /// Where an unlisted child ran when this node last asked. A side without quorum trusts no such route.
+    package func recentRoute(of child: ChildID, calledAt: Instant, isCast: Bool = false, _ facts: RoutingFacts)
+        -> Route?
+    {
+        facts.hasUnlisted && !facts.isPartitioned ? route(of: child, calledAt: calledAt, isCast: isCast) : nil
+    }
+
+    /// - Returns: `nil` if the call needs a wake.
+    package func routing(for call: MissedCall, _ facts: RoutingFacts) -> Routing? {
+        guard facts.isInformed else { return .noHost }
+        guard let route = recentRoute(of: call.child, calledAt: call.calledAt, isCast: call.isCast, facts) else {
+            return nil
+        }
+        if call.outgoing.accepts(route) { return .route(route) }
+        return call.onlyForgets ? .unknownProcess : nil
+    }
+
+    package func admit(_ request: WakeRequest) -> WakeAdmission<Fault> {
+        let (child, origin) = (request.child, request.origin)
+        if request.restorePhase == .closed { return .restoring }
+        if request.restorePhase == .opening || request.isDeclaring { return .waits }
+        if request.hasHubEnded { return origin == nil ? .unknown : .hubEnded }
+        // Making a reference to an entity checks nothing.
+        do { try origin?.id.validate() } catch { return .invalidID(error) }
+        if request.isShortOfMemory, request.costsMemory { return .shortOfMemory }
+        switch failure(of: child, hasOrigin: origin != nil, calledAt: request.calledAt) {
+        case .unknown?: return .unknown
+        case .unsure(let doubt)?: return .unsure(doubt)
+        case .fault(let fault)?: return .failed(fault)
+        case nil: break
+        }
+        if let origin, request.mayGuess { return .wakes(.guessed(origin)) }
+        return .wakes(.called(child, origin: origin))
+    }
+}
+
+extension WakeEvent {
+    /// The owner's answer to ``WakeEffect/start(_:_:_:)``.
+    ///
+    /// - Parameter fault: describes a start that has failed.
+    package init(_ outcome: ChildOutcome, of child: ChildID, in number: UInt64, fault: () -> Fault?) {
+        if let route = outcome.unlistedRoute {
+            self = .located(number, child, route)
+        } else {
+            // A guess that was turned down, or a child that has stopped again, is started by the calls that still wait.
+            self = .started(number, child, outcome.isFailure && outcome != .failed(.unknown) ? fault() : nil)
+        }
+    }
+}

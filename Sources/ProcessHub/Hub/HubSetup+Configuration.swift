@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+
+extension HubSetup {
+    init(_ configuration: HubConfiguration, kinds plans: [KindPlan], distance: Double) {
+        self.init()
+        for plan in plans { kinds[plan.kind] = Kind(plan) }
+        for type in configuration.processes { kinds[type.kind]?.startDeadline = type.startDeadline }
+        declared = configuration.children.map(\.id)
+        undeclared = configuration.undeclaredChildren
+        restarts = configuration.restarts
+        release = configuration.release.map(Release.init(named:)) ?? .current
+        distribution = configuration.distribution
+        migration = configuration.migration
+        redundancy = configuration.redundancy
+        partition = configuration.partition
+        synchronization = configuration.synchronization
+        store = configuration.store.map { $0.isShared ? .shared : .local } ?? .none
+        storeReadsInWrites = configuration.store is any ReadingInWrites
+        hasAuthority = configuration.authority != nil
+        minimumMembers = configuration.minimumMembers
+        formerMembersTime = configuration.formerMembersTime
+        waitsForMissingMembers = configuration.waitsForMissingMembers
+        stopRetention = configuration.stopRetention
+        self.distance = distance
+        sleepsAboveMemory = configuration.sleepsAboveMemory
+        memoryLimit = min(configuration.memoryLimit.map(UInt64.init) ?? .max, MachineMemory.available)
+    }
+}
+
+extension HubSetup.Kind {
+    fileprivate init(_ plan: KindPlan) {
+        self.init()
+        (saving, replication) = (plan.handover?.saving.pace, plan.replication?.pace)
+        (isEntity, mayHaveBody, isConcurrent) = (plan.entity != nil, !plan.hasNoBody, plan.isConcurrent)
+        hasReplicaReads = plan.replication?.reads.isEmpty == false
+    }
+}
+
+extension CopyPlan {
+    fileprivate var pace: HubSetup.Pace { HubSetup.Pace(interval: interval, isSynchronous: isSynchronous) }
+}
