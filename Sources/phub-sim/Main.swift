@@ -86,6 +86,7 @@ struct SimulateCommand: ParsableCommand {
     private func runOne(_ plan: Plan) throws {
         let result = Simulation.run(plan, reporter: trace ? { print($0) } : nil)
         print("trace \(Text.hex(result.traceHash)), \(result.coreEvents) events, \(result.calls) calls")
+        if let delays = result.delays { print(delays) }
         guard let violation = result.violation else { return print("clean") }
         print(violation)
         if shrink {
@@ -110,12 +111,14 @@ struct SimulateCommand: ParsableCommand {
         CampaignReport(campaign, failures: failures, in: clock.now - start).print(rarest: rarest)
         if failures > 0 { throw ExitCode.failure }
         // Full coverage needs many seeds and no profile.
-        guard !withoutHubs, seeds >= 500, [nil, .forks, .records, .stops, .entities].contains(profile) else { return }
+        let covered: [Profile?] = [nil, .forks, .records, .stops, .entities, .recommended]
+        guard !withoutHubs, seeds >= 500, covered.contains(profile) else { return }
         let missing = campaign.marks.missing.filter {
             Mark.stateCases.contains($0) == (profile == .forks)
                 && Mark.recordCases.contains($0) == (profile == .records)
                 && Mark.stopCases.contains($0) == (profile == .stops)
                 && Mark.entityCases.contains($0) == (profile == .entities)
+                && Mark.recommendedCases.contains($0) == (profile == .recommended)
         }
         if !missing.isEmpty { throw ExitCode.failure }
     }

@@ -28,6 +28,7 @@ struct CampaignReport {
         Swift.print(
             "\(campaign.seeds) seeds, \(failures == 0 ? "all clean" : "\(failures) not clean"): \(campaign.coreEvents) events, \(rate) events/s, \(campaign.calls) calls, \(campaign.operations) operations,",
             "\(campaign.simulated / .seconds(1)) simulated seconds, \(speed) times as fast as time")
+        if let delays = campaign.delays { Swift.print(delays) }
         let missing = campaign.marks.missing
         Swift.print("\(Mark.allCases.count - missing.count) of \(Mark.allCases.count) marks reached")
         if !missing.isEmpty { Swift.print("never: " + missing.map(\.description).joined(separator: ", ")) }

@@ -46,7 +46,7 @@ struct ScenarioTests {
             "seconds 0", "seconds 9223372036854775807", "at 3s: crash z99999999999", "at 3s: crash z1024",
             "at 3s: launch x", "at 3s: launch x on a as king", "at 3s: end x on a as ok", "at 3s: launch x*0 on a",
             "at 3s: expect x runs away", "hubs 3", "absent z4000", "at 3s: starthub a 9223372036854775808",
-            "at 900000s: crash a",
+            "at 900000s: crash a", "at 3s: dbfail all", "at 3s: dbhang for 1s",
         ])
     func nonsense(line: String) {
         #expect(throws: Scenario.Fault.self) { try Scenario.plan(of: "nodes 3\n\(line)\n") }

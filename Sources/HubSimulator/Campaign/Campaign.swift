@@ -19,6 +19,7 @@ package struct Campaign {
     package private(set) var operations: UInt64 = 0
     package private(set) var simulated: Time = 0
     package private(set) var seeds: UInt64 = 0
+    package private(set) var delays: Delays?
 
     package init(nodes: ClosedRange<Int>, duration: Time, profile: Profile? = nil) {
         self.nodes = nodes
@@ -50,5 +51,6 @@ package struct Campaign {
         operations += result.operations
         simulated += result.simulated
         seeds += 1
+        if let new = result.delays { delays = delays?.joined(with: new) ?? new }
     }
 }

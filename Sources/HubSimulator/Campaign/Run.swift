@@ -9,6 +9,8 @@ package struct RunResult: Sendable {
     package var operations: UInt64
     package var simulated: Time
     package var marks: MarkCounts
+    /// `nil` in a world without time limits.
+    package var delays: Delays?
 
     /// The command that reproduces this run.
     package var replay: String {
@@ -33,6 +35,7 @@ package enum Simulation {
         if let hubs = world.hubs { world.marks.add(hubs.marks) }
         return RunResult(
             plan: plan, violation: world.violation, traceHash: world.traceHash, coreEvents: world.coreEvents,
-            calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, marks: world.marks)
+            calls: world.callsEnded, operations: world.operationsEnded, simulated: world.now, marks: world.marks,
+            delays: world.hubs?.liveness?.delays)
     }
 }

@@ -35,7 +35,7 @@ package enum Traffic {
         plan.conditions.hubs.clients = isBusy ? 1 : 0
         plan.conditions.hubs.children = nodes * 20
         (plan.conditions.hubs.batch, plan.conditions.hubs.largeBatch) = (1, 1)
-        if let fanout { plan.conditions.hubs.settings.synchronization = .gossip(fanout: fanout) }
+        if let fanout { plan.conditions.hubs.setup.synchronization = .gossip(fanout: fanout) }
         return measure(plan, warmth: warmth, span: span)
     }
 

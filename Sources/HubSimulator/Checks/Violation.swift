@@ -48,8 +48,10 @@ package struct Violation: Error, Hashable, Sendable, CustomStringConvertible {
         case fork
         /// After faults end, every instance can commit.
         case stalled
-        /// No call fails because a process moved.
+        /// No call fails because a process moved, or long after a fault.
         case unserved
+        /// Timers, sends and expiries happen in time.
+        case overdue
         /// S6: no call is applied twice.
         case twice
         /// S7: the outcome reported to a caller is true.
@@ -122,6 +124,6 @@ package struct Bounds: Hashable, Sendable {
 
     /// Extra time for a slow authority, slow initializers and low start concurrency.
     private static func hubDelay(_ conditions: HubConditions) -> Time {
-        (conditions.isAuthoritySlow ? .seconds(5) : 0) + (conditions.settings.parallelStarts < 16 ? .seconds(6) : 0)
+        (conditions.isAuthoritySlow ? .seconds(5) : 0) + (conditions.limits.parallelStarts < 16 ? .seconds(6) : 0)
     }
 }

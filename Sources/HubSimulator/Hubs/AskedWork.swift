@@ -35,6 +35,8 @@ struct AskedWork {
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
 
+    var isGuess: Bool { if case .start(let options) = sort { options.isGuess } else { false } }
+
     enum Sort: Hashable {
         case start(StartOptions)
         case stop
@@ -222,7 +224,7 @@ extension HostedHub {
             work.hasFailed = work.hasFailed || answer.outcome.isFailure
             if answer.outcome != .failed(.leaving), answer.outcome != .failed(.overloaded) { work.isRefused = false }
             if let wake = work.wake {
-                wakeInbox.append(wakeEvent(wake, answer))
+                wakeInbox.append(WakeEvent(answer.outcome, of: answer.child, in: wake) { "not started" })
             } else if let due = work.due, answer.outcome == .failed(.unknown), case .start(let options) = work.sort {
                 wake([due], WakeMachine<String>.options(sleepers: options.sleepers), as: nil)
             }

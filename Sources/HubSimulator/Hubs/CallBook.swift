@@ -21,12 +21,17 @@ struct CallBook {
     private struct Call {
         let key: HubChild
         var increment: State = 0
+        /// The hub run and the instance that executed it last.
+        var executor: (run: Int, instance: UInt64)?
         var end: End?
     }
 
     private struct Increment {
         let call: Int
         let before: State
+        /// The increment with which its history began.
+        let first: State
+        let time: Time
         /// The states that were merged into `before`.
         var merged: [State] = []
         /// Its history began in an instance whose start is rolled back.
@@ -43,7 +48,7 @@ struct CallBook {
     }
 
     private var calls: [Call] = []
-    private var increments = [Increment(call: -1, before: 0)]
+    private var increments = [Increment(call: -1, before: 0, first: 0, time: 0)]
     private var records: [HubChild: Record] = [:]
     /// The latest acknowledged state, in worlds that allow no loss.
     private var answered: [HubChild: State] = [:]
@@ -65,26 +70,33 @@ struct CallBook {
     /// Records the execution of a call.
     ///
     /// - Returns: the new state.
-    mutating func execute(_ number: Int, on state: State, of child: ChildID, on hub: HostedHub) -> State {
+    mutating func execute(_ number: Int, in instance: UInt64, on hub: HostedHub) -> State {
+        let (child, state) = (calls[number].key.child, hub.instances[instance]?.state ?? 0)
         hub.world.note(call: number, hub, "to \(child) is executed on state \(state)")
-        // During a partition two instances may each execute the call; one is discarded later. A replica also
-        // re-executes calls that its lost predecessor had not replicated.
-        if case let old = calls[number].increment, old > 0,
-            contains(state, old) || (hub.durability == nil && !hub.world.isDivided(hub.id))
+        // Only another instance may run a call again, on a state that lacks it: the successor of one that could not
+        // save it, or the instance on the other side of a partition.
+        if let executor = calls[number].executor,
+            executor == (hub.runNumber, instance) || contains(state, calls[number].increment)
+                || (!hub.hasCopies && !hub.world.isDivided(child, of: hub.id))
         {
             hub.complain(.twice, "call \(number) to \(child) is executed twice (S6)")
         }
+        calls[number].executor = (hub.runNumber, instance)
         if calls[number].end == .failed(.notExecuted) {
             hub.complain(.outcome, "call \(number) to \(child) is executed, and was said never to be (S7)")
         }
         goesOn(child, with: state, on: hub)
-        let instance = state > 0 ? nil : hub.open[child].flatMap { hub.instances[$0] }
-        let isDoomed = increments[state].isDoomed || instance?.order.child.arguments == SimulatedInstance.doomed
-        increments.append(Increment(call: number, before: state, isDoomed: isDoomed))
+        let isDoomed = state > 0 ? increments[state].isDoomed : hub.instances[instance]?.isDoomed == true
+        append(number, to: state, at: hub.world.now, isDoomed: isDoomed)
         let increment = last
         calls[number].increment = increment
         records[HubChild(hub: hub.id, child: child)]?.state = increment
         return increment
+    }
+
+    private mutating func append(_ call: Int, to state: State, at time: Time, isDoomed: Bool = false) {
+        let first = state > 0 ? increments[state].first : increments.count
+        increments.append(Increment(call: call, before: state, first: first, time: time, isDoomed: isDoomed))
     }
 
     mutating func end(_ number: Int, _ end: End, on hub: HostedHub) {
@@ -94,6 +106,7 @@ struct CallBook {
         hub.world.note(call: number, hub, "ends: \(end)")
         let (child, increment) = (calls[number].key.child, calls[number].increment)
         switch end {
+        case .answered where hub.world.idleCalls[number] != nil: break
         case .answered where increment == 0, .failed(.executed) where increment == 0:
             hub.complain(.outcome, "call \(number) to \(child) is said to be executed, and was not (S7)")
         case .failed(.notExecuted) where increment > 0:
@@ -101,7 +114,7 @@ struct CallBook {
         case .answered where hub.world.losesNothing: break  // checked when it was sent
         case .answered:
             guard let record = records[calls[number].key], increment > record.loses,
-                !contains(record.state, increment), !hub.world.isDivided(hub.id)
+                !contains(record.state, increment), !hub.world.isDivided(child, of: hub.id)
             else { return }
             hub.complain(.lost, "call \(number) to \(child) is answered, and its effect is lost (S3)")
         default: break
@@ -110,9 +123,7 @@ struct CallBook {
 
     /// In a lossless world, checks that all answers of a child come from one linear history (S4).
     mutating func answers(_ number: Int, from state: State, on hub: HostedHub) {
-        var reached = state
-        while reached > 0, increments[reached].call != number { reached = increments[reached].before }
-        let key = calls[number].key
+        let (key, reached) = (calls[number].key, increment(of: number, in: state))
         if increments[reached].isDoomed { return }
         if hub.world.mayFork {
             if reached > 0 { acknowledged[key, default: []].insert(reached) }
@@ -157,16 +168,29 @@ struct CallBook {
         (Array(answered.keys) + acknowledged.keys).filter { $0.hub == hub }.map(\.child).sorted()
     }
 
-    mutating func merge(_ theirs: [State], into mine: State) -> State {
-        increments.append(Increment(call: -1, before: mine, merged: theirs))
+    mutating func merge(_ theirs: [State], into mine: State, at time: Time) -> State {
+        append(-1, to: mine, at: time)
+        increments[last].merged = theirs
         return last
     }
 
-    /// Whether the history of a state has executed a call.
-    func has(_ state: State, executed call: Int) -> Bool {
+    /// The increment that a call has made in the history of a state; 0 if there is none.
+    func increment(of call: Int, in state: State) -> State {
         var state = state
         while state > 0, increments[state].call != call { state = increments[state].before }
-        return state > 0
+        return state
+    }
+
+    /// Whether the history of a state has executed a call.
+    func has(_ state: State, executed call: Int) -> Bool { increment(of: call, in: state) > 0 }
+
+    /// The increment with which the history of a state began.
+    func first(of state: State) -> State { increments[state].first }
+
+    func time(of increment: State) -> Time { increments[increment].time }
+
+    func lastAnswer(of child: ChildID, on hub: HostedHub) -> State {
+        answered[HubChild(hub: hub.id, child: child)] ?? 0
     }
 
     /// The call that made a state, and the state before it.
@@ -188,7 +212,7 @@ struct CallBook {
         let key = HubChild(hub: hub.id, child: child)
         var record = records[key] ?? Record()
         if record.state != state {
-            if hub.world.isDivided(hub.id) { record.loses = last }
+            if hub.world.isDivided(child, of: hub.id) { record.loses = last }
             if !hub.world.losesNothing, let call = lostCall(between: record, and: state) {
                 hub.complain(.lost, "\(child) goes on without call \(call), which was answered (S3)")
             }

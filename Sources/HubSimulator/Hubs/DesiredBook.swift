@@ -20,6 +20,8 @@ struct DesiredBook {
         var looseStart: Time = 0
         var looseStop: Time = 0
         var looseChange: Time = 0
+        /// Until when a guess may lie in a node that is out of touch, although another node has answered it.
+        var looseGuess: Time = 0
         var startAsked: Time = -1
         var stopAsked: Time = -1
         var changeAsked: Time = -1
@@ -83,12 +85,13 @@ struct DesiredBook {
         guard var record = records[key] else { return }
         record.touched = hub.world.now
         let now = hub.world.now
+        if work.isGuess, !hub.world.isCalm { record.looseGuess = now + Self.afterlife }
         // A change gives the record a newer stamp, which other nodes may not have.
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
+        // A guess only asks where the child runs, and no user sees its answer.
+        case .started where work.isGuess: break
         case .started(_, holders: 0):
-            // A guess only asks where the child runs.
-            if case .start(let options) = work.sort, options.isGuess { break }
             if !hub.mayBeUnlisted(answer.child) { hub.complain(.holders, "\(answer.child) has no holder (S8)") }
         case .started(_, let holders):
             guard let held = Holding(of: answer.child, by: hub, registries) else { break }
@@ -109,8 +112,9 @@ struct DesiredBook {
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
             held.check(holders, hub, answer)
-            if held.isHighest { record.stopped = Certain(version: held.version, runNumbers: held.runNumbers) }
-            if held.isHighest { checkStopped(answer.child, hub) }
+            guard held.isHighest, record.looseGuess < now else { break }
+            record.stopped = Certain(version: held.version, runNumbers: held.runNumbers)
+            checkStopped(answer.child, hub)
         case .changed(let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), held.isPermanent else {
                 break
@@ -270,7 +274,7 @@ private struct Holding {
         if holders > count {
             hub.complain(.holders, "\(answer.child): said to be held by \(holders), and \(count) do (S8)")
         }
-        let fanout = (hub.world.plan.conditions.hubs.settings.synchronization as? Gossip).map { max(2, $0.fanout) }
+        let fanout = (hub.world.plan.conditions.hubs.setup.synchronization as? Gossip).map { max(2, $0.fanout) }
         if count < min(smallestView / 2 + 1, fanout ?? .max) {
             hub.complain(.holders, "\(answer.child): held by \(count) of at least \(smallestView) (S8)")
         }

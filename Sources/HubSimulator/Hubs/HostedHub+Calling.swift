@@ -17,11 +17,16 @@ struct OngoingCall {
     var earlierTurns: Time = 0
     /// `nil` while the call has only waited at a local gate.
     var machine: OutgoingCall?
+    /// The sequence of its first request.
+    var opened: UInt64?
     var oldestOpen: UInt64 = 0
     var purpose: OncePurpose?
     /// Whether the caller says how to start the child.
     var mayStart = false
-    var began = Instant.zero
+    /// When its process was first found missing.
+    var missedAt: Instant?
+    /// When a user made it; `nil` for a call of the library, or on a node that was not ready for users.
+    var madeAt: Time?
     /// Whether the child had answered a call by then, and is never stopped.
     var doesExist = false
     /// Whether the members have said that it does not exist.
@@ -43,11 +48,13 @@ extension HostedHub {
     /// Issues increment calls from this node.
     func makeCalls() {
         guard !world.isClosing, !isLeaving else { return nextCalls = nil }
+        let overdue = nextCalls?.duration(to: now) ?? .zero
         nextCalls = now.advanced(by: .nanoseconds(callChance.within(.milliseconds(20)...(.milliseconds(1_000)))))
+        if world.isRecommended { return callEntities(overdue: overdue) }
         guard isInformed, calls.count < 64 else { return }
         for _ in 0..<world.plan.conditions.callers {
             guard let child = world.someChild(of: id, &callChance) else { continue }
-            if world.plan.conditions.hubs.hasRecords, !world.isMortal(child) { subscribe(to: child) }
+            if world.plan.conditions.hubs.hasRecords { subscribe(to: child) }
             if world.hasStops {
                 callWithKey(child)
             } else if guesses, world.plan.conditions.hubs.hasRecords, callChance.below(4) == 0 {
@@ -71,18 +78,22 @@ extension HostedHub {
         let (key, deadline) = (resident.mint(), now.advanced(by: Limits.callDeadline))
         calls[key] = OngoingCall(
             child: child, number: number, deadline: deadline, isPatient: false, purpose: purpose, mayStart: mayStart)
+        if case .key = purpose, isReady { calls[key]?.madeAt = world.now }
         later(.wakes(key), after: Time(Limits.callDeadline))
         goOut(key)
     }
 
     private func call(_ child: ChildID, mayStart: Bool = false) {
-        if mayStart, !guesses { lookUp(child) }
-        let key = resident.mint()
         let time = Duration.milliseconds(callChance.pick([200, 1_000, 5_000, 5_000]))
-        let deadline = now.advanced(by: time)
+        call(child, world.calls.begin(child, of: self), within: time, mayStart: mayStart)
+    }
+
+    /// Makes a call without a key.
+    func call(_ child: ChildID, _ number: Int, within time: Duration, mayStart: Bool) {
+        let (key, deadline) = (resident.mint(), now.advanced(by: time))
         calls[key] = OngoingCall(
-            child: child, number: world.calls.begin(child, of: self), deadline: deadline,
-            isPatient: time >= Limits.callDeadline, earlierTurns: turnTime(of: child), mayStart: mayStart)
+            child: child, number: number, deadline: deadline, isPatient: time >= Limits.callDeadline,
+            earlierTurns: turnTime(of: child), mayStart: mayStart, madeAt: isReady ? world.now : nil)
         later(.wakes(key), after: Time(now.duration(to: deadline)))
         guard open[child] != nil else { return goOut(key) }
         let stream = resident.mint()
@@ -95,39 +106,39 @@ extension HostedHub {
     /// Routes a call whose process is not on this node.
     private func goOut(_ key: UInt64) {
         guard let call = calls[key] else { return }
-        calls[key]?.began = now
         calls[key]?.doesExist =
             world.losesNothing && !world.isNew(call.child) && world.calls.hasAnswered(call.child, of: self)
         let request = RequestID(caller: node.incarnation, sequence: resident.mint())
         let process = UInt(truncatingIfNeeded: SlotTable.hash(call.child.rawValue))
         calls[key]?.oldestOpen = openRequests.open(request.sequence, to: process)
+        calls[key]?.opened = request.sequence
         calls[key]?.machine = OutgoingCall(
-            request: request, deadline: call.deadline, seen: routes[call.child]?.route?.epoch ?? .none)
-        tell(key) { $0.begin(routing(of: call.child, for: key), at: now) }
+            request: request, deadline: call.deadline, isIdempotent: call.purpose != nil,
+            seen: routes[call.child]?.route?.epoch ?? .none)
+        tell(key) { $0.begin(routing(of: key, $0), at: now) }
     }
 
-    private func routing(of child: ChildID, for key: UInt64) -> Routing {
-        if feeds[child]?.feed.awaitsStore == true { return .noHost }
-        if let known = routes[child] { return known }
-        if guesses, let call = calls[key], let found = routing(withoutEntry: call) { return found }
-        if let call = calls[key], call.mayStart, call.purpose != nil, call.machine?.sentTo == nil, isInformed {
-            guard wakes?.failure(of: child, hasOrigin: true, calledAt: call.began) == nil else {
-                return .unknownProcess
-            }
-            lookUp(child)
+    private func routing(of key: UInt64, _ outgoing: OutgoingCall) -> Routing {
+        guard let call = calls[key], feeds[call.child]?.feed.awaitsStore != true else { return .noHost }
+        if let known = routes[call.child] { return known }
+        let missed = MissedCall(
+            outgoing, to: call.child, once: call.purpose?.once(call.number), isCast: false,
+            calledAt: call.missedAt ?? now)
+        calls[key]?.missedAt = missed.calledAt
+        if let known = wakes?.routing(for: missed, routingFacts) { return known }
+        if recentRoute(of: call.child) != nil { world.marks.reach(.record(.staleRoute)) }
+        switch askToWake(call.child, mayStart: call.mayStart, calledAt: missed.calledAt) {
+        case .wakes, .waits: return .noHost
+        case .unknown:
+            if call.doesExist { complain(.lookup, "\(call.child) has answered, and is said not to exist") }
+            calls[key]?.isStranger = true
+        case .unsure, .failed, .invalidID, .restoring, .hubEnded, .shortOfMemory: break
         }
-        guard isInformed, let call = calls[key], !call.mayStart, call.machine?.sentTo == nil,
-            world.plan.conditions.hubs.store != .local || machine.isReunited(at: now)
-        else { return .noHost }
-        guard let failure = wakes?.failure(of: child, hasOrigin: false, calledAt: call.began) else {
-            wakeInbox.append(.called(child, origin: nil))
-            return .noHost
-        }
-        if case .unknown = failure, call.doesExist {
-            complain(.lookup, "\(child) has answered, and is said not to exist")
-        }
-        if case .unknown = failure { calls[key]?.isStranger = true }
         return .unknownProcess
+    }
+
+    private func reroute(_ key: UInt64) -> CallAction {
+        ask(key) { $0.needsRoute ? $0.routeChanged(routing(of: key, $0), at: now) : .none }
     }
 
     private func tell(_ key: UInt64, _ body: (inout OutgoingCall) -> CallAction) {
@@ -143,16 +154,19 @@ extension HostedHub {
 
     private func perform(_ first: CallAction, of key: UInt64) {
         var action = first
-        while let child = calls[key]?.child {
+        while calls[key] != nil {
             switch action {
-            case .none, .repeatRequest: return
+            case .none: return
+            case .repeatRequest:
+                let request = RequestID(caller: node.incarnation, sequence: resident.mint())
+                action = ask(key) { $0.repeated(as: request, at: now) }
             case .send(let node, let mode, let sending): action = transmit(key, to: node, mode, sending)
             case .waitForRoute:
                 rearm(key)
-                action = ask(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
+                action = reroute(key)
             case .waitForLink(let node):
                 rearm(key)
-                action = ask(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
+                action = reroute(key)
                 guard action == .none, node == name || resident.connection(to: node) != nil else { continue }
                 action = ask(key) { $0.linkUp(node, at: now) }
             case .deliver: return end(key, .answered)
@@ -183,7 +197,7 @@ extension HostedHub {
 
     private func end(_ key: UInt64, _ end: CallBook.End) {
         guard let call = calls.removeValue(forKey: key) else { return }
-        if let request = call.machine?.request { openRequests.close(request.sequence) }
+        if let sequence = call.opened { openRequests.close(sequence) }
         for (stream, sending) in sendings where sending.key == key { sendings[stream] = nil }
         switch end {
         case .answered: world.marks.reach(.call(.answered))
@@ -192,6 +206,7 @@ extension HostedHub {
         default: break
         }
         if isLate(call) { complain(.endless, "call \(call.number) to \(call.child) ended a second late (L4)") }
+        checkLiveness(of: call, end)
         if let purpose = call.purpose { return ended(call, purpose, end) }
         if end != .answered, isOwedAnAnswer(call) {
             complain(.unserved, "call \(call.number) to \(call.child) fails, and processes only moved")
@@ -201,7 +216,7 @@ extension HostedHub {
 
     /// Whether the call must succeed: it had the default deadline, and only moves could delay it.
     private func isOwedAnAnswer(_ call: OngoingCall) -> Bool {
-        guard world.isSmooth, !isLeaving, call.isPatient else { return false }
+        guard world.liveness == nil, world.isSmooth, !isLeaving, call.isPatient else { return false }
         let isOverloaded = turnTime(of: call.child) - call.earlierTurns > Time(Limits.callDeadline) * 4 / 5
         // A node starts nothing before it has found a quorum, and nothing listed once it has drained for good.
         let isJoining = isPartitioned && (servesSince ?? world.now) > world.now - .seconds(3)
@@ -319,13 +334,15 @@ extension HostedHub {
     // MARK: - Routes
 
     private func raise(_ child: ChildID, to route: Route, isComing: Bool) {
-        if routes.raise(child, to: route, isComing: isComing) { routeChanged(of: child) }
+        if routes.raise(child, to: route, isComing: isComing) {
+            routeChanged(of: child)
+        } else if routes[child] == nil {
+            wakeInbox.append(.redirected(child, route))
+        }
     }
 
     func routeChanged(of child: ChildID) {
-        for key in calls.keys.sorted() where calls[key]?.child == child {
-            tell(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
-        }
+        for key in calls.compactMap({ $1.child == child ? $0 : nil }).sorted() { perform(reroute(key), of: key) }
     }
 
     /// Records whether the hub has received the registry.
@@ -333,10 +350,7 @@ extension HostedHub {
         self.isInformed = isInformed
         for child in feeds.keys.sorted() { lookAtFeed(of: child) }
         guard isInformed else { return }
-        for key in calls.keys.sorted() {
-            guard let child = calls[key]?.child else { continue }
-            tell(key) { $0.routeChanged(routing(of: child, for: key), at: now) }
-        }
+        for key in calls.keys.sorted() { perform(reroute(key), of: key) }
     }
 
     func linked(_ peer: NodeName) {

@@ -31,23 +31,33 @@ enum DurabilityQuestion {
     case save(CallBook.State, of: ChildID, expectsStop: Bool)
 }
 
+extension Machine {
+    /// Reading a machine that is stored as an optional would copy it.
+    ///
+    /// - Returns: the next tick.
+    mutating func step(_ event: Event, at now: Instant, into effects: inout [Effect]) -> Instant? {
+        handle(event, at: now, into: &effects)
+        return nextTick
+    }
+}
+
 extension HostedHub {
     func makeDurability() {
         // The simulation has one thread, and the hub outlives its machines.
         nonisolated(unsafe) unowned(unsafe) let hub = self
         wakes = WakeMachine { hub.rows[$0] != nil }
-        guard var made = world.plan.conditions.hubs.durability(of: seat, settings) else { return }
-        world.meddler?.change(&made)
-        durability = DurabilityMachine(node: name, seed: storeChance.next(), settings: made) { child in
+        guard hasCopies else { return }
+        durability = DurabilityMachine(node: name, seed: storeChance.next(), settings: copying) { child in
             guard case .desired(let kind, _, _, _)? = hub.rows[child] else { return nil }
             return ListedChild(kind: kind, route: hub.routes[child]?.route)
         }
         if world.plan.conditions.hubs.hasRecords, world.plan.conditions.hubs.idle != nil {
-            later(.readsIndex, after: 0)
+            later(.resumes { $0.lookAtIndex() }, after: 0)
+            later(.resumes { $0.sweepIndex() }, after: 0)
         }
     }
 
-    func tell(_ event: DurabilityEvent) { if durability != nil { durabilityInbox.append(event) } }
+    func tell(_ event: DurabilityEvent) { if hasCopies { durabilityInbox.append(event) } }
 
     func ask(_ question: DurabilityQuestion, _ event: (Ticket) -> DurabilityEvent) {
         let ticket = resident.mint()
@@ -66,7 +76,7 @@ extension HostedHub {
         } perform: {
             $0.forEach(perform)
         } passTime: {
-            guard let due = durability?.nextTick, due <= now else { return }
+            guard let due = durabilityTick, due <= now else { return }
             var effects: [DurabilityEffect] = []
             handle(.timePassed, into: &effects)
             effects.forEach(perform)
@@ -77,7 +87,7 @@ extension HostedHub {
 
     private func handle(_ event: DurabilityEvent, into effects: inout [DurabilityEffect]) {
         world.note(event, self)
-        durability?.handle(world.meddler?.change(event) ?? event, at: now, into: &effects)
+        durabilityTick = durability?.step(world.meddler?.change(event) ?? event, at: now, into: &effects)
     }
 
     private func perform(_ effect: DurabilityEffect) {
@@ -102,7 +112,8 @@ extension HostedHub {
         case .merge(let number, _, let mine, let theirs):
             var merged: HandedState?
             if world.plan.conditions.hubs.merges {
-                let state = world.calls.merge(theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine))
+                let state = world.calls.merge(
+                    theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine), at: world.now)
                 for fork in [mine] + theirs where fork.line?.id.copies == 1 {
                     let timers = (try? RecordContents(fork))?.library.allTimers ?? []
                     world.once.forkedTimers.formUnion(timers.map { CallBook.state(in: $0.call.arguments) })
@@ -113,7 +124,7 @@ extension HostedHub {
         case .fenced(let instance, let isEmpty): post(.instanceFenced(instance, isEmpty: isEmpty))
         case .outranked(let instance, let epoch): post(.instanceOutranked(instance, by: epoch))
         case .outdated(let instance): post(.instanceOutdated(instance))
-        case .wake(let child): lookUp(child)
+        case .wake(let child): if rows[child] == nil { askToWake(child, mayStart: false, calledAt: now) }
         case .recovered(let ticket, let recovery): recovered(questions.removeValue(forKey: ticket), recovery)
         case .labelled(let ticket, let state):
             if case .label(let number, let work)? = questions.removeValue(forKey: ticket) {
@@ -121,8 +132,9 @@ extension HostedHub {
             }
         case .finished(let ticket, _):
             if case .evacuation? = questions.removeValue(forKey: ticket) { hasDrained = true }
-        case .tell(.setAside(let entry)) where world.plan.profile == .overlaps:
+        case .tell(.setAside(let entry)) where world.plan.profile == .overlaps || world.isRecommended:
             complain(.fork, "a state of \(entry.child) is set aside")
+        case .tell(.storeDoubted): post(.saving(.doubted))
         case .tell: break
         }
     }
@@ -141,7 +153,7 @@ extension HostedHub {
         switch event {
         case .viewChanged(let view):
             tell(.viewChanged(view))
-            if guesses { wakeInbox.append(.membersChanged(Set(view.members.map(\.name)))) }
+            wakeInbox.append(.membersChanged(Set(view.members.map(\.name))))
         case .linkUp(let peer, _):
             tell(.linkUp(peer))
             for child in feeds.keys.sorted() { change(feedOf: child) { [now] in $0.linked(peer, at: now) } }
@@ -196,7 +208,7 @@ extension HostedHub {
         for reply in start.state?.gate.replies ?? [] {
             later(.forgets(number, reply.request), after: Time(Limits.windowTime))
         }
-        guard durability != nil, let instance = instances[number], instance.behaviour.handsOver else { return }
+        guard hasCopies, let instance = instances[number], instance.behaviour.handsOver else { return }
         var flow = SimulatedFlow()
         flow.idleness = instance.order.child.idle.map { Idleness($0, turns: instance.gate.version, at: now) }
         if let next = flow.idleness?.next { errands.add(.idles(number), at: next.nanoseconds) }
@@ -228,12 +240,12 @@ extension HostedHub {
             return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
         case .save(let state, let child, let expectsStop)?:
             if loss == nil { world.stops.save(state, of: child, expectsStop: expectsStop, on: self) }
-        case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil)
+        case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil && isOwned)
         default: break
         }
         let place = instances[number]?.flow?.answers.firstIndex { $0.ticket == ticket }
         guard let place, let held = instances[number]?.flow?.answers.remove(at: place) else { return }
-        if loss == nil { return replyNow(held.waiter, held.epoch, of: number) }
+        if loss == nil, isOwned { return replyNow(held.waiter, held.epoch, of: number) }
         answer(held.waiter, .hub(HubFailure(HubError(.notStored, "not copied", outcome: .unknown))), held.epoch)
     }
 

@@ -2,7 +2,7 @@
 
 internal import HubCore
 
-// Calls that guess their child's specification, and find it without the registry, as the runtime's do.
+// The checks of children that calls wake by guessing their specifications.
 
 extension HostedHub {
     var guesses: Bool { world.plan.profile == .entities }
@@ -18,30 +18,6 @@ extension HostedHub {
         case "6": origin = Child(id: origin.id, kind: Behaviour.slow.kind)
         default: break
         }
-    }
-
-    func recentRoute(of child: ChildID, calledAt: Instant) -> Route? {
-        isPartitioned ? nil : wakes?.route(of: child, calledAt: calledAt)
-    }
-
-    /// - Returns: `nil` if the call has to search.
-    func routing(withoutEntry call: OngoingCall) -> Routing? {
-        guard isInformed, let outgoing = call.machine, outgoing.sentTo == nil else { return .noHost }
-        if let route = recentRoute(of: call.child, calledAt: call.began) {
-            if outgoing.accepts(route) { return .route(route) }
-            if case .forget? = call.purpose { return .unknownProcess }
-            world.marks.reach(.record(.staleRoute))
-        }
-        guard call.mayStart else { return nil }
-        if wakes?.failure(of: call.child, hasOrigin: true, calledAt: call.began) != nil { return .unknownProcess }
-        lookUp(call.child)
-        return .noHost
-    }
-
-    func wakeEvent(_ number: UInt64, _ answer: ChildAnswer) -> WakeEvent<String> {
-        if let route = answer.outcome.unlistedRoute { return .located(number, answer.child, route) }
-        let hasFailed = answer.outcome.isFailure && !(guesses && answer.outcome == .failed(.unknown))
-        return .started(number, answer.child, hasFailed ? "not started" : nil)
     }
 
     /// - Returns: whether the instance may be made.
@@ -63,7 +39,7 @@ extension HostedHub {
 
     /// No guess replaces the arguments with which a child has answered. A plain start can, if its lookup came before
     /// the first save.
-    func checkAnswer(of order: StartOrder) {
+    func checkArguments(of order: StartOrder) {
         let child = order.child
         let key = HubChild(hub: id, child: child.id)
         let old = world.arguments[key] ?? (bytes: child.arguments, since: world.now)

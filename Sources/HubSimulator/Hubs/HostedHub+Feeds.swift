@@ -11,12 +11,24 @@ struct SimulatedFeed {
     /// The last event that it has read; `nil` before the first.
     var last: CallBook.State?
     var wake: Instant?
+    /// An instance of another life of the child has sent it events.
+    var hasMetOtherLife = false
+}
+
+/// The log of a process that has stopped.
+struct LastEvents {
+    /// The number of its last instance.
+    let instance: UInt64
+    var publisher: Publisher
+    let agenda: Agenda
 }
 
 extension HostedHub {
     func subscribe(to child: ChildID) {
-        if guesses, callChance.below(50) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
-        guard feeds[child] == nil, feeds.count < (guesses ? 1 : 4) else { return }
+        // A reader has its entity listed, so most entities get none.
+        let hasFew = guesses || world.isRecommended
+        if hasFew, callChance.below(guesses ? 50 : 5) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
+        guard feeds[child] == nil, feeds.count < (hasFew ? 1 : 4) else { return }
         if mayBeUnlisted(child) { post(.followed(child, true)) }
         var feed = Feed(
             id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child),
@@ -42,6 +54,13 @@ extension HostedHub {
         }
     }
 
+    func showFeed(_ row: ReadRow) {
+        change(feedOf: row.child) { [now] feed in
+            if case .sleeps = row.end { feed.slept(at: now) }
+            if case .stopped = row.end, !row.hasNeverRun { feed.stopped(at: now) }
+        }
+    }
+
     func lookAtFeed(of child: ChildID) { change(feedOf: child) { _ in } }
 
     func change(feedOf child: ChildID, _ body: (inout Feed) -> Void) {
@@ -61,7 +80,8 @@ extension HostedHub {
         for action in actions {
             switch action {
             case .follow(let follow, let node): send(.follow(child, follow), to: node)
-            case .followEverywhere: break  // No simulated publisher is stopped.
+            case .followEverywhere(let follow):
+                for member in view?.members ?? [] { send(.follow(child, follow), to: member.name) }
             case .lookUp(let request): ask(.events(child, request: request)) { .lookupAsked($0, child) }
             }
         }
@@ -72,9 +92,17 @@ extension HostedHub {
         while true {
             switch own.feed.read(own.reader, at: now) {
             case .waits: return true
-            case .ended, .fellBehind: return false
+            case .fellBehind: return false
+            case .ended:
+                world.marks.reach(.record(.endedFeed))
+                if !world.isMortal(child) { complain(.lost, "a reader of \(child) is told of a stop") }
+                return false
             case .rewound(let cursor):
-                if world.losesNothing, !world.mayFork { complain(.lost, "\(child) has lost the event \(cursor)") }
+                // A node that has missed a stop finds the log of the next life, or offers that of the last.
+                let isStopped = own.hasMetOtherLife || own.last.map { hasEnded($0, of: child) } ?? true
+                if world.losesNothing, !world.mayFork, !(isStopped && world.isMortal(child)) {
+                    complain(.lost, "\(child) has lost the event \(cursor)")
+                }
                 return false
             case .events(let log):
                 world.marks.reach(.record(.event))
@@ -86,6 +114,25 @@ extension HostedHub {
                 }
             }
         }
+    }
+
+    private func hasEnded(_ event: CallBook.State, of child: ChildID) -> Bool {
+        world.lives.mayHaveEnded(event, of: child, in: world)
+    }
+
+    func keepLastEvents(of child: ChildID, _ publisher: Publisher, _ agenda: Agenda, in number: UInt64) {
+        if child.isClerk { return }
+        lastEvents[child] = LastEvents(instance: number, publisher: publisher, agenda: agenda)
+        sendLastEvents(of: child)
+        let forget = Errand.resumes { if $0.lastEvents[child]?.instance == number { $0.lastEvents[child] = nil } }
+        later(forget, after: Time(Limits.lastEventsPatience))
+    }
+
+    private func sendLastEvents(of child: ChildID) {
+        guard let agenda = lastEvents[child]?.agenda else { return }
+        let slices = lastEvents[child]?.publisher.next(
+            agenda.state.events, visible: agenda.visibleEvents, agenda.settings.events, isStopped: true)
+        for (node, slice) in slices ?? [] { send(.events(child, slice), to: node) }
     }
 
     func foundEvents(of child: ChildID, _ request: UInt64, _ recovery: Recovery) {
@@ -103,6 +150,10 @@ extension HostedHub {
 
     func received(_ message: RecordMessage, from peer: NodeName) {
         switch message {
+        case .follow(let child, let follow) where follow.isForStopped:
+            guard let agenda = lastEvents[child]?.agenda else { return }
+            lastEvents[child]?.publisher.follow(follow, from: peer, agenda.state.events, visible: agenda.visibleEvents)
+            sendLastEvents(of: child)
         case .follow(let child, let follow):
             guard let number = open[child], let agenda = instances[number]?.record?.writer.agenda else { return }
             let isSuspended = instances[number]?.gate.isSuspended == true
@@ -110,8 +161,13 @@ extension HostedHub {
                 follow, from: peer, agenda.state.events, visible: agenda.visibleEvents, isSuspended: isSuspended)
             sendEvents(of: number)
         case .events(let child, let slice) where feeds[child]?.feed.id == slice.feed:
+            if let last = feeds[child]?.last, slice.log.count > 0,
+                world.calls.first(of: CallBook.state(in: slice.log[0].bytes)) != world.calls.first(of: last)
+            {
+                feeds[child]?.hasMetOtherLife = true
+            }
             change(feedOf: child) { [now] in $0.heard(slice, from: peer, at: now) }
-        case .events(let child, let slice): send(.unfollow(child, feed: slice.feed), to: peer)
+        case .events(let child, let slice): if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
         case .stopOver: break
@@ -133,9 +189,9 @@ extension HostedHub {
     }
 
     /// At rest, each reader that has read anything has the last event of the surviving history.
-    func checkReaders(_ lastEvents: [ChildID: CallBook.State]) {
+    func checkReaders(_ states: [ChildID: CallBook.State]) {
         for (child, own) in feeds.sorted(by: { $0.key < $1.key }) {
-            guard let read = own.last, let last = lastEvents[child], read != last else { continue }
+            guard let read = own.last, let last = states[child], read != last else { continue }
             return complain(.lost, "a reader of \(child) rests at event \(read), and the last is \(last)")
         }
     }

@@ -25,14 +25,19 @@ extension HostedHub {
         guard let instance = instances[number], let agenda = instance.record?.writer.agenda,
             !instance.life.isStopAsked, !agenda.state.isStopAsked, !agenda.isOutboxClosed
         else { return }
-        let (child, start) = (instance.id.child, storeChance.below(2) == 0 ? origin(of: receiver) : nil)
+        let child = instance.id.child
+        let start = world.isRecommended || storeChance.below(2) == 0 ? origin(of: receiver) : nil
         for _ in 0...storeChance.below(3) {
-            let owed = world.calls.begin(receiver, of: self)
             let then = storeChance.below(3) == 0 ? world.calls.begin(child, of: self) : nil
-            let debt = OnceBook.Debt(
+            // Without its call-back, as after its sender's stop, a send that throws is repeated for a minute.
+            let isRefused = world.isRecommended && then != nil && !world.isMortal(child) && storeChance.below(3) == 0
+            let owed = isRefused ? beginIdleCall(receiver, isUndone: true) : world.calls.begin(receiver, of: self)
+            var debt = OnceBook.Debt(
                 hub: id, maker: child, increment: instance.state, receiver: receiver, madeAt: world.now)
+            debt.isGivenUp = isRefused
             world.once.add(debt, as: owed)
             world.stops.sends.append((owed, then))
+            world.liveness?.openSends.append((owed, then))
             world.note(call: owed, self, "to \(receiver) is owed by state \(instance.state) of \(child)")
             change(agendaOf: number) { agenda in
                 try? agenda.send(
@@ -45,35 +50,42 @@ extension HostedHub {
 
     /// Some methods end with `context.stop()`.
     func mayStop(_ number: UInt64) {
-        guard let child = instances[number]?.id.child, world.isMortal(child), !child.isClerk, !world.isClosing,
-            storeChance.below(StopBook.leavers.contains(child) ? 5 : 20) == 0
+        guard let instance = instances[number], case let child = instance.id.child, world.isMortal(child),
+            !child.isClerk, !world.isClosing,
+            storeChance.below(child.begins(with: "e") ? (world.isRecommended ? 2 : 5) : 20) == 0
         else { return }
         world.marks.reach(.record(.ownStop))
+        world.note(call: world.calls.step(to: instance.state).call, self, "leaves \(child) asking for its stop")
+        world.lives.asksToStop(in: instance.state, world.calls)
+        if settings.entities.contains(instance.order.child.kind) { change(agendaOf: number) { $0.saveStopRequest() } }
         askToStop(number)
     }
 
     func leaveRecord(of number: UInt64, _ remains: InstanceEnd.Remains) {
         guard let child = instances[number]?.id.child, let (isStopped, sends) = remains.record else { return }
         if isStopped { world.desiredEntries.slept(child, on: self) }
-        guard sends != .stay, var agenda = instances[number]?.record.take()?.writer.agenda else { return }
+        guard sends != .stay, let record = instances[number]?.record.take() else { return }
+        var agenda = record.writer.agenda
         if sends == .inDoubt {
             guard world.hasStops else { return }
             _ = agenda.endInDoubt(keptBy: Clerk(origin(of: .deadLetters), of: id, for: child))
         } else {
             agenda.orphan(isAlone: isStopped)
         }
+        if isStopped { keepLastEvents(of: child, record.publisher, agenda, in: number) }
         if agenda.state.sendCount > 0 { world.marks.reach(.record(.orphan)) }
         orphans[number] = SimulatedOrphan(child: child, agenda: agenda)
         wakeAgenda(number, after: 0)
     }
 
-    /// An attempt has ended. Many answers are lost, so that repetitions meet stops.
+    /// An attempt has ended. Where calls have no time limit, many answers are lost, so that repetitions meet stops.
     func ended(_ send: KeptSend, of number: UInt64, _ call: OngoingCall, _ end: CallBook.End) {
         let (purpose, lost) = (OncePurpose.send(send, of: number), Delivery.missed("lost", .unknown))
-        let done: Delivery = send.then == nil ? .committed : .answered([0])
+        var done: Delivery = send.then == nil ? .committed : .answered([0])
+        if world.idleCalls[call.number] != nil { done = .refused([0], "undone") }
         guard case .failed(let outcome) = end else {
             world.stops.confirmed.insert(call.number)
-            if world.isClosing || callChance.below(4) > 0 { return report(done, for: purpose) }
+            if world.isClosing || world.isRecommended || callChance.below(4) > 0 { return report(done, for: purpose) }
             return later(.resumes { $0.report(lost, for: purpose) }, after: callChance.within(0...(.seconds(1))))
         }
         guard call.isStranger else { return report(.missed("failed", outcome), for: purpose) }

@@ -29,7 +29,6 @@ extension HostedHub {
         case .agenda(let number): agendaIsDue(number)
         case .feed(let child): change(feedOf: child) { [now] in $0.timePassed(at: now) }
         case .resumes(let step): step(self)
-        case .readsIndex: readIndex()
         case .wakes(let key): wake(key)
         case .drains:
             isDraining = true
@@ -52,9 +51,9 @@ extension HostedHub {
         let id = order.instance
         if !order.isHidden { world.epochs.ordered(id, on: self) }
         world.desiredEntries.ordered(id, on: self)
-        if guesses { checkAlone(order) }
+        if guesses || world.isRecommended { checkAlone(order) }
         if order.cause == .failover { checkAfresh(id.child) }
-        if order.cause == .start, durability == nil { world.lookForDivision(startOf: id.child, on: self) }
+        if order.cause == .start, !hasCopies { world.lookForDivision(startOf: id.child, on: self) }
         if order.cause == .start || !Behaviour(order.child.kind).handsOver {
             world.calls.beginsAnew(id.child, on: self)
         }
@@ -64,12 +63,13 @@ extension HostedHub {
         lastInstance += 1
         let number = lastInstance
         instances[number] = SimulatedInstance(order, record: makeRecord(for: order.child))
+        instances[number]?.isUntouched = world.isRecommended && !id.child.isClerk
         places[id] = number
         post(.initializing(within: order.deadline), to: number)
         guard behaviour.canRun(on: seat) else {
             return later(.instance(number, .startFailed(.unknownKind)), after: 20_000)
         }
-        guard order.recovers, durability != nil, behaviour.handsOver else { return initialize(number) }
+        guard order.recovers, hasCopies, behaviour.handsOver else { return initialize(number) }
         ask(.recovery(number, nil)) { .recoveryAsked($0, StartingState(order).activating(order.child)) }
     }
 
@@ -129,7 +129,7 @@ extension HostedHub {
         case .stopped: true
         // State is handed over, except with a stateless kind, a cold swap or a lost conflict.
         case .superseded(_?):
-            world.isDivided(id)
+            world.isDivided(instance.id.child, of: id)
                 || !instance.book.isSealed
                     && (settings.migration is ColdSwap || !settings.handovers.contains(instance.behaviour.kind))
         case .superseded(nil), .shutdown: false
@@ -156,6 +156,7 @@ extension HostedHub {
 
     func asked(_ action: AuthorityAction) {
         world.marks.reach(.authority(action.kind))
+        if claimant != nil { return queue(action) }
         guard case .claim(let claims) = action else { return }
         self.claims += claims.map(\.instance)
         if isAuthorityAwaited { return }

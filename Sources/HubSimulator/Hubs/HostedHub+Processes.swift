@@ -9,7 +9,8 @@ extension HostedHub {
         guard var instance = instances.removeValue(forKey: number) else { return }
         var facts = InstanceFacts(child: instance.id.child, shutdown: instance.order.child.shutdown)
         (facts.handsOver, facts.hasRecord) = (instance.behaviour.handsOver, instance.record != nil)
-        if facts.handsOver, durability != nil { facts.copies = .synchronous }
+        if facts.handsOver, hasCopies { facts.copies = .synchronous }
+        (facts.isOwned, facts.hasBody, facts.terminates) = (isOwned, !world.isRecommended, !world.isRecommended)
         let (old, wasHidden, isPerforming) = (instance.id, instance.life.phase == .hidden, !instance.effects.isEmpty)
         let effects = instance.life.handle(event, facts, at: now)
         instance.book.check(event, effects, instance.life)
@@ -162,7 +163,9 @@ extension HostedHub {
         case .takeState where instance.book.isSealed && !instance.book.isStopping && chance.below(20) == 0:
             post(.stateTaken(id, .failure(.noState("it threw"))), to: number)
         case .takeState:
-            if let state = instances[number]?.snapshot(at: now) { post(.stateTaken(id, .success(state)), to: number) }
+            guard let state = instances[number]?.snapshot(at: now) else { break }
+            if state.isBlank { world.marks.reach(.record(.blankState)) }
+            post(.stateTaken(id, .success(state)), to: number)
         case .takeRivalState: post(.stateTaken(id, .failure(.busy)), to: number)
         // A process of another release may be unable to read the state.
         case .give where !world.canRead(instance.id.child, on: seat):

@@ -11,6 +11,7 @@ struct SimulatedRecord {
     var publisher = Publisher(after: .start)
     /// When its agenda is asked next.
     var wake: Instant?
+    let isJournaled: Bool
 
     mutating func take(_ handed: HandedState?) {
         writer.forgetJournal()
@@ -45,7 +46,7 @@ extension HostedHub {
     var wall: WallTime { Int64(clamping: now.wallMilliseconds) * 1_000_000 }
 
     func makeRecord(for child: Child) -> SimulatedRecord? {
-        guard world.plan.conditions.hubs.hasRecords, durability != nil, Behaviour(child.kind).handsOver else {
+        guard world.plan.conditions.hubs.hasRecords, hasCopies, Behaviour(child.kind).handsOver else {
             return nil
         }
         var settings = AgendaSettings()
@@ -53,9 +54,13 @@ extension HostedHub {
         let ofHeir = KeyRetention(count: Limits.keys, digests: Limits.keys)
         settings.isHeir = child.kind == .heir
         settings.keys = settings.isHeir ? ofHeir : world.plan.conditions.hubs.keys
+        if world.isRecommended { (settings.kind, settings.expiry) = (child.kind, world.expiry(of: child.id)) }
         var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
-        return SimulatedRecord(writer: RecordWriter(agenda, isJournaled: true, leastJournalBytes: 12 << 10))
+        let isJournaled = !world.isRecommended || (!child.id.isClerk && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
+        let least = world.isRecommended ? Limits.leastJournalBytes : 12 << 10
+        return SimulatedRecord(
+            writer: RecordWriter(agenda, isJournaled: isJournaled, leastJournalBytes: least), isJournaled: isJournaled)
     }
 
     @discardableResult
@@ -70,7 +75,7 @@ extension HostedHub {
     }
 
     func beginRecord(_ number: UInt64) {
-        if let commit = change(agendaOf: number, { $0.begin(since: now) }) { turnEnded(number, commit) }
+        if let commit = change(agendaOf: number, { $0.begin(since: now, at: wall) }) { turnEnded(number, commit) }
         if instances[number]?.record?.writer.agenda.state.isStopAsked == true {
             _ = postponesStop(number)
             post(.stopAsked(isPostponed: true), to: number)
@@ -93,33 +98,51 @@ extension HostedHub {
     /// - Returns: `false` if the record refuses the call.
     func execute(_ caller: CallWaiter, in number: UInt64) -> Bool {
         guard let once = caller.once else {
-            execute(caller.number, in: number, mayOwe: true)
+            noteCall(in: number, runs: true)
+            invoke(caller.number, in: number, mayOwe: true)
             return true
         }
         let verdict = change(agendaOf: number) { $0.admit(once, at: wall) }
-        guard verdict == .run || world.meddler?.ignoresRecords == true else {
+        let runs = verdict == .run || world.meddler?.ignoresRecords == true
+        if case .forget = once {} else { noteCall(in: number, runs: runs) }
+        guard runs else {
             if verdict != .stopping { world.marks.reach(.record(verdict == .expired ? .expiredKey : .repetition)) }
             return verdict != .expired && verdict != .stopping
         }
         if case .forget = once { return true }
         world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
-        execute(caller.number, in: number, mayOwe: !once.awaitsCommit)
-        if world.hasStops { mayStop(number) }
-        change(agendaOf: number) { $0.finish(once, keeping: StoredReply(bytes: [], isFailure: false), at: wall) }
+        let hasReturned = invoke(caller.number, in: number, mayOwe: !once.awaitsCommit)
+        if world.hasStops, hasReturned { mayStop(number) }
+        change(agendaOf: number) { $0.finish(once, keeping: StoredReply(bytes: [], isFailure: !hasReturned), at: wall) }
         return true
     }
 
+    /// Runs the method of a call.
+    ///
+    /// - Returns: `false` if it has thrown.
+    @discardableResult
+    private func invoke(_ call: Int, in number: UInt64, mayOwe: Bool) -> Bool {
+        guard let idle = world.idleCalls[call] else {
+            execute(call, in: number, mayOwe: mayOwe)
+            return true
+        }
+        if idle.isUndone { undoCall(in: number) }
+        return !idle.isUndone
+    }
+
     private func execute(_ call: Int, in number: UInt64, mayOwe: Bool) {
-        guard let before = instances[number]?.state, let child = instances[number]?.id.child else { return }
+        guard let child = instances[number]?.id.child else { return }
         if child.isClerk { return takeParcel(call, in: number) }
-        let state = world.calls.execute(call, on: before, of: child, on: self)
+        let state = world.calls.execute(call, in: number, on: self)
         instances[number]?.state = state
         let bytes = CallBook.bytes(of: state)
         // Long changes make the store cut pieces.
-        let padding = [UInt8](repeating: 0, count: guesses ? 0 : storeChance.pick([0, 0, 600, 3_000]))
+        let sizes = world.isRecommended ? [0, 0, 0, 300] : [0, 0, 600, 3_000]
+        let padding = [UInt8](repeating: 0, count: guesses ? 0 : storeChance.pick(sizes))
+        let isJournaled = instances[number]?.record?.isJournaled == true
         world.once.previousEvents[state] = change(agendaOf: number) { agenda in
             let log = agenda.state.events
-            agenda.record(.change(version: 1, bytes + padding))
+            if isJournaled { agenda.record(.change(version: 1, bytes + padding)) }
             agenda.publish(bytes)
             return log.count == 0 ? 0 : CallBook.state(in: log[log.count - 1].bytes)
         }
@@ -206,7 +229,7 @@ extension HostedHub {
         if world.hasStops, rows[receiver.heir] != nil {
             call(receiver.heir, world.calls.begin(receiver.heir, of: self), for: .forget(ended, of: 0))
         }
-        if world.hasStops || guesses, rows[receiver] == nil, recentRoute(of: receiver, calledAt: now) == nil {
+        if rows[receiver] == nil, recentRoute(of: receiver) == nil {
             return report(.committed, for: .forget(ended, of: number))
         }
         call(receiver, world.calls.begin(receiver, of: self), for: .forget(ended, of: number))
@@ -216,9 +239,11 @@ extension HostedHub {
         let isRun = looks(number) {
             defer { change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) } }
             if instances[number]?.id.child.isClerk == true { return review(number) }
+            if timer.name == KeptTimer.expiryName { return expire(number) }
             if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
             let call = CallBook.state(in: timer.call.arguments)
             world.marks.reach(.record(.timer))
+            world.once.timers.insert(call)
             world.once.willExecute(call, on: instances[number]?.state ?? 0, in: self, isSend: false)
             execute(call, in: number, mayOwe: false)
         }
@@ -228,8 +253,6 @@ extension HostedHub {
     func ended(_ ongoing: OngoingCall, _ purpose: OncePurpose, _ end: CallBook.End) {
         if world.hasStops, case .send(let send, let number) = purpose { return ended(send, of: number, ongoing, end) }
         if world.hasStops, case .key = purpose, end == .answered { world.calls.end(ongoing.number, end, on: self) }
-        // The runtime's call would wake a sleeper.
-        if end != .answered, world.plan.conditions.hubs.idle != nil, !world.hasStops, !guesses { lookUp(ongoing.child) }
         if case .key(let attempts, let born) = purpose, end == .failed(.unknown), attempts > 0 {
             call(
                 ongoing.child, ongoing.number, for: .key(attempts: attempts - 1, born: born), mayStart: ongoing.mayStart
@@ -249,43 +272,5 @@ extension HostedHub {
             change(agendaOf: number) { $0.noteForgetSent(ended, delivery, at: wall) }
             wakeAgenda(number, after: 0)
         }
-    }
-
-    // MARK: Sleepers
-
-    func readIndex() {
-        later(.readsIndex, after: Time(Limits.clockLook))
-        guard isInformed, !isLeaving, !isPartitioned, machine.isReunited(at: now) else { return }
-        for hint in store.hints(until: WakeHint.time(of: wall)) {
-            let stored = store.head(of: hint.child, at: now.wallMilliseconds)?.copy
-            switch hint.verdict(on: stored, at: wall) {
-            case .keep: break
-            case .remove(let version): remove(hint, version)
-            case .replace(let new):
-                _ = store.write(StoredForm.write(new))
-                if new.time != hint.time { remove(hint, new.version) }
-            case .wake:
-                guard rows[hint.child] == nil, let stored, waking.insert(hint.child).inserted else { continue }
-                ask(.dueLookup(hint, stored: stored)) { .lookupAsked($0, hint.child) }
-            }
-        }
-    }
-
-    private func remove(_ hint: WakeHint, _ version: [UInt8]) {
-        _ = store.write(StoreWrite(StoredForm.key(of: hint), version: version, value: []))
-    }
-
-    func lookedUp(_ hint: WakeHint, _ stored: FoundCopy, _ recovery: Recovery) {
-        waking.remove(hint.child)
-        guard case .found(let newest) = recovery, rows[hint.child] == nil else { return }
-        let isShared = world.plan.conditions.hubs.store == .shared
-        let verdict = WakeHint.verdict(on: stored, newest: newest, isShared: isShared, at: wall)
-        if case .remove(let version) = verdict { remove(hint, version) }
-        guard verdict == .wake else { return }
-        world.marks.reach(.record(.wokenByTimer))
-        guard let newest, let child = newest.child else { return }
-        var options = WakeMachine<String>.options(sleepers: [child.id: newest.epoch])
-        options.isGuess = mayBeUnlisted(child.id)
-        wake([child], options, as: nil)
     }
 }

@@ -27,12 +27,13 @@ extension HostedHub {
         guard let number = open[call.child] else {
             return answer(call.waiter, .refusal(whereabouts(of: call.child)))
         }
+        guard isOwned else { return answer(call.waiter, .refusal(.partitioned)) }
         var call = call
         call.waiter.deadline = call.deadline
         let turn = resident.mintTurn()
         guard let admission = admit(turn, call, number), let epoch = instances[number]?.gate.epoch else { return }
         world.note(call: call.waiter.number, self, "to \(call.child) arrives at \(epoch): \(admission)")
-        if durability != nil { errands.add(.answerExpires(number, call.waiter), at: call.deadline.nanoseconds) }
+        if hasCopies { errands.add(.answerExpires(number, call.waiter), at: call.deadline.nanoseconds) }
         switch admission {
         case .run: run(turn, call.waiter, number)
         case .waiting: break
@@ -79,7 +80,8 @@ extension HostedHub {
     private func run(_ turn: TurnID, _ waiter: CallWaiter, _ number: UInt64) {
         let longest: Time = .milliseconds(
             callChance.pick([20, 20, 20, 20, 200, callChance.below(20) == 0 ? 2_000 : 20]))
-        let time = callChance.within(0...longest)
+        // Where calls have a time limit, it is not the methods that use it up.
+        let time = callChance.within(0...(world.liveness == nil ? longest : longest / 20))
         if let child = instances[number]?.id.child {
             world.calls.turnTimes[HubChild(hub: id, child: child), default: 0] += time
         }
@@ -93,7 +95,8 @@ extension HostedHub {
         if resident.isHolding { return heldTurns.append(.turnEnds(number, turn, caller)) }
         let child = instance.id.child
         if instance.record == nil {
-            instances[number]?.state = world.calls.execute(caller.number, on: instance.state, of: child, on: self)
+            let state = world.calls.execute(caller.number, in: number, on: self)
+            instances[number]?.state = state
         } else if caller.once != nil, world.hasStops, instance.record?.writer.agenda.mayInherit == true {
             return inherit(number, turn, caller)
         } else if !execute(caller, in: number) {
@@ -138,7 +141,7 @@ extension HostedHub {
     @discardableResult
     func looks(_ number: UInt64, _ body: () -> Void = {}) -> Bool {
         let turn = resident.mintTurn()
-        guard !resident.isHolding, instances[number]?.gate.admitOwn(turn: turn) == true else { return false }
+        guard !resident.isHolding, isOwned, instances[number]?.gate.admitOwn(turn: turn) == true else { return false }
         body()
         finish(turn, of: number, for: nil)
         return true
@@ -185,12 +188,19 @@ extension HostedHub {
     // MARK: - Answers
 
     func replyNow(_ waiter: CallWaiter, _ epoch: Epoch, of number: UInt64) {
-        if world.losesNothing, let instance = instances[number], !world.isMortal(instance.id.child) {
-            world.calls.answers(waiter.number, from: instance.state, on: self)
-            if guesses { checkAnswer(of: instance.order) }
-        }
+        if world.losesNothing, let instance = instances[number] { checkAnswer(to: waiter.number, of: instance) }
         if waiter.peer == name { return replied(waiter.stream, epoch, from: nil) }
         resident.send(.reply, waiter.stream, ReplyEnvelope(epoch: epoch), to: waiter.peer, over: waiter.link)
+    }
+
+    private func checkAnswer(to call: Int, of instance: SimulatedInstance) {
+        let child = instance.id.child
+        if let seen = world.idleCalls[call]?.seen, !world.lives.covers(instance.state, seen, of: child, in: world) {
+            complain(.lost, "call \(call) to \(child) reads state \(instance.state), and \(seen) had answered (S4)")
+        }
+        if world.isMortal(child) { return world.lives.answers(call, from: instance.state, of: child, on: self) }
+        world.calls.answers(call, from: instance.state, on: self)
+        if guesses { checkArguments(of: instance.order) }
     }
 
     func answer(_ waiter: CallWaiter, _ failure: ErrorEnvelope.Failure, _ epoch: Epoch = .none) {

@@ -21,28 +21,40 @@ extension HostedHub {
         errands.add(.idles(number), at: idleness.next.nanoseconds)
     }
 
-    /// Wakes a child if it is asleep, and starts it otherwise.
-    func lookUp(_ child: ChildID) {
-        guard wakes != nil, rows[child] == nil, !isLeaving else { return }
-        guard hasUnlisted || machine.isReunited(at: now) else {
-            if guesses, waking.insert(child).inserted {
-                later(.resumes { $0.lookAgain(for: child) }, after: Time(Limits.storeRetry))
-            }
-            return
-        }
-        wakeInbox.append(guesses ? .guessed(origin(of: child)) : .called(child, origin: origin(of: child)))
+    var routingFacts: RoutingFacts {
+        RoutingFacts(isInformed: isInformed, isPartitioned: isPartitioned, hasUnlisted: hasUnlisted)
     }
 
-    private func lookAgain(for child: ChildID) {
-        waking.remove(child)
-        routeChanged(of: child)
+    var awaitsReunion: Bool { copying.store == .local && !machine.isReunited(at: now) }
+
+    func recentRoute(of child: ChildID) -> Route? { wakes?.recentRoute(of: child, calledAt: now, routingFacts) }
+
+    func request(toWake child: ChildID, origin: Child?, calledAt: Instant) -> WakeRequest {
+        var request = WakeRequest(child, origin: origin, calledAt: calledAt, routingFacts, copying)
+        request.isEntity = origin.map { settings.entities.contains($0.kind) } ?? false
+        request.awaitsReunion = awaitsReunion
+        return request
     }
+
+    @discardableResult
+    func askToWake(_ child: ChildID, mayStart: Bool, calledAt: Instant) -> WakeAdmission<String> {
+        let request = request(toWake: child, origin: mayStart ? origin(of: child) : nil, calledAt: calledAt)
+        let admission = wakes?.admit(request) ?? .hubEnded
+        if case .wakes(let event) = admission { wakeInbox.append(event) }
+        return admission
+    }
+
+    /// Wakes a child if it is asleep, and starts it otherwise.
+    func lookUp(_ child: ChildID) { if rows[child] == nil { askToWake(child, mayStart: true, calledAt: now) } }
 
     func origin(of child: ChildID) -> Child {
         var origin = Child(
             id: child, kind: child == .deadLetters ? .deadLetters : child.isClerk ? .heir : Behaviour.ok.kind)
         if guesses, !child.isClerk { vary(&origin) }
         origin.idle = world.plan.conditions.hubs.idle
+        if world.isRecommended, child.isClerk {
+            origin.idle = child == .deadLetters ? Limits.deadLettersIdle : Limits.heirIdle
+        }
         return origin
     }
 
@@ -59,15 +71,15 @@ extension HostedHub {
             var effects: [WakeEffect<String>] = []
             slice.forEach { event, more in
                 wakes?.expect(more: more)
-                wakes?.handle(event, at: now, into: &effects)
+                wakeTick = wakes?.step(event, at: now, into: &effects)
             }
             return effects
         } perform: {
             $0.forEach(perform)
         } passTime: {
-            guard let due = wakes?.nextTick, due <= now else { return }
+            guard let due = wakeTick, due <= now else { return }
             var effects: [WakeEffect<String>] = []
-            wakes?.handle(.timePassed, at: now, into: &effects)
+            wakeTick = wakes?.step(.timePassed, at: now, into: &effects)
             effects.forEach(perform)
             hasTicked = true
         }
@@ -78,6 +90,7 @@ extension HostedHub {
         switch effect {
         case .lookUp(let children) where world.plan.conditions.hubs.store == .none:
             wakeInbox += children.map { .lookedUp($0, nil) }
+        case .lookUp where awaitsReunion: later(.resumes { $0.perform(effect) }, after: Time(Limits.storeRetry))
         case .lookUp(let children): for child in children { ask(.lookup(child)) { .lookupAsked($0, child) } }
         case .start(let number, let children, let options): wake(children, options, as: number)
         case .search(let child, let since):
@@ -107,8 +120,6 @@ extension HostedHub {
     /// - Parameter number: the machine's; `nil` if it has not asked.
     func wake(_ children: [Child], _ options: StartOptions, as number: UInt64?) {
         if isLeaving { return }
-        var options = options
-        options.deadline = .nanoseconds(HubConditions.longestDeadline)
         start(children, options)
         operations[lastOperation]?.wake = number
         if number == nil, options.isGuess { operations[lastOperation]?.due = children.first }

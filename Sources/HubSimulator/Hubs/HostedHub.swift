@@ -13,6 +13,9 @@ final class HostedHub: MachineHolder {
     unowned(unsafe) let world: HubWorld
     unowned(unsafe) let resident: HubResident
     let settings: HubSettings
+    let copying: DurabilitySettings
+    /// Whether replicas or a store get states.
+    let hasCopies: Bool
     private let looksAtTimersFirst: Bool
     @exclusivity(unchecked) var machine: HubMachine
     @exclusivity(unchecked) var chance: SeededGenerator
@@ -33,8 +36,10 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var orders: [ResidentOrder] = []
     @exclusivity(unchecked) var load: BatchLoad
     @exclusivity(unchecked) private var lastDelta: (delta: DeltaName, bytes: [UInt8])?
-    /// The machine's next tick, cached because it is expensive to compute.
+    /// The machines' next ticks, cached because they are expensive to get.
     @exclusivity(unchecked) private var machineTick: Instant?
+    @exclusivity(unchecked) var durabilityTick: Instant?
+    @exclusivity(unchecked) var wakeTick: Instant?
 
     @exclusivity(unchecked) var instances: [UInt64: SimulatedInstance] = [:]
     /// The number of each instance that has not ended.
@@ -57,6 +62,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var sendings: [UInt64: CallSending] = [:]
     @exclusivity(unchecked) var openRequests = OpenRequests()
     @exclusivity(unchecked) var nextCalls: Instant?
+    /// The end of the last fault after which it has called every entity.
+    @exclusivity(unchecked) var probedAfter: Time = 0
     @exclusivity(unchecked) var callChance: SeededGenerator
     /// Turn completions deferred while turns are paused.
     @exclusivity(unchecked) var heldTurns: [Errand] = []
@@ -74,6 +81,7 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var searches: [UInt64: (child: ChildID, since: Instant)] = [:]
     /// The children that are being looked for in the stores because a timer of theirs is due.
     @exclusivity(unchecked) var waking: Set<ChildID> = []
+    @exclusivity(unchecked) var timerIndex = TimerIndex()
     @exclusivity(unchecked) var standbys: [InstanceID: SimulatedStandby] = [:]
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]
     /// The records of stopped instances whose sends go on, by the numbers that those had.
@@ -84,7 +92,10 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var debtChecks: [UInt64: [ChildID]] = [:]
     @exclusivity(unchecked) var storePlan: StorePlan
     @exclusivity(unchecked) var feeds: [ChildID: SimulatedFeed] = [:]
+    /// The events of stopped processes, which stay a while for their readers.
+    @exclusivity(unchecked) var lastEvents: [ChildID: LastEvents] = [:]
     @exclusivity(unchecked) var storeOutage: (until: Int64, fails: Bool) = (.min, false)
+    @exclusivity(unchecked) var hasSteppedAside = false
     @exclusivity(unchecked) var storeChance: SeededGenerator
 
     /// An independent quorum count, if the hub needs quorum.
@@ -95,6 +106,8 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var claims: [InstanceID] = []
     @exclusivity(unchecked) var isAuthorityAwaited = false
     @exclusivity(unchecked) var isAuthorityLost = false
+    /// `nil` unless the authority is in the database.
+    @exclusivity(unchecked) var claimant: SimulatedClaimant?
 
     init(
         _ id: HubID, on resident: HubResident, node: SimulatedNode, runNumber: Int, world: HubWorld, seed: UInt64,
@@ -105,12 +118,12 @@ final class HostedHub: MachineHolder {
         self.runNumber = runNumber
         self.world = world
         self.node = node
-        var settings = world.plan.conditions.hubs.hubSettings(of: node.seat)
+        var (settings, copying) = world.plan.conditions.hubs.settings(of: node.seat)
         // Production hubs know their kinds, but a missing kind may also surface only at start.
-        let kinds = Set(Behaviour.kinds(on: node.seat) + world.plan.conditions.hubs.clerks)
-        if world.plan.seed % 2 == 0 { settings.kinds = kinds }
+        if world.plan.seed % 2 == 1, !world.isRecommended { settings.kinds = nil }
         world.meddler?.change(&settings)
-        self.settings = settings
+        world.meddler?.change(&copying)
+        (self.settings, self.copying, hasCopies) = (settings, copying, copying.hasReplicas || copying.store != .none)
         storePlan = StorePlan(isShared: world.plan.conditions.hubs.store == .shared)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(settings.partition)
@@ -131,8 +144,8 @@ final class HostedHub: MachineHolder {
     var nextTick: Int64 {
         if hasEvents, resumeAt == nil { return .min }
         var next = resumeAt?.nanoseconds ?? .max
-        if let tick = durability?.nextTick { next = min(next, tick.nanoseconds) }
-        if let tick = wakes?.nextTick { next = min(next, tick.nanoseconds) }
+        if let tick = durabilityTick { next = min(next, tick.nanoseconds) }
+        if let tick = wakeTick { next = min(next, tick.nanoseconds) }
         if let tick = machineTick { next = min(next, max(tick.nanoseconds, tickNotBefore.nanoseconds)) }
         if let time = errands.nextTime { next = min(next, time) }
         if let due = nextRequest { next = min(next, due.nanoseconds) }
@@ -200,7 +213,7 @@ extension HostedHub {
 
     private func handle(_ event: HubEvent) {
         world.note(event, self)
-        if durability != nil { showDurability(event) }
+        if hasCopies { showDurability(event) }
         if load.begins(with: event) { load.start = machine.pulse().work }
         let known = effects.count
         if let meddler = world.meddler {
@@ -248,7 +261,7 @@ extension HostedHub {
         case .finished(let operation, let isRolledBack): finished(operation.number, isRolledBack: isRolledBack)
         case .ask(let action): asked(action)
         case .place(let question): later(.places(question), after: chance.within(1_000...(.milliseconds(20))))
-        case .drained where isDraining && durability != nil:
+        case .drained where isDraining && hasCopies:
             let end = now.advanced(by: world.plan.conditions.hubs.drainDeadline)
             ask(.evacuation) { .evacuationAsked($0, by: end, needsPeers: false) }
         case .drained:
@@ -256,19 +269,26 @@ extension HostedHub {
             tell(.evacuationAsked(resident.mint(), by: now.advanced(by: Limits.drainDeadline), needsPeers: true))
         case .continueWork: post(.workContinued)
         case .record(let records):
-            directory.keep(records)
+            keep(records)
             if records.desiredEntries.contains(where: \.isOfSleeper) { tell(.sleeperSeen) }
-        case .tell(let note):
-            hooks.note(note, self)
-            if case .informed(let isInformed) = note { informed(isInformed) }
-            if case .sizeChanged(let size) = note { tell(.sizeChanged(size)) }
-            if case .searched(let number, let result) = note { searched(number, result) }
-            if case .debtsAsked(let check) = note { checkDebts(check) }
-            if case .debtsDue(let child, let since, _) = note { post(.debtsTried(child, since: since, areSafe: true)) }
-            if case .quorumChanged(let hasQuorum, _, _) = note {
-                isPartitioned = !hasQuorum
-                tell(.quorumChanged(hasQuorum))
-            }
+        case .tell(let note): hear(note)
+        }
+    }
+
+    private func hear(_ note: HubNote) {
+        hooks.note(note, self)
+        switch note {
+        case .informed(let isInformed): informed(isInformed)
+        case .sizeChanged(let size): tell(.sizeChanged(size))
+        case .searched(let number, let result): searched(number, result)
+        case .debtsAsked(let check): checkDebts(check)
+        case .debtsDue(let child, let since, _): post(.debtsTried(child, since: since, areSafe: true))
+        case .saving(let note): perform(note)
+        case .sharesUnanswered(let members): checkSilence(of: members)
+        case .quorumChanged(let hasQuorum, _, _):
+            isPartitioned = !hasQuorum
+            tell(.quorumChanged(hasQuorum))
+        default: break
         }
     }
 
@@ -299,12 +319,12 @@ extension HostedHub {
     }
 
     private func publish(_ changed: consuming [ReadRow]) {
-        if durability != nil { showDurability(changed) }
+        if hasCopies { showDurability(changed) }
         changed.takeAll { row in
             if case .gone = row.content { rows[row.child] = nil } else { rows[row.child] = row.content }
-            if durability == nil, world.plan.conditions.callers == 0 { return }
+            if !hasCopies, world.plan.conditions.callers == 0 { return }
             routes.publish(row)
-            if !feeds.isEmpty { change(feedOf: row.child) { [now] in if case .sleeps = row.end { $0.slept(at: now) } } }
+            if !feeds.isEmpty { showFeed(row) }
             if !calls.isEmpty { routeChanged(of: row.child) }
         }
     }

@@ -26,7 +26,7 @@ final class HubResident: Resident {
     @exclusivity(unchecked) var lastSeen: Instant?
     /// When the last pause ended.
     @exclusivity(unchecked) var runsSince = Instant.zero
-    @exclusivity(unchecked) private var isLeaving = false
+    @exclusivity(unchecked) private(set) var isLeaving = false
     /// The drain deadline; `nil` unless the node leaves afterwards.
     @exclusivity(unchecked) private var leavesAt: Instant?
     @exclusivity(unchecked) private var isStopping = false
@@ -144,12 +144,10 @@ extension HubResident {
         if world.plan.conditions.callers > 0, node.seat < world.plan.nodes { hub.nextCalls = now }
         hubs.append(hub)
         hubs.sort { $0.id < $1.id }
-        if hub.settings.registry.isRecorded, let (records, members) = hub.directory.recalled {
-            hub.post(.recalled(records, members: world.plan.conditions.hubs.store == .shared ? [] : members))
-            world.desiredEntries.recalled(records, by: hub)
-        }
+        if hub.settings.registry.isRecorded { hub.recallRegistry() }
         hub.makeDurability()
         if world.plan.conditions.hubs.store != .none { hub.tell(.recalled(hub.store.durability)) }
+        hub.beginLeasing()
         for (peer, incarnation, _) in links { hub.post(.linkUp(peer, incarnation)) }
         if let view { see(view, hub) }
     }
@@ -168,7 +166,10 @@ extension HubResident {
         }
         guard now >= leavesAt ?? now || hubs.allSatisfy(\.hasEnded) else { return }
         leavesAt = nil
-        for hub in hubs { world.forget(hub) }
+        for hub in hubs {
+            hub.endLease()
+            world.forget(hub)
+        }
         hubs = []
         orders.append(.leave)
     }
@@ -199,7 +200,7 @@ extension HostedHub {
             )
         }
         self.view = view
-        if settings.registry.isRecorded, view[name]?.service == .inService { directory.keep(view.members.map(\.name)) }
+        if settings.registry.isRecorded, view[name]?.service == .inService { store.keep(view.members.map(\.name)) }
         viewChangedAt = world.now
         post(.viewChanged(view))
     }

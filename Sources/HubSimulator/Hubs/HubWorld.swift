@@ -22,6 +22,10 @@ final class HubWorld {
     /// Some wall clock jumps or is far off.
     let hasJumps: Bool
     private let areChildrenKept: Bool
+    let isRecommended: Bool
+    let hasStops: Bool
+    /// Whether answered calls must survive crashes and partitions. Copies on members need three nodes for that.
+    let losesNothing: Bool
 
     @exclusivity(unchecked) private var residents: [HubResident?]
     @exclusivity(unchecked) private var lastRun = 0
@@ -44,6 +48,13 @@ final class HubWorld {
     @exclusivity(unchecked) var calls = CallBook()
     @exclusivity(unchecked) var once = OnceBook()
     @exclusivity(unchecked) var stops = StopBook()
+    @exclusivity(unchecked) var lives = LifeBook()
+    /// `nil` in a world without time limits.
+    @exclusivity(unchecked) var liveness: LivenessBook?
+    /// The calls that do not change their process's state.
+    @exclusivity(unchecked) var idleCalls: [Int: IdleCall] = [:]
+    @exclusivity(unchecked) var outages: [Outage] = []
+    @exclusivity(unchecked) var authority = SimulatedAuthority()
     /// The arguments with which each child has answered, where callers guess them.
     @exclusivity(unchecked) var arguments: [HubChild: (bytes: [UInt8], since: Time)] = [:]
     /// Until when faults may make calls fail.
@@ -52,6 +63,8 @@ final class HubWorld {
     @exclusivity(unchecked) var executedOn: [Int] = []
     /// Until when a partition may leave a child with conflicting instances.
     @exclusivity(unchecked) private var dividedUntil: [HubID: Time] = [:]
+    /// The same for one child, which both sides of a cut have started.
+    @exclusivity(unchecked) private var doubledUntil: [HubChild: Time] = [:]
     @exclusivity(unchecked) var trace = Trace()
     @exclusivity(unchecked) var marks = MarkCounts()
     /// Receives each line of the trace.
@@ -72,18 +85,18 @@ final class HubWorld {
         areChildrenKept =
             plan.profile == .moves || plan.profile?.keepsState == true
             || (!plan.requests.isEmpty && !plan.requests.contains { $0.asks == .end })
+        (isRecommended, hasStops) = (plan.profile == .recommended, plan.conditions.hubs.hasStops)
+        losesNothing = plan.profile?.keepsState == true && (plan.nodes > 2 || plan.conditions.hubs.store == .shared)
+        liveness = isRecommended ? LivenessBook(plan) : nil
     }
-
-    /// Whether answered calls must survive crashes and partitions.
-    var losesNothing: Bool { plan.profile?.keepsState == true && plan.nodes > 2 }
 
     /// Whether histories may fork, so that an answered call may survive in a state that was set aside.
     var mayFork: Bool { plan.profile == .forks }
 
     /// Whether tombstones may expire during a partition.
     var forgetsSoon: Bool {
-        let settings = plan.conditions.hubs.settings.registry
-        return settings.tombstoneLifetime < .seconds(3_600) || settings.tombstones < 1_000
+        plan.conditions.hubs.setup.stopRetention < .seconds(3_600)
+            || plan.conditions.hubs.limits.registry.tombstones < 1_000
     }
 
     /// With short-lived tombstones, a horizon can overtake a start in flight, which is then dropped.
@@ -138,7 +151,7 @@ final class HubWorld {
         let isSecond = hubs(of: hub.id).contains { other in
             barriers.isCut(from: other.seat, to: hub.seat, at: now) && other.places.keys.contains { $0.child == child }
         }
-        if isSecond { dividedUntil[hub.id] = now + .seconds(20) }
+        if isSecond { doubledUntil[HubChild(hub: hub.id, child: child)] = now + .seconds(20) }
     }
 
     /// Whether two new hubs run children without knowing of each other.
@@ -147,15 +160,17 @@ final class HubWorld {
         return hosts.contains { one in hosts.contains { !one.sees($0) && !$0.sees(one) } }
     }
 
-    func isDivided(_ id: HubID) -> Bool {
+    /// Whether two instances of the child may have served side by side.
+    func isDivided(_ child: ChildID, of id: HubID) -> Bool {
         lookForDivision(of: id)
-        return now < dividedUntil[id] ?? 0
+        return now < max(dividedUntil[id] ?? 0, doubledUntil[HubChild(hub: id, child: child)] ?? 0)
     }
 
     func troubled(until time: Time) { troubledUntil = max(troubledUntil, time) }
 
     /// Whether only graceful joins, leaves and moves happened recently, so no call may fail.
     var isSmooth: Bool {
+        if let calm = liveness?.calmFrom { return now >= calm }
         if plan.conditions.hubs.isOrderly { return plan.nodes > 2 && now > .seconds(10) }
         return areChildrenKept && !plan.conditions.hubs.isAuthoritySlow && plan.conditions.hubs.idle == nil
             && areExchangesQuick
@@ -175,6 +190,7 @@ final class HubWorld {
             let request = chance.pick(plan.requests)
             return ChildID(chance.pick(request.children))
         }
+        if isRecommended { return someEntity(&chance) }
         if plan.profile == .splits, chance.below(3) == 0 { return newChild(back: Time(chance.below(6))) }
         if hasStops, chance.below(3) > 0 { return chance.pick(StopBook.leavers + StopBook.victims) }
         if plan.profile == .overlaps, chance.below(2) == 0 {
@@ -191,9 +207,7 @@ final class HubWorld {
     /// Whether the id is from ``newChild(back:)``. Such a child may stop itself.
     func isNew(_ child: ChildID) -> Bool { plan.profile == .splits && child.rawValue.utf8.first == UInt8(ascii: "n") }
 
-    var hasStops: Bool { plan.conditions.hubs.hasStops }
-
-    /// Whether the id may have one history after another, which only the ``StopBook`` follows.
+    /// Whether the id may have one history after another, which the ``LifeBook`` follows.
     func isMortal(_ child: ChildID) -> Bool { hasStops && child.rawValue.utf8.first != UInt8(ascii: "c") }
 
     func isDroppedAnywhere(_ child: ChildID, _ id: HubID) -> Bool {
@@ -205,7 +219,7 @@ final class HubWorld {
         let conditions = plan.conditions
         return conditions.lossPerMillion == 0 && conditions.latePerMillion == 0 && conditions.slowNode == nil
             && conditions.delay + conditions.jitter <= .milliseconds(4)
-            && conditions.hubs.settings.registry.messageRows >= 16
+            && conditions.hubs.limits.registry.messageRows >= 16
     }
 
     /// The hubs that a process runs from its start.

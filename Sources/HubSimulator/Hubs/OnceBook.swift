@@ -16,18 +16,33 @@ struct OnceBook {
         var isGivenUp = false
     }
 
+    private struct Lane: Hashable {
+        let maker: HubChild
+        let receiver: ChildID
+
+        init(_ debt: Debt) { (maker, receiver) = (HubChild(hub: debt.hub, child: debt.maker), debt.receiver) }
+    }
+
     /// How long a call may be owed: the longest timer, and the time to wake its process.
     static let patience: Time = .seconds(10)
 
     private(set) var debts: [Int: Debt] = [:]
+    /// The sends from one process to another, in the order in which they were made.
+    private var lanes: [Lane: [Int]] = [:]
     /// For each event, which is an increment, the one before it in its log.
     var previousEvents: [CallBook.State: CallBook.State] = [:]
+
+    /// The timers and call-backs that have fired.
+    var timers: Set<Int> = []
 
     /// The timers that a merge has taken from a state with one copy. Such a state forks if its node fails too, and its
     /// timers may fire again.
     var forkedTimers: Set<Int> = []
 
-    mutating func add(_ debt: Debt, as call: Int) { debts[call] = debt }
+    mutating func add(_ debt: Debt, as call: Int) {
+        debts[call] = debt
+        if debt.maker != debt.receiver { lanes[Lane(debt), default: []].append(call) }
+    }
 
     mutating func giveUp(_ call: Int) { debts[call]?.isGivenUp = true }
 
@@ -38,14 +53,16 @@ struct OnceBook {
         if calls.has(state, executed: call), !forkedTimers.contains(call) {
             hub.complain(.twice, "call \(call) takes effect twice")
         }
-        guard isSend, let debt = debts[call], !hub.world.isMortal(debt.receiver) else { return }
+        guard isSend, let debt = debts[call] else { return }
         // A state that lacks an answered call can never answer, which the ``CallBook`` checks.
         if calls.isOutdated(state, of: debt.receiver, on: hub) { return }
-        for (earlier, other) in debts.sorted(by: { $0.key < $1.key })
-        where earlier < call && other.hub == debt.hub && other.maker == debt.maker && other.receiver == debt.receiver
-            && other.maker != other.receiver && !other.isGivenUp && calls.contains(debt.increment, other.increment)
-            && !calls.has(state, executed: earlier) && !hub.world.stops.hasRaced(other.increment)
-        {
+        let isMortal = hub.world.isMortal(debt.receiver)
+        for earlier in lanes[Lane(debt)] ?? [] where earlier < call {
+            // A receiver that stops may have got it in an earlier life.
+            guard !(isMortal ? calls.wasExecuted(earlier) : calls.has(state, executed: earlier)),
+                let other = debts[earlier], !other.isGivenUp, calls.contains(debt.increment, other.increment),
+                !hub.world.stops.hasRaced(other.increment)
+            else { continue }
             hub.complain(.lost, "send \(call) to \(debt.receiver) overtakes send \(earlier)")
         }
     }

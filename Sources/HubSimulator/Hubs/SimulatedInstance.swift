@@ -25,6 +25,8 @@ struct SimulatedInstance {
     var flow: SimulatedFlow?
     /// `nil` in a world without records.
     var record: SimulatedRecord?
+    /// It is an entity in which no snapshot has found a change, so that a store can go without it.
+    var isUntouched = false
 
     init(_ order: StartOrder, record: SimulatedRecord? = nil) {
         self.record = record
@@ -34,6 +36,8 @@ struct SimulatedInstance {
         (life, start) = (InstanceState(order), StartingState(order))
     }
 
+    var isDoomed: Bool { order.child.arguments == Self.doomed }
+
     var gate: Gate {
         _read { yield life.gate }
         _modify { yield &life.gate }
@@ -41,6 +45,8 @@ struct SimulatedInstance {
 
     mutating func snapshot(at now: Instant) -> HandedState {
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
+        isUntouched = isUntouched && state == 0 && record?.writer.agenda.isBlank == true
+        if isUntouched { return HandedState(bytes: HandedState.blankBytes, gate: gate) }
         let bytes = CallBook.bytes(of: state)
         return record?.snapshot(of: bytes, with: gate, at: now) ?? HandedState(bytes: bytes, gate: gate)
     }
@@ -48,6 +54,7 @@ struct SimulatedInstance {
     mutating func take(_ handed: HandedState?) {
         state = handed.map(CallBook.state(of:)) ?? 0
         record?.take(handed)
+        if handed?.isBlank == false { isUntouched = false }
     }
 
     mutating func take(_ sendings: [TurnID]) -> [CallWaiter] {
@@ -103,7 +110,6 @@ enum Errand {
     /// The next step of what is an asynchronous function in the runtime.
     case resumes((HostedHub) -> Void)
     case feed(ChildID)
-    case readsIndex
     case authorityAnswers
     case authorityRegained
     /// The strategy answers.

@@ -10,7 +10,7 @@ final class SimulatedStore {
         var value: [UInt8]
     }
 
-    /// What each seat has recorded of its hub's registry. Those writes take no time.
+    /// What is recorded of a hub's registry. Those writes take no time.
     struct Registry {
         var desiredEntries: [ChildID: DesiredChild] = [:]
         var horizon = Stamp.zero
@@ -23,6 +23,10 @@ final class SimulatedStore {
     var asides: [String: [UInt8]] = [:]
     /// The pieces of journals, and the hints of sleepers.
     var parts: [StoreKey: Record] = [:]
+    /// The hints among the parts, decoded.
+    private var index: [StoreKey: WakeHint] = [:]
+    /// When each state that is due at some time is due.
+    private var dues: [ChildID: WallTime] = [:]
     var roster: [UInt8]?
     var writeCounts: [UInt8]?
     var hasSleepers = false
@@ -31,6 +35,7 @@ final class SimulatedStore {
         let copy = SimulatedStore()
         (copy.registry, copy.states, copy.fences, copy.asides) = (registry, states, fences, asides)
         (copy.parts, copy.roster, copy.writeCounts, copy.hasSleepers) = (parts, roster, writeCounts, hasSleepers)
+        (copy.index, copy.dues) = (index, dues)
         return copy
     }
 
@@ -39,7 +44,7 @@ final class SimulatedStore {
         for desiredEntry in records.desiredEntries {
             if desiredEntry.isOfSleeper {
                 hasSleepers = true
-            } else {
+            } else if known.desiredEntries[desiredEntry.id].map({ $0.version <= desiredEntry.version }) ?? true {
                 known.desiredEntries[desiredEntry.id] = desiredEntry
             }
         }
@@ -86,9 +91,28 @@ final class SimulatedStore {
         states[child].flatMap { try? StoredHead($0.value, version: $0.version, at: wall) }
     }
 
-    func hints(until time: UInt64) -> [WakeHint] {
-        list { if case .hint(let name) = $0 { name } else { nil } }
-            .compactMap { StoredForm.hint(in: $0).hint }.filter { $0.time <= time }
+    func hints(in times: ClosedRange<UInt64>) -> [WakeHint] {
+        index.values.filter { times.contains($0.time) }.sorted { ($0.time, $0.child) < ($1.time, $1.child) }
+    }
+
+    func firstHint(after time: UInt64) -> UInt64? { index.values.lazy.map(\.time).filter { $0 > time }.min() }
+
+    func hasHint(for child: ChildID, by time: UInt64) -> Bool {
+        index.values.contains { $0.time <= time && $0.child == child }
+    }
+
+    /// The children whose stored states ask to be awake before that time, sorted.
+    func due(before wall: WallTime) -> [ChildID] { dues.compactMap { $1 < wall ? $0 : nil }.sorted() }
+
+    func due(of child: ChildID) -> WallTime? { dues[child] }
+
+    /// The record that a write reads along; `nil` if there is none, so that the writer has to ask.
+    func record(_ key: StoreKey) -> StoredState? {
+        switch key {
+        case .state(let child): states[child].map { StoredState(child: child, version: $0.version, value: $0.value) }
+        case .fence(let child): fences[child].map { StoredState(child: child, version: $0.bytes, value: []) }
+        default: nil
+        }
     }
 
     func pieces(after last: ChildID) -> [StoredState] {
@@ -105,6 +129,7 @@ final class SimulatedStore {
     private func write(_ record: Record, of child: ChildID) -> StoreAnswer {
         if let known = states[child], record.version.lexicographicallyPrecedes(known.version) { return .refused }
         states[child] = record
+        dues[child] = head(of: child, at: 0).flatMap { $0.copy.child == nil ? nil : $0.copy.state.due }
         return .done
     }
 
@@ -124,6 +149,9 @@ final class SimulatedStore {
         case .piece, .hint:
             if let known = parts[write.key], write.version.lexicographicallyPrecedes(known.version) { return .refused }
             parts[write.key] = write.value.isEmpty ? nil : Record(version: write.version, value: write.value)
+            guard case .hint(let name) = write.key else { break }
+            let record = StoredState(child: name, version: write.version, value: write.value)
+            index[write.key] = StoredForm.hint(in: record).hint
         case .child, .hub: break
         }
         return .done
@@ -200,127 +228,10 @@ struct SimulatedStores {
     }
 }
 
-// A hub's writes pass its real queue, and its reads go beside them. Both take time. What has not reached the store when
-// the process ends is lost.
-extension HostedHub {
-    /// Where the hub's registry is recorded.
-    var directory: SimulatedStore { world.stores.store(of: id, on: seat) }
-
-    var store: SimulatedStore {
-        world.stores.store(of: id, on: world.plan.conditions.hubs.store == .shared ? nil : seat)
-    }
-
-    func askStore(_ request: StoreRequest, for ticket: StoreTicket) {
-        do {
-            let write = try StoredForm.write(request, for: ticket, at: now.wallMilliseconds) {
-                Epoch(Stamp(time: resident.mint(), incarnation: node.incarnation))
-            }
-            guard let write else { return read(request, for: ticket) }
-            add(write)
-        } catch {
-            complain(.wire, "a record cannot be encoded: \(error)")
-        }
-    }
-
-    private func add(_ write: StoreWrite) {
-        storePlan.add(write)
-        beginWriting()
-    }
-
-    private func beginWriting() {
-        if let lane = storePlan.laneToBegin() { later(.takesBatch(lane), after: storeChance.within(0...50_000)) }
-    }
-
-    private func read(_ request: StoreRequest, for ticket: StoreTicket) {
-        if case .listStates(nil) = request, storePlan.queue.unsaved > 0, storePlan.queue.failures == 0, !isStoreAway {
-            // The first page waits for the queue, which is never long.
-            return later(.store(request, ticket, unwritten: []), after: .milliseconds(9))
-        }
-        guard let time = storeTime() else {
-            if ticket != .none { later(.durability(.storeAnswered(ticket, .failed("away"))), after: 1_000) }
-            return
-        }
-        var children: [ChildID] = []
-        if case .loadStates(let all, _) = request { children = all }
-        if case .compare(let bytes) = request { children = (try? StoredForm.states(in: bytes))?.map(\.child) ?? [] }
-        later(.store(request, ticket, unwritten: children.compactMap { storePlan.unwritten(.state($0)) }), after: time)
-    }
-
-    private var isStoreAway: Bool { now.nanoseconds < storeOutage.until }
-
-    /// How long a request takes; `nil` if it fails. During an outage the store fails, or only hangs.
-    private func storeTime() -> Time? {
-        if world.plan.conditions.hubs.areStoresFaulty, !world.isClosing, !isStoreAway, storeChance.below(400) == 0 {
-            let outage = storeChance.within(.milliseconds(100)...(.seconds(3)))
-            world.troubled(until: world.now + outage + Time(Limits.storeRetry * 4))
-            world.marks.reach(.storeFault)
-            storeOutage = (now.nanoseconds + outage, storeChance.below(2) == 0)
-        }
-        guard isStoreAway else { return storeChance.within(20_000...(.milliseconds(4))) }
-        return storeOutage.fails ? nil : storeOutage.until - now.nanoseconds
-    }
-
-    func takeBatch(in lane: StoreLane) {
-        defer { beginWriting() }
-        guard let batch = storePlan.take(in: lane, at: wall) else { return }
-        let time = storeTime()
-        let isKept = time != nil || storeChance.below(4) == 0
-        later(.writes(batch, lane, isKept: isKept, isAcknowledged: time != nil), after: time ?? 1_000)
-    }
-
-    func write(_ batch: [StoreWrite], in lane: StoreLane, _ isKept: Bool, _ isAcknowledged: Bool) {
-        var answers: [StoreKey: StoreAnswer] = [:]
-        let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
-        for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
-            answers[write.key] = store.write(write)
-            if case .piece = write.key { world.marks.reach(.record(.piece)) }
-        }
-        if world.plan.conditions.hubs.hasRecords { checkJournals() }
-        let outcome =
-            isAcknowledged
-            ? storePlan.written(in: lane, took: .zero) { answers[$0] ?? .done }
-            : storePlan.failed("away", in: lane, hurries: isLeaving)
-        for answer in outcome.answers { tell(answer) }
-        if let pause = outcome.pause { return later(.takesBatch(lane), after: Time(pause)) }
-        for var sweep in storePlan.takeSweeps() {
-            var goesOn = true
-            while goesOn {
-                let step = sweep.read(store.pieces(after: sweep.last))
-                for tombstone in step.tombstones { add(tombstone) }
-                goesOn = step.goesOn
-            }
-        }
-        takeBatch(in: lane)
-    }
-
-    /// Whenever a crash comes, every stored state must have its pieces, and a sleeper that is due its hint.
-    private func checkJournals() {
-        let hints = store.hints(until: .max)
-        for child in store.states.keys.sorted() {
-            guard let copy = store.state(of: child, at: 0) else {
-                return complain(.lost, "the stored journal of \(child) lacks a piece")
-            }
-            if world.plan.conditions.hubs.store == .shared, let needed = StoredForm.hint(for: copy, of: child),
-                !hints.contains(where: { $0.child == child && $0.time <= max(needed.time, WakeHint.time(of: wall)) })
-            {
-                return complain(.lost, "\(child) is stored without the hint that wakes it")
-            }
-        }
-    }
-
-    func readStore(_ request: StoreRequest, for ticket: StoreTicket, _ unwritten: [StoreWrite]) {
-        do {
-            if case .loadStates(let children, let known) = request {
-                for child in children {
-                    guard let head = store.head(of: child, at: 0), !head.runs.isEmpty else { continue }
-                    storePlan.saw(head, of: child)
-                    if known[child] == nil { storePlan.checked(head, of: child, isWhole: true) }
-                }
-            }
-            let answer = try store.perform(request, unwritten, at: now.wallMilliseconds)
-            if ticket != .none { tell(.storeAnswered(ticket, answer)) }
-        } catch {
-            complain(.wire, "a stored record cannot be decoded: \(error)")
-        }
-    }
+/// A time in which the shared database is away.
+struct Outage {
+    /// `nil` for all.
+    let seat: Int?
+    let hangs: Bool
+    let times: Range<Time>
 }

@@ -41,6 +41,13 @@ struct StopBook {
 
     func hasRaced(_ increment: CallBook.State) -> Bool { raced.contains(increment) }
 
+    func isSaved(_ increment: CallBook.State) -> Bool { saved.contains(increment) }
+
+    /// Whether a stop from outside was under way at that time, or since. Even one that fails can end its process.
+    func mayHaveStopped(_ child: ChildID, since time: Time) -> Bool {
+        races.contains { $0.child == child && $0.end >= time }
+    }
+
     mutating func beginRace(of child: ChildID, until end: Time) -> Int {
         races.append(Race(child: child, end: end))
         return races.count - 1
@@ -90,7 +97,8 @@ struct StopBook {
         }
     }
 
-    private func fault(of call: Int, _ debt: OnceBook.Debt, then: Int?, in world: HubWorld) -> String? {
+    /// - Returns: what has yet to happen to a send, or should not have happened.
+    func fault(of call: Int, _ debt: OnceBook.Debt, then: Int?, in world: HubWorld) -> String? {
         // A stop from outside answers the calls whose saves it makes needless, and lets their sends leave.
         guard saved.contains(debt.increment) else {
             return effects[call] == nil || Self.victims.contains(debt.maker) ? nil : "was executed, and never saved"
@@ -98,6 +106,8 @@ struct StopBook {
         if hasRaced(debt.increment) { return nil }
         if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
         if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
+        // Its receiver has refused it, and the call-back has said so.
+        if world.idleCalls[call] != nil { return nil }
         let isErased = Self.victims.contains(debt.receiver) && confirmed.contains(call) && world.calls.wasExecuted(call)
         let isReported = deadLetters[call] != nil || (debt.isGivenUp && then.map(world.calls.wasExecuted) == true)
         return effects[call] != nil || isErased || isReported ? nil : "was saved, and neither delivered nor reported"

@@ -91,4 +91,6 @@ package enum RecordMark: UInt8, CaseIterable, Sendable {
     case expiredKey, callBack, deadLetter, heirEnds
     // Only in worlds with entities.
     case unlistedAnswer, unlistedAtRest, staleRoute, wrongGuess, rightGuess
+    // Only in the recommended setup.
+    case blankState, undoneCall, expiry, readInWrite, outage, lostLease, takenChild, endedFeed, steppedAside
 }

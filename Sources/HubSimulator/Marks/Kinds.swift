@@ -147,7 +147,7 @@ extension Fault {
             twin, find, startHub, stopHub
     }
 
-    /// `nil` for actions that end a fault.
+    /// `nil` for actions that end a fault, and for those that need a store.
     package var kind: Kind? {
         switch self {
         case .crash: .crash
@@ -170,7 +170,7 @@ extension Fault {
         case .find: .find
         case .startHub: .startHub
         case .stopHub: .stopHub
-        case .heal, .healAll, .resume, .copyDisk: nil
+        case .heal, .healAll, .resume, .copyDisk, .outage: nil
         }
     }
 }

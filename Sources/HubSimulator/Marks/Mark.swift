@@ -111,7 +111,10 @@ extension Mark: CaseIterable {
     package static let stopCases: [Mark] = RecordMark.allCases.drop { $0 != .ownStop }.prefix { $0 != .unlistedAnswer }
         .map(Mark.record)
     /// Those that only the profile `entities` reaches.
-    package static let entityCases: [Mark] = RecordMark.allCases.drop { $0 != .unlistedAnswer }.map(Mark.record)
+    package static let entityCases: [Mark] = RecordMark.allCases.drop { $0 != .unlistedAnswer }
+        .prefix { $0 != .blankState }.map(Mark.record)
+    /// Those that the profile `recommended` must reach.
+    package static let recommendedCases: [Mark] = RecordMark.allCases.drop { $0 != .blankState }.map(Mark.record)
 
     /// The marks that only worlds with stores and forks reach.
     package static let stateCases: [Mark] =
@@ -121,7 +124,7 @@ extension Mark: CaseIterable {
 
     private static let hubCases: [Mark] =
         HubEvent.Kind.allCases.map(Mark.hubEvent).filter { !stateCases.contains($0) } + stateCases + recordCases
-        + stopCases + entityCases
+        + stopCases + entityCases + recommendedCases
         + HubEffect.Kind.allCases.map(Mark.hubEffect)
         + HubMessage.Kind.allCases.map(Mark.hubMessage)
         + HubNote.Kind.allCases.map(Mark.hubNote)

@@ -37,6 +37,8 @@ enum Happening {
     case settled(UInt64)
     /// Every child must also be placed correctly.
     case hubsSettled(UInt64)
+    /// No timer, send or expiry may be overdue.
+    case audit
 
     enum Over {
         case pause(Int)

@@ -8,6 +8,7 @@ enum ConditionsMaker {
         var chance = Chance.conditions.stream(of: seed)
         var conditions = Conditions()
         drawNetwork(&conditions, &chance)
+        if profile == .recommended { return RecommendedMaker.conditions(on: conditions, of: seed, nodes: nodes) }
         conditions.seeds = chance.pick(Conditions.Seeds.allCases)
         conditions.startSpread = .milliseconds(chance.pick([0, 200, 1_000, 4_000]))
         conditions.skewPerMillion = chance.pick([0, 100, 10_000])
@@ -34,8 +35,8 @@ enum ConditionsMaker {
         }
         var stores = Chance.stores.stream(of: seed)
         if stores.below(4) == 0 {
-            conditions.hubs.settings.registry.isRecorded = true
-            conditions.hubs.settings.reunion = .seconds(2)
+            conditions.hubs.recordsRegistry = true
+            conditions.hubs.setup.formerMembersTime = .seconds(2)
         }
         var copies = Chance.copies.stream(of: seed)
         conditions.hubs.hasRecords = profile == .records || profile == .stops
@@ -47,7 +48,7 @@ enum ConditionsMaker {
         }
         guard profile?.keepsState == true else { return conditions }
         drawMoves(&conditions)
-        if profile != .forks { conditions.hubs.settings.partition = .majority(initialSize: nodes) }
+        if profile != .forks { conditions.hubs.setup.partition = .majority(initialSize: nodes) }
         if !hasReplicasOnly { drawStores(&conditions.hubs, forks: profile == .forks, &copies) }
         if profile == .splits, copies.below(2) == 0 { conditions.hubs.copies = 3 }
         if profile == .overlaps { recommend(&conditions.hubs, hasRecords: seed % 4 == 0) }
@@ -63,43 +64,38 @@ enum ConditionsMaker {
     ) {
         (conditions.copies, conditions.losesDisks, conditions.isPlacementRecorded) = (1, false, false)
         (conditions.children, conditions.pace, conditions.batch) = (chance.pick([8, 16, 40]), .seconds(3), 4)
-        conditions.settings.distribution = RendezvousHashing()
+        conditions.setup.distribution = RendezvousHashing()
         conditions.idle = .milliseconds(chance.pick([200, 700, 3_000, 90_000]))
         (conditions.store, conditions.isOrderly) = (seed % 5 == 0 ? .local : .shared, seed % 2 == 0)
         conditions.hasRecords = chance.below(2) == 0
         if chance.below(4) == 0 { conditions.drawGossip(of: seed) }
         if conditions.isOrderly { conditions.areStoresFaulty = false }
         if conditions.store == .local { return }
-        conditions.settings.sharesStore = true
-        conditions.settings.unlisted = Set([Behaviour.ok, .slow, .lazy].map(\.kind))
-        conditions.settings.entities = conditions.settings.unlisted
+        conditions.hasEntities = true
         if conditions.isOrderly { return }
         switch chance.below(4) {
-        case 0: (conditions.isAuthoritySlow, conditions.settings.authority) = (true, .asked)
+        case 0: conditions.leaseTime = .seconds(4)
         case 1 where conditions.hasRecords: drawStops(&conditions, &chance)
         default: break
         }
     }
 
     private static func drawStops(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {
-        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
+        (conditions.hubs, conditions.isAuthoritySlow) = (1, false)
         (conditions.hasStops, conditions.children) = (true, 3)
-        conditions.settings.handovers.formUnion(conditions.clerks)
-        conditions.settings.hasHeirs = true
         conditions.keys = KeyRetention(
             time: .seconds(chance.pick([2, 10, 86_400])), count: chance.pick([1, 3]), digests: chance.pick([0, 2, 8]))
     }
 
     /// Two replicas, or directories that wait for missing members.
     private static func recommend(_ conditions: inout HubConditions, hasRecords: Bool) {
-        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
+        (conditions.hubs, conditions.isAuthoritySlow) = (1, false)
         (conditions.hasRecords, conditions.merges, conditions.areStoresFaulty) = (hasRecords, false, false)
         conditions.children = min(conditions.children, 16)
-        conditions.settings.reunion = Limits.reunion
-        conditions.settings.registry.isRecorded = conditions.store != .none
+        conditions.setup.formerMembersTime = Limits.reunion
         conditions.copies = conditions.store == .none ? 2 : 1
         if conditions.store == .none { return }
-        (conditions.store, conditions.neverGuesses, conditions.losesDisks) = (.local, true, true)
+        (conditions.store, conditions.setup.waitsForMissingMembers, conditions.losesDisks) = (.local, true, true)
     }
 
     private static func drawStores(_ conditions: inout HubConditions, forks: Bool, _ chance: inout SeededGenerator) {
@@ -109,10 +105,9 @@ enum ConditionsMaker {
         conditions.losesDisks = !forks && !conditions.areStoresFaulty && chance.below(2) == 0
         conditions.idle = chance.pick([nil, .milliseconds(700), .seconds(3)])
         conditions.merges = chance.below(2) == 0
-        (conditions.hubs, conditions.isAuthoritySlow, conditions.settings.authority) = (1, false, .local)
-        conditions.settings.registry.isRecorded = true
+        (conditions.hubs, conditions.isAuthoritySlow) = (1, false)
         // Longer than any outage in a world that must not fork.
-        conditions.settings.reunion = .seconds(forks ? 2 : 8)
+        conditions.setup.formerMembersTime = .seconds(forks ? 2 : 8)
     }
 
     /// Children with states are called all the time, and nothing keeps them from moving.
@@ -121,9 +116,11 @@ enum ConditionsMaker {
         conditions.wallSpread = 50
         conditions.hubs.clients = 1
         (conditions.hubs.areChildrenKept, conditions.hubs.isEachIDUsedOnce) = (true, false)
-        conditions.hubs.settings.migration = HotSwap()
-        conditions.hubs.settings.registry = RegistrySettings()
-        (conditions.hubs.settings.parallelMoves, conditions.hubs.settings.parallelStarts) = (64, 256)
+        conditions.hubs.setup.migration = HotSwap()
+        (conditions.hubs.setup.synchronization, conditions.hubs.recordsRegistry) = (PubSub(), false)
+        conditions.hubs.setup.stopRetention = Limits.tombstoneLifetime
+        conditions.hubs.limits.registry = RegistrySettings()
+        (conditions.hubs.limits.parallelMoves, conditions.hubs.limits.parallelStarts) = (64, 256)
         conditions.hubs.drainDeadline = Limits.drainDeadline
     }
 

@@ -28,6 +28,8 @@ package enum Fault: Hashable, Sendable {
     case double(perMillion: UInt64, for: Time)
     /// Everything takes longer.
     case delay(by: Time, for: Time)
+    /// The shared database is away for one node, or for all. Requests fail at once, or hang until it is back.
+    case outage(Int?, hangs: Bool, for: Time)
     /// The wall clock of a node is moved.
     case jump(Int, byMilliseconds: Int64)
     case drain(Int)

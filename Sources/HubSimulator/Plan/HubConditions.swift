@@ -24,20 +24,27 @@ package struct HubConditions: Hashable, Sendable {
     package var largeBatch = 400
     /// Whether ownership is granted late, in batches, and sometimes not.
     package var isAuthoritySlow = false
+    /// The lease time of an authority in the shared store's database; `nil` without one.
+    package var leaseTime: Duration?
     /// Whether one node places children by a rule of its own and records it, instead of all by hashing.
     package var isPlacementRecorded = false
     /// How long a node that leaves has for moving its children off.
     package var drainDeadline = Limits.drainDeadline
     /// How many nodes must hold a child's state before a call is answered.
     package var copies = 1
-    /// Where states are stored. The registry is recorded if ``settings`` say so.
+    /// Where states are stored.
     package var store = DurabilitySettings.Store.none
+    /// Whether the registry outlives its nodes although no state is stored.
+    package var recordsRegistry = false
     package var areStoresFaulty = false
-    package var neverGuesses = false
     /// Whether a node that vanishes comes back with an empty directory.
     package var losesDisks = false
     /// The idle time of all children; `nil` if none sleeps.
     package var idle: Duration?
+    /// Whether the steady kinds are entities.
+    package var hasEntities = false
+    /// The expiry of the entities that have one.
+    package var expiry: Duration?
     /// Whether kinds merge the states of a fork.
     package var merges = false
     /// Whether processes keep journals, set timers, send and publish, and callers use keys.
@@ -47,39 +54,60 @@ package struct HubConditions: Hashable, Sendable {
     /// Whether nodes only join, drain and leave.
     package var isOrderly = false
     package var keys = KeyRetention()
-    package var settings = HubSettings()
+    /// The configuration. Its kinds, store, authority and redundancy follow from the conditions above.
+    package var setup = HubSetup()
+    package var limits = HubLimits()
     /// Whether every second node broadcasts regardless of the settings, as during a switch to gossip.
     package var isHalfPubSub = false
 
     package init() {}
 
-    var clerks: [ProcessKind] { hasStops ? [.heir, .deadLetters] : [] }
-
-    func hubSettings(of seat: Int) -> HubSettings {
-        var settings = settings
-        if isHalfPubSub, seat % 2 == 0 { settings.synchronization = .pubSub(interval: settings.registry.antiEntropy) }
+    /// The settings that a real node with this configuration would have, but for the ``limits``.
+    func settings(of seat: Int) -> (hub: HubSettings, durability: DurabilitySettings) {
+        var setup = setup
+        for kind in Behaviour.kinds(on: seat) + [.heir, .deadLetters] { setup.kinds[kind] = self.kind(kind) }
+        (setup.store, setup.hasAuthority) = (store, isAuthoritySlow || leaseTime != nil)
+        if copies > 1 { setup.redundancy = .replicated(copies) }
+        if isHalfPubSub, seat % 2 == 0 { setup.synchronization = .pubSub(interval: setup.synchronization.interval) }
+        var settings = setup.settings()
+        limits.apply(to: &settings.hub)
+        if recordsRegistry { settings.hub.registry.isRecorded = true }
         return settings
     }
 
-    /// `nil` if no state is copied.
-    func durability(of seat: Int, _ hub: HubSettings) -> DurabilitySettings? {
-        guard copies > 1 || store != .none else { return nil }
-        var settings = DurabilitySettings()
-        for kind in Behaviour.kinds(on: seat) + clerks {
-            var policy = CopyPolicy()
-            (policy.hasState, policy.isSynchronous) = (Behaviour(kind).handsOver, Behaviour(kind).handsOver)
-            settings.kinds[kind] = policy
-        }
-        settings.store = store
-        settings.neverGuesses = neverGuesses
-        if copies > 1 { settings.redundancy = .replicated(copies) }
-        settings.distribution = hub.distribution
-        settings.margin = hub.takeoverMargin
-        settings.formerMembersTime = hub.reunion
-        return settings
+    private func kind(_ name: ProcessKind) -> HubSetup.Kind {
+        var kind = HubSetup.Kind()
+        if Behaviour(name).handsOver { (kind.saving, kind.replication) = (.synchronous, .synchronous) }
+        kind.isEntity = hasEntities && !name.isClerk && [.ok, .slow, .lazy].contains(Behaviour(name))
+        kind.startDeadline = limits.startDeadline
+        return kind
     }
 
     package static let longestDeadline: Time = .seconds(6)
+}
+
+/// The limits that no configuration reaches. Small ones make rare paths common.
+package struct HubLimits: Hashable, Sendable {
+    package var startDeadline = Limits.operationDeadline
+    package var parallelStarts = Limits.parallelStarts
+    package var parallelMoves = Limits.parallelMoves
+    /// Only its sizes count.
+    package var registry = RegistrySettings()
+
+    package func hash(into hasher: inout Hasher) { hasher.combine(parallelStarts) }
+
+    fileprivate func apply(to settings: inout HubSettings) {
+        (settings.parallelStarts, settings.parallelMoves) = (parallelStarts, parallelMoves)
+        (settings.registry.tombstones, settings.registry.removals) = (registry.tombstones, registry.removals)
+        (settings.registry.logRows, settings.registry.windowRows) = (registry.logRows, registry.windowRows)
+        settings.registry.messageRows = registry.messageRows
+    }
+}
+
+/// Plans are compared by the settings that they lead to.
+extension HubSetup: Hashable {
+    package static func == (left: Self, right: Self) -> Bool { left.settings().hub == right.settings().hub }
+    package func hash(into hasher: inout Hasher) { hasher.combine(settings().hub) }
 }
 
 /// Draws hub conditions from a separate random stream, so worlds without hubs are unaffected.
@@ -108,26 +136,24 @@ enum HubConditionsMaker {
 
     /// Gives half of all worlds non-default settings, including small windows.
     private static func drawSettings(_ conditions: inout HubConditions, _ chance: inout SeededGenerator) {
-        conditions.settings.startDeadline = .seconds(2)
-        conditions.settings.restarts.longestWait = .seconds(8)
-        conditions.settings.handovers = Set(Behaviour.allCases.filter(\.handsOver).map(\.kind))
-        if conditions.isAuthoritySlow { conditions.settings.authority = .asked }
+        conditions.limits.startDeadline = .seconds(2)
+        conditions.setup.restarts.longestWait = .seconds(8)
         if conditions.isPlacementRecorded {
-            conditions.settings.distribution = FirstByName(decidedBy: conditions.batch == 4 ? .everyNode : .leader)
+            conditions.setup.distribution = FirstByName(decidedBy: conditions.batch == 4 ? .everyNode : .leader)
         }
         guard chance.below(2) == 0 else { return }
-        conditions.settings.parallelStarts = chance.pick([1, 4, 256])
+        conditions.limits.parallelStarts = chance.pick([1, 4, 256])
         // With few parallel starts and slow grants, a large batch would time out.
-        if conditions.settings.parallelStarts < 256 { conditions.largeBatch = 30 }
-        conditions.settings.parallelMoves = chance.pick([1, 4, 64])
-        conditions.settings.registry.antiEntropy = .milliseconds(chance.pick([800, 4_000, 15_000]))
-        conditions.settings.registry.tombstoneLifetime = .milliseconds(chance.pick([1_500, 6_000, 86_400_000]))
-        conditions.settings.registry.tombstones = chance.pick([2, 16, 1_000])
-        conditions.settings.registry.logRows = chance.pick([2, 8, 1_000])
-        conditions.settings.registry.removals = chance.pick([2, 8, 1_000])
-        conditions.settings.registry.messageRows = chance.pick([2, 16, 256])
-        conditions.settings.registry.windowRows = chance.pick([4, 32, 1_000])
-        if chance.below(4) == 0 { conditions.settings.migration = ColdSwap() }
+        if conditions.limits.parallelStarts < 256 { conditions.largeBatch = 30 }
+        conditions.limits.parallelMoves = chance.pick([1, 4, 64])
+        conditions.setup.synchronization = .pubSub(interval: .milliseconds(chance.pick([800, 4_000, 15_000])))
+        conditions.setup.stopRetention = .milliseconds(chance.pick([1_500, 6_000, 86_400_000]))
+        conditions.limits.registry.tombstones = chance.pick([2, 16, 1_000])
+        conditions.limits.registry.logRows = chance.pick([2, 8, 1_000])
+        conditions.limits.registry.removals = chance.pick([2, 8, 1_000])
+        conditions.limits.registry.messageRows = chance.pick([2, 16, 256])
+        conditions.limits.registry.windowRows = chance.pick([4, 32, 1_000])
+        if chance.below(4) == 0 { conditions.setup.migration = ColdSwap() }
         conditions.drainDeadline = .milliseconds(chance.pick([20, 500, 4_000, 25_000]))
     }
 }
@@ -139,19 +165,19 @@ extension HubConditions {
             .majority, .majority, .majority(initialSize: hosts), .staticQuorum(hosts / 2 + 1),
             .staticQuorum(hosts / 2 + 1, confirmAtStart: true), .dynamicQuorum(percent: 51, threshold: .seconds(5)),
         ]
-        settings.partition = chance.pick(strategies)
+        setup.partition = chance.pick(strategies)
         // A second hub may be started on too few nodes for a minimum.
-        if hubs == 1, chance.below(3) == 0 { settings.minimumMembers = chance.pick([2, hosts]) }
+        if hubs == 1, chance.below(3) == 0 { setup.minimumMembers = chance.pick([2, hosts]) }
     }
 }
 
 extension HubConditions {
-    var hasGossip: Bool { settings.registry.passesOn }
+    var hasGossip: Bool { !(setup.synchronization is PubSub) }
 
     mutating func drawGossip(of seed: UInt64) {
         var chance = Chance.gossip.stream(of: seed)
         let fanout = chance.pick([1, 2, 3])
-        settings.synchronization = .gossip(fanout: fanout, interval: settings.registry.antiEntropy)
+        setup.synchronization = .gossip(fanout: fanout, interval: setup.synchronization.interval)
         isHalfPubSub = chance.below(4) == 0
     }
 }

@@ -61,7 +61,7 @@ package struct PlanMaker {
                 [.crash, .vanish, .pause, .isolation, .leave, .drain, .relapse, .shrink, .coldStart]
             case .forks: [.isolation, .halves, .halves, .pause, .crashTogether, .coldStart, .newFirst, .leave]
             case .splits: [.minority, .minority, .cut, .oneWay, .mute, .stutter, .stutter, .halfHeal]
-            case .overlaps: []
+            case .overlaps, .recommended: []
             case .entities: [.crash, .vanish, .pause, .isolation, .sever, .loss, .leave, .relapse, .shrink, .coldStart]
             case .slow: [.slowDown, .hubs]
             case .moves where chance.below(2) == 0: [.leave, .drain]
@@ -78,6 +78,7 @@ package struct PlanMaker {
 
     private mutating func draw() {
         if plan.profile == .overlaps { return plan.faults = OverlapMaker.faults(of: plan, chance) }
+        if plan.profile == .recommended { return plan.faults = RecommendedMaker.faults(of: plan, chance) }
         if plan.conditions.hubs.isOrderly { return drawDeploy() }
         if plan.profile?.keepsState == true { return drawOneAtATime() }
         if plan.nodes > 2, chance.below(4) == 0 { plan.absent = [chance.index(below: plan.nodes)] }
@@ -108,7 +109,7 @@ package struct PlanMaker {
 
     /// Each fault ends, and its node returns, before the next one starts.
     private mutating func drawOneAtATime() {
-        // The simulated authority has no leases, so it cannot fence a returning node.
+        // The slow authority has no leases, so it cannot fence a returning node.
         if plan.conditions.hubs.isAuthoritySlow {
             weights.removeAll { [.pause, .isolation, .relapse].contains($0.trouble) }
         }
@@ -461,7 +462,7 @@ extension Planned {
             .cut(_, _, _, let span), .split(_, let span), .reject(_, _, let span), .empty(_, let span):
             time + (span ?? 0)
         case .twin: time + Plan.twinTime
-        case .lose(_, let span), .double(_, let span), .delay(_, let span): time + span
+        case .lose(_, let span), .double(_, let span), .delay(_, let span), .outage(_, _, let span): time + span
         default: time
         }
     }

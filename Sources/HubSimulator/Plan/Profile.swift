@@ -44,9 +44,14 @@ package enum Profile: String, Hashable, Sendable, CaseIterable {
     /// Calls that guess their sleepers' specifications. With a shared store, only its host lists such a child. In some
     /// worlds nodes only join, drain and leave, and no call may fail.
     case entities
+    /// The setup of the manual's *Going to production*, with all that entities do. Faults overlap, the database fails
+    /// too, and calls, timers, sends and expiries have time limits. In some worlds nodes only join, drain and leave.
+    case recommended
 
     /// Whether its children have synchronous copies, and recover between their troubles.
-    var keepsState: Bool { [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities].contains(self) }
+    var keepsState: Bool {
+        [.copies, .stores, .forks, .records, .splits, .overlaps, .stops, .entities, .recommended].contains(self)
+    }
 }
 
 /// All inputs of a run.

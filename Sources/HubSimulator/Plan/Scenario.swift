@@ -76,10 +76,10 @@ struct ScenarioReader {
     private func finish(_ conditions: inout HubConditions) {
         if let hubs { conditions.hubs = hubs }
         if !requests.isEmpty { conditions.hubs = max(1, conditions.hubs) }
-        if isAuthoritySlow { (conditions.isAuthoritySlow, conditions.settings.authority) = (true, .asked) }
+        if isAuthoritySlow { conditions.isAuthoritySlow = true }
         guard let tombstoneLifetime else { return }
-        conditions.settings.registry.tombstoneLifetime = .nanoseconds(tombstoneLifetime)
-        conditions.settings.registry.antiEntropy = .seconds(1)
+        conditions.setup.stopRetention = .nanoseconds(tombstoneLifetime)
+        conditions.setup.synchronization = .pubSub(interval: .seconds(1))
     }
 
     mutating func read(_ words: Words) throws(Reason) {
@@ -147,6 +147,7 @@ extension ScenarioReader {
         }
         if words[0] == "cut" || ["reject", "break", "heal"].contains(words[0]) { return [try pairFault(body, span)] }
         if ["lose", "double", "delay"].contains(words[0]) { return [try weatherFault(body, span)] }
+        if ["dbfail", "dbhang"].contains(words[0]) { return [try outage(body, span)] }
         if words[0] == "jump", body.count == 3 {
             return [.jump(try seat(body[1]), byMilliseconds: try signedSpan(body[2]) / 1_000_000)]
         }
@@ -205,6 +206,11 @@ extension ScenarioReader {
         }
         let perMillion = UInt64((percent * 10_000).rounded())
         return body[0] == "lose" ? .lose(perMillion: perMillion, for: span) : .double(perMillion: perMillion, for: span)
+    }
+
+    private func outage(_ body: Words, _ span: Time?) throws(Reason) -> HubSimulator.Fault {
+        guard body.count == 2, let span else { throw Reason(text: "for whom, and for how long?") }
+        return .outage(body[1] == "all" ? nil : try seat(body[1]), hangs: body[0] == "dbhang", for: span)
     }
 
     private func towards(_ body: Words) throws(Reason) -> HubSimulator.Fault {

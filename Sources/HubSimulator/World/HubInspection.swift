@@ -41,16 +41,17 @@ struct HubInspection {
             hub.checkCalls()
             hub.checkStandbys(of: isQuiet)
         }
-        if checkQuorum() { return }
+        // A node without quorum runs nothing and delivers nothing. Its registry and the stores must still be right.
+        let allHaveQuorum = checkQuorum()
         if world.plan.conditions.hubs.idle != nil { checkSleepers() }
-        if world.plan.conditions.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
+        if allHaveQuorum, world.plan.conditions.hubs.hasRecords, hubs.losesNothing, !hubs.mayFork { checkRecords() }
         for child in children() where isQuiet(child) {
             if let host = serving.first(where: { $0.isUnlisted(child) }) {
-                checkUnlisted(child, on: host)
+                if allHaveQuorum { checkUnlisted(child, on: host) }
                 continue
             }
             guard let desiredEntry = checkDesiredEntry(child) else { return }
-            if !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
+            if allHaveQuorum, !hubs.isMoving(child, of: id) { checkRunning(child, desiredEntry) }
         }
     }
 
@@ -78,16 +79,16 @@ struct HubInspection {
 
     /// S10: where all that run the hub see each other, each has quorum.
     ///
-    /// - Returns: whether some have none, and run nothing.
+    /// - Returns: whether all have it.
     private func checkQuorum() -> Bool {
-        guard let hub = serving.first(where: \.isPartitioned) else { return false }
+        guard let hub = serving.first(where: \.isPartitioned) else { return true }
         let usual = (0..<world.plan.nodes).count { $0 % world.plan.conditions.hubs.everySeat == 0 }
         if id == HubWorld.name(0), serving.count >= usual,
             serving.allSatisfy({ $0.view?.members.count == serving.count })
         {
             hub.complain(.quorum, "it has no quorum, and sees all \(serving.count) (S10)")
         }
-        return true
+        return false
     }
 
     /// S4: the stores have every answered call of a child that sleeps.
@@ -105,23 +106,33 @@ struct HubInspection {
     private func checkRecords() {
         guard let first = serving.first else { return }
         var (states, late) = ([ChildID: CallBook.State](), Set<Int>())
-        for child in hubs.calls.answering(in: id) {
-            if let instance = all.compactMap({ hub in hub.open[child].flatMap { hub.instances[$0] } }).first {
-                if instance.record != nil { states[child] = instance.state }
-                // While callers go on, a process may be too busy for them, or their receiver may have just begun.
-                if !hubs.isClosing, let record = instance.record?.writer.agenda.state {
-                    let calls = record.allTimers.map(\.call) + record.allSends.map(\.call)
-                    late.formUnion(calls.map { CallBook.state(in: $0.arguments) })
-                }
-            } else if all.allSatisfy({ $0.rows[child] == nil }) {
-                let choice = StateChoice(among: hubs.stores.all(of: id).compactMap { $0.state(of: child, at: 0) })
-                if choice.losers.isEmpty { states[child] = choice.winner.map { CallBook.state(of: $0.state) } }
-            }
-        }
+        for child in hubs.calls.answering(in: id) { states[child] = restingState(of: child, late: &late) }
         hubs.once.check(states, late: late, on: first)
+        for child in hubs.lives.answering {
+            states[child] = restingState(of: child, late: &late)
+            if hubs.isClosing, let state = states[child] { hubs.lives.checkKept(state, of: child, on: first) }
+        }
         if hubs.hasStops, hubs.isClosing { hubs.stops.check(on: first) }
         // While callers go on, an event may be on its way.
         if hubs.isClosing { for hub in serving { hub.checkReaders(states) } }
+    }
+
+    /// - Parameter late: gets the timers and sends that the child still has.
+    /// - Returns: `nil` if the child is between two instances, or its next wake resolves a fork.
+    private func restingState(of child: ChildID, late: inout Set<Int>) -> CallBook.State? {
+        guard let instance = all.compactMap({ hub in hub.open[child].flatMap { hub.instances[$0] } }).first else {
+            guard all.allSatisfy({ $0.rows[child] == nil }) else { return nil }
+            let choice = StateChoice(among: hubs.stores.all(of: id).compactMap { $0.state(of: child, at: 0) })
+            guard choice.losers.isEmpty else { return nil }
+            return choice.winner.map { CallBook.state(of: $0.state) } ?? (hubs.isMortal(child) ? 0 : nil)
+        }
+        guard let record = instance.record?.writer.agenda.state else { return nil }
+        // While callers go on, a process may be too busy for them, or their receiver may have just begun.
+        if !hubs.isClosing {
+            let calls = record.allTimers.map(\.call) + record.allSends.map(\.call)
+            late.formUnion(calls.map { CallBook.state(in: $0.arguments) })
+        }
+        return instance.state
     }
 
     /// All known or running children, sorted.
@@ -232,7 +243,7 @@ struct HubInspection {
         guard instance.flow != nil, max(instance.openSince, host.viewChangedAt) < world.now - .seconds(15) else {
             return
         }
-        // A real authority ends an instance once its child is granted elsewhere; the simulated one does not.
+        // A real authority ends an instance once its child is granted elsewhere; the slow one does not.
         if hubs.granted[HubChild(hub: id, child: child)] ?? .none > instance.id.epoch { return }
         if hubs.losesNothing, !world.plan.conditions.hubs.areStoresFaulty,
             let stall = host.durability?.stalls(of: [child]).first

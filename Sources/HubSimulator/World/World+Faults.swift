@@ -15,6 +15,7 @@ extension World {
         judge.struck(by: fault, at: now)
         if let hubs, fault.isRough { hubs.roughUntil = max(hubs.roughUntil, Planned(now, fault).lasts) }
         if !fault.isOrderly { hubs?.troubled(until: Planned(now, fault).lasts) }
+        hubs?.liveness?.struck(by: Planned(now, fault), isOrderly: fault.isOrderly)
         if wasCalm { oweDetection(of: fault) }
         switch fault {
         case .crash(let seat, let span): crash(nodes[seat], .stopped, backAfter: span)
@@ -37,6 +38,8 @@ extension World {
         case .healAll: healAll()
         case .jump(let seat, let milliseconds): nodes[seat].clock.wallOffset += milliseconds
         case .start(let seat): start(seat)
+        case .outage(let seat, let hangs, let span):
+            hubs?.outages.append(Outage(seat: seat, hangs: hangs, times: now..<now + span))
         case .lose, .double, .delay: worsen(fault)
         case .drain, .empty, .leave, .find, .startHub, .stopHub, .twin: order(fault)
         }
@@ -212,6 +215,7 @@ extension World {
             nodes[one].slowUntil = min(nodes[one].slowUntil, now)
         }
         weather = Weather()
+        hubs?.outages = []
         troubledUntil = now
         judge.healed(at: now)
         // Slow processes still finish their current work.
@@ -302,7 +306,7 @@ extension Fault {
         switch self {
         case .vanish, .pause, .slow, .cut, .split, .reject, .sever, .lose, .double, .delay: true
         case .crash, .copyDisk, .resume, .heal, .healAll, .jump, .start, .drain, .empty, .leave, .find, .startHub,
-            .stopHub, .twin:
+            .stopHub, .twin, .outage:
             false
         }
     }

@@ -35,6 +35,7 @@ extension World {
         disturb(until: now)
         if seat < plan.firstTwin { troubledUntil = max(troubledUntil, now) }
         judge.started(node, at: now)
+        hubs?.liveness?.started(seat, at: now)
         let address = plan.conditions.addressesAreShown ? nil : node.address
         offer(.event(.started(address: address, seeds: seeds(of: seat))), to: node)
         for hub in hubs?.usual(of: node) ?? [] { startHub(hub, on: node) }

@@ -77,6 +77,7 @@ package final class World {
         for index in plan.faults.indices { queue.add(.planned(index), at: plan.faults[index].time) }
         for index in plan.expectations.indices { queue.add(.expected(index), at: plan.expectations[index].time) }
         for index in plan.requests.indices { queue.add(.asked(index), at: plan.requests[index].time) }
+        if hubs?.liveness != nil { queue.add(.audit, at: LivenessBook.startUp) }
         for shape in plan.shapes { marks.reach(.shape(shape)) }
         disturb(until: max(plan.conditions.startSpread, plan.introduction))
     }
@@ -105,6 +106,8 @@ package final class World {
     package func run() {
         let end = max(plan.duration, plan.faults.map(\.end).max() ?? 0)
         run(until: end)
+        // Callers go on, to show that the last fault has left nothing behind.
+        if let calm = hubs?.liveness?.calmFrom { run(until: calm + 2 * LivenessBook.answer) }
         healAll()
         hubs?.isClosing = true
         if plan.conditions.hubs.hasRecords { run(until: now + OnceBook.patience) }
@@ -146,6 +149,10 @@ package final class World {
         case .expected(let index): judge.expect(plan.expectations[index], in: self)
         case .settled(let count): if count == disturbances { judge.settle(self) }
         case .hubsSettled(let count): if count == disturbances { judge.settleHubs(self) }
+        case .audit:
+            hubs?.audit(at: now)
+            collectComplaints()
+            queue.add(.audit, at: now + LivenessBook.auditInterval)
         }
     }
 
@@ -207,6 +214,7 @@ extension Fault {
             .heal(let one, let other):
             max(one, other)
         case .split(let side, _): side.max() ?? 0
+        case .outage(let seat, _, _): seat ?? 0
         case .lose, .double, .delay, .healAll: 0
         }
     }

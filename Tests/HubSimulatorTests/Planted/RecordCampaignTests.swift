@@ -23,6 +23,16 @@ struct RecordCampaignTests {
         #expect(campaign.calls > 100)
     }
 
+    @Test("in the recommended setup, a deploy fails no call, and entities are back soon after an outage")
+    func recommended() throws {
+        let outage = "seed 2\nnodes 3\nconditions recommended\nseconds 8\nat 5s: dbfail all for 1s\n"
+        let deploy = PlanMaker.plan(seed: 3, nodes: 3, duration: .seconds(9), profile: .recommended)
+        for plan in [deploy, try Scenario.plan(of: outage)] {
+            let result = Simulation.run(plan)
+            #expect(result.violation == nil && result.calls > 50, "\(result.violation?.description ?? "")")
+        }
+    }
+
     @Test("across stops of both sorts, no saved send is lost and nothing runs twice")
     func stops() async {
         var campaign = Campaign(nodes: 3...3, duration: .seconds(8), profile: .stops)

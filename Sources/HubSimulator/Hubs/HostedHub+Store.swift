@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// A hub's writes pass its real queue, and its reads go beside them. Both take time. What has not reached the store when
+// the process ends is lost.
+extension HostedHub {
+    var store: SimulatedStore { world.stores.store(of: id, on: copying.store == .shared ? nil : seat) }
+
+    /// In a shared store, each node writes the entries that it has made, or that its callers may wait for.
+    func keep(_ records: DesiredRecords) {
+        var records = records
+        if copying.store == .shared, isInformed, operations.isEmpty {
+            records.desiredEntries.removeAll { !$0.isOfSleeper && $0.stamp.incarnation != node.incarnation }
+        }
+        store.keep(records)
+    }
+
+    /// With a shared store, a hub that finds members does not wait for a slow read.
+    func recallRegistry(mayBeSlow: Bool = true) {
+        let isShared = copying.store == .shared
+        if isShared, isStoreAway || (mayBeSlow && world.hubs(of: id).count > 1 && storeChance.below(3) == 0) {
+            return later(.resumes { $0.recallRegistry(mayBeSlow: false) }, after: storeChance.within(1...(.seconds(3))))
+        }
+        guard let (records, members) = store.recalled else { return }
+        post(.recalled(records, members: isShared ? [] : members))
+        world.desiredEntries.recalled(records, by: self)
+    }
+
+    func askStore(_ request: StoreRequest, for ticket: StoreTicket) {
+        do {
+            let write = try StoredForm.write(request, for: ticket, at: now.wallMilliseconds) {
+                Epoch(Stamp(time: resident.mint(), incarnation: node.incarnation))
+            }
+            guard let write else { return read(request, for: ticket) }
+            add(write)
+        } catch {
+            complain(.wire, "a record cannot be encoded: \(error)")
+        }
+    }
+
+    private func add(_ write: StoreWrite) {
+        storePlan.add(write)
+        beginWriting()
+    }
+
+    private func beginWriting() {
+        if let lane = storePlan.laneToBegin() { later(.takesBatch(lane), after: storeChance.within(0...50_000)) }
+    }
+
+    private func read(_ request: StoreRequest, for ticket: StoreTicket) {
+        if case .listStates(nil) = request, storePlan.queue.unsaved > 0, storePlan.queue.failures == 0, !isStoreAway {
+            // The first page waits for the queue, which is never long.
+            return later(.store(request, ticket, unwritten: []), after: .milliseconds(9))
+        }
+        let (time, succeeds) = storeTime(within: Limits.storeAnswer)
+        guard succeeds else {
+            if ticket != .none { later(.durability(.storeAnswered(ticket, .failed("away"))), after: time) }
+            return
+        }
+        var children: [ChildID] = []
+        if case .loadStates(let all, _) = request { children = all }
+        if case .compare(let bytes) = request { children = (try? StoredForm.states(in: bytes))?.map(\.child) ?? [] }
+        later(.store(request, ticket, unwritten: children.compactMap { storePlan.unwritten(.state($0)) }), after: time)
+    }
+
+    private var plannedOutage: Outage? {
+        world.outages.filter { $0.times.contains(world.now) && $0.seat ?? seat == seat }
+            .max { $0.times.upperBound < $1.times.upperBound }
+    }
+
+    var isStoreAway: Bool { now.nanoseconds < storeOutage.until || plannedOutage != nil }
+
+    /// How long a request takes. During an outage the store fails, or hangs until it is back or the limit has passed.
+    private func storeTime(within limit: Duration) -> (time: Time, succeeds: Bool) {
+        if let outage = plannedOutage {
+            world.marks.reach(.record(.outage))
+            let left = outage.times.upperBound - world.now + .milliseconds(10)
+            return outage.hangs ? (min(left, Time(limit)), left < Time(limit)) : (.milliseconds(1), false)
+        }
+        if world.plan.conditions.hubs.areStoresFaulty, !world.isClosing, !isStoreAway, storeChance.below(400) == 0 {
+            let outage = storeChance.within(.milliseconds(100)...(.seconds(3)))
+            world.troubled(until: world.now + outage + Time(Limits.storeRetry * 4))
+            world.marks.reach(.storeFault)
+            storeOutage = (now.nanoseconds + outage, storeChance.below(2) == 0)
+        }
+        guard isStoreAway else { return (storeChance.within(20_000...(.milliseconds(4))), true) }
+        return storeOutage.fails ? (1_000, false) : (storeOutage.until - now.nanoseconds, true)
+    }
+
+    /// Makes a request beside the store's queue. It takes effect when it is answered.
+    func askDatabase(
+        within limit: Duration = Limits.storeAnswer, _ then: @escaping (HostedHub) -> Void,
+        orElse failed: @escaping (HostedHub) -> Void
+    ) {
+        let (time, succeeds) = storeTime(within: limit)
+        later(.resumes(succeeds ? then : failed), after: time)
+    }
+
+    func perform(_ note: SavingNote) {
+        switch note {
+        case .probe:
+            askDatabase(within: Limits.storeProbe) {
+                $0.post(.saving(.probed(isSaved: true)))
+            } orElse: {
+                $0.post(.saving(.probed(isSaved: false)))
+            }
+        case .storeAway(let isAway): tell(.storeAway(isAway))
+        case .steppedAside(let isAside):
+            hasSteppedAside = isAside
+            guard isAside else { return }
+            world.marks.reach(.record(.steppedAside))
+            // The members' last reports may be from before the outage.
+            let recent = world.now - Time(Limits.savingReport)
+            if world.outages.contains(where: {
+                $0.seat == nil && $0.times.contains(recent) && $0.times.contains(world.now)
+            }) {
+                complain(.placement, "it steps aside, and no node can save")
+            }
+        }
+    }
+
+    func takeBatch(in lane: StoreLane) {
+        defer { beginWriting() }
+        let limit = storePlan.queue.probe(in: lane) == nil ? Limits.storeAnswer : Limits.storeProbe
+        guard let batch = storePlan.take(in: lane, at: wall) else { return }
+        let (time, succeeds) = storeTime(within: limit)
+        let isKept = succeeds || storeChance.below(4) == 0
+        later(.writes(batch, lane, isKept: isKept, isAcknowledged: succeeds), after: time)
+    }
+
+    func write(_ batch: [StoreWrite], in lane: StoreLane, _ isKept: Bool, _ isAcknowledged: Bool) {
+        var answers: [StoreKey: StoreAnswer] = [:]
+        let mayTear = !isAcknowledged && world.plan.conditions.hubs.hasRecords
+        for write in batch where isKept && !(mayTear && storeChance.below(2) == 0) {
+            answers[write.key] = world.authority.refuses(write) ? .refused : store.write(write)
+            if case .piece = write.key { world.marks.reach(.record(.piece)) }
+        }
+        if world.plan.conditions.hubs.hasRecords { checkStored(after: batch) }
+        if isAcknowledged, lane == .main, copying.storeReadsInWrites { readAlong(batch, into: &answers) }
+        let outcome =
+            isAcknowledged
+            ? storePlan.written(in: lane, took: .zero) { answers[$0] ?? .done }
+            : storePlan.failed("away", in: lane, hurries: isLeaving)
+        for answer in outcome.answers { tell(answer) }
+        if let pause = outcome.pause { return later(.takesBatch(lane), after: Time(pause)) }
+        for var sweep in storePlan.takeSweeps() {
+            var goesOn = true
+            while goesOn {
+                let step = sweep.read(store.pieces(after: sweep.last))
+                for tombstone in step.tombstones { add(tombstone) }
+                goesOn = step.goesOn
+            }
+        }
+        takeBatch(in: lane)
+    }
+
+    /// Answers fences with their states and states with their fences, as PostgreSQL does in the same statement.
+    private func readAlong(_ batch: [StoreWrite], into answers: inout [StoreKey: StoreAnswer]) {
+        if answers.values.contains(where: { if case .refused = $0 { true } else { false } }) { return }
+        for write in batch {
+            // The server leaves out a row that is being written.
+            guard let key = write.nextRead, let record = store.record(key), storeChance.below(10) > 0 else { continue }
+            // This node may have a later state than the store.
+            if case .state = key, storePlan.unwritten(key) != nil { continue }
+            guard let answer = StoredForm.answer(toReadOf: key, record, at: now.wallMilliseconds) else { continue }
+            answers[write.key] = answer
+            world.marks.reach(.record(.readInWrite))
+        }
+    }
+
+    private func checkStored(after batch: [StoreWrite]) {
+        // The name of a piece does not always tell its child.
+        let hasPieces = batch.contains { if case .piece = $0.key { true } else { false } }
+        let written = batch.compactMap { write -> ChildID? in
+            if case .state(let child) = write.key { child } else { nil }
+        }
+        checkStored(hasPieces ? store.states.keys.sorted() : written)
+    }
+
+    /// Whenever a crash comes, every stored state must have its pieces, and a sleeper that is due its hint.
+    func checkStored(_ children: [ChildID]) {
+        let store = store
+        for child in children {
+            guard let record = store.states[child] else { continue }
+            if StoredForm.mayHavePieces(record.value), store.state(of: child, at: 0) == nil {
+                return complain(.lost, "the stored journal of \(child) lacks a piece")
+            }
+            if copying.store == .shared, let due = store.due(of: child),
+                !store.hasHint(for: child, by: WakeHint.time(of: max(due, wall)))
+            {
+                return complain(.lost, "\(child) is stored without the hint that wakes it")
+            }
+        }
+    }
+
+    func readStore(_ request: StoreRequest, for ticket: StoreTicket, _ unwritten: [StoreWrite]) {
+        do {
+            if case .loadStates(let children, let known) = request {
+                for child in children {
+                    guard let head = store.head(of: child, at: 0), !head.runs.isEmpty else { continue }
+                    storePlan.saw(head, of: child)
+                    if known[child] == nil { storePlan.checked(head, of: child, isWhole: true) }
+                }
+            }
+            let answer = try store.perform(request, unwritten, at: now.wallMilliseconds)
+            if ticket != .none { tell(.storeAnswered(ticket, answer)) }
+        } catch {
+            complain(.wire, "a stored record cannot be decoded: \(error)")
+        }
+    }
+}

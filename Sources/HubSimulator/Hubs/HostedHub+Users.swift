@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+// Plays the users and the entities of the recommended setup. The first letter of an id says what its entity does:
+// `c` never ends, `e` stops itself, `v` is also stopped from outside, `x` expires, and `b` is only read.
+
+/// A call that leaves its process's state as it was.
+struct IdleCall {
+    /// Its method changes the state, sets a timer and then throws. Otherwise it only reads.
+    let isUndone: Bool
+    /// The latest state that had answered when the call began.
+    let seen: CallBook.State
+}
+
+extension HubWorld {
+    static let entities: [ChildID] =
+        [("c", 6), ("e", 12), ("x", 8), ("b", 2)].flatMap { sort, count in (0..<count).map { ChildID("\(sort)\($0)") } }
+        + StopBook.victims
+
+    func someEntity(_ chance: inout SeededGenerator) -> ChildID { chance.pick(Self.entities) }
+
+    func expiry(of child: ChildID) -> Duration? { child.begins(with: "x") ? plan.conditions.hubs.expiry : nil }
+}
+
+extension ChildID {
+    func begins(with letter: Unicode.Scalar) -> Bool { rawValue.utf8.first == UInt8(ascii: letter) }
+}
+
+extension HostedHub {
+    /// Whether a load balancer would send it users. It may take a moment to notice a node without its database.
+    var isReady: Bool { isInformed && !isPartitioned && !resident.isLeaving && !hasSteppedAside && !isStoreAway }
+
+    /// - Parameter overdue: for how long the node has been paused, while requests piled up in its sockets.
+    func callEntities(overdue: Duration) {
+        guard !resident.isLeaving, calls.count < 64 else { return }
+        probe()
+        // Users who were turned away try a node that starts.
+        let isCrowd = overdue > .seconds(1) || (servesSince == nil && world.now > LivenessBook.startUp)
+        for _ in 0..<(isCrowd ? 12 : 1) { callEntity() }
+    }
+
+    /// After a fault, the nodes between them read every entity, and each a few new ones.
+    private func probe() {
+        guard let faultsEnd = world.liveness?.faultsEnd, probedAfter < faultsEnd, world.isSmooth else { return }
+        probedAfter = faultsEnd
+        let own = HubWorld.entities.enumerated().filter { $0.offset % world.plan.nodes == seat }.map(\.element)
+        for child in own + (0..<3).map({ _ in ChildID("b\(seat)-\(resident.mint())") }) { read(child) }
+    }
+
+    private func callEntity() {
+        let child = world.someEntity(&callChance)
+        if callChance.below(6) == 0 { subscribe(to: child) }
+        if child.begins(with: "b") { return read(child) }
+        switch callChance.below(20) {
+        case ..<2: read(child)
+        case ..<3: call(child, beginIdleCall(child, isUndone: true), within: Limits.callDeadline, mayStart: true)
+        case ..<4: call(child, withNewKey: beginIdleCall(child, isUndone: true))
+        case ..<7: call(child, world.calls.begin(child, of: self), within: Limits.callDeadline, mayStart: true)
+        case ..<11 where !world.stops.keys.isEmpty:
+            // Most are old enough for their entities to have stopped or expired.
+            let key = callChance.pick(world.stops.keys)
+            call(key.child, key.call, for: .key(attempts: 1, born: key.born), mayStart: true)
+        default: call(child, withNewKey: world.calls.begin(child, of: self))
+        }
+    }
+
+    private func read(_ child: ChildID) {
+        call(child, beginIdleCall(child, isUndone: false), within: Limits.callDeadline, mayStart: true)
+    }
+
+    private func call(_ child: ChildID, withNewKey number: Int) {
+        world.stops.keys.append((child, number, wall))
+        call(child, number, for: .key(attempts: 1, born: wall), mayStart: true)
+    }
+
+    func beginIdleCall(_ child: ChildID, isUndone: Bool) -> Int {
+        let number = world.calls.begin(child, of: self)
+        let seen = max(world.lives.lastAnswer(of: child), world.calls.lastAnswer(of: child, on: self))
+        world.idleCalls[number] = IdleCall(isUndone: isUndone, seen: seen)
+        return number
+    }
+
+    /// The wait for shares has a time limit, which must not hide that nodes in contact wait for each other.
+    func checkSilence(of members: [NodeName]) {
+        let began = world.now - Time(Limits.shareRepeat * Limits.shareRepeats)
+        guard let contact = world.liveness?.contactFrom, contact < began else { return }
+        complain(.stalled, "wakes go on without the shares of \(members), and no node is silent")
+    }
+
+    func checkLiveness(of call: OngoingCall, _ end: CallBook.End) {
+        guard let began = call.madeAt else { return }
+        // A stop from outside refuses the calls that wait for its process.
+        if end != .answered, world.stops.mayHaveStopped(call.child, since: began) { return }
+        if let fault = world.liveness?.ended(callOf: began, isAnswered: end == .answered, at: world.now) {
+            complain(.unserved, "call \(call.number) to \(call.child) \(fault)")
+        }
+    }
+}
+
+// MARK: - Entities
+
+extension HostedHub {
+    /// The method sets a timer that the ``CallBook`` allows never to fire, publishes an event of no state, and throws.
+    func undoCall(in number: UInt64) {
+        guard let instance = instances[number], let agenda = instance.record?.writer.agenda else { return }
+        world.marks.reach(.record(.undoneCall))
+        let ghost = world.calls.begin(instance.id.child, of: self)
+        world.calls.end(ghost, .failed(.notExecuted), on: self)
+        let timer = KeptTimer("\(ghost)", KeptCall("undone", CallBook.bytes(of: ghost)), at: wall)
+        var draft = AgendaDraft()
+        try? draft.add({ agenda throws(HubError) in try agenda.schedule(timer) }, onlyAppends: false, over: agenda)
+        try? draft.add({ $0.publish(CallBook.bytes(of: 0)) }, onlyAppends: true, over: agenda)
+    }
+
+    /// A call has reached its entity, whether its method runs or not.
+    func noteCall(in number: UInt64, runs: Bool) {
+        guard let child = instances[number]?.id.child, let expiry = world.expiry(of: child) else { return }
+        world.liveness?.lastCalls[child] = world.now
+        if runs { change(agendaOf: number) { $0.renew(expiry: expiry, at: wall) } }
+    }
+
+    /// The turn of the timer that ends an entity.
+    func expire(_ number: UInt64) {
+        guard let instance = instances[number], let expiry = world.expiry(of: instance.id.child),
+            change(agendaOf: number, { $0.hasExpired(after: expiry, at: wall) }) == true
+        else { return }
+        world.marks.reach(.record(.expiry))
+        // Timers and call-backs change the state without putting off the expiry.
+        var called = instance.state
+        while called > 0, world.once.timers.contains(world.calls.step(to: called).call) {
+            called = world.calls.step(to: called).before
+        }
+        let skew = Time.milliseconds(4 * world.plan.conditions.wallSpread)
+        if called > 0, world.now + skew < world.calls.time(of: called) + Time(expiry) {
+            complain(.lost, "\(instance.id.child) expires too soon after call \(world.calls.step(to: called).call)")
+        }
+        world.lives.asksToStop(in: instance.state, world.calls)
+        askToStop(number)
+    }
+}

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+
+/// The longest waits that a world has seen, to compare with the limits of the ``LivenessBook``.
+package struct Delays: Sendable, CustomStringConvertible {
+    /// From the end of a fault until the last call that failed or was slow.
+    package var recovery: Time = 0
+    /// Of a call that no fault has met.
+    package var answer: Time = 0
+    /// Of a timer, a send or an expiry, since it was due or the last fault ended.
+    package var work: Time = 0
+
+    func joined(with other: Delays) -> Delays {
+        Delays(recovery: max(recovery, other.recovery), answer: max(answer, other.answer), work: max(work, other.work))
+    }
+
+    package var description: String {
+        let (recovery, answer, work) = (recovery / 1_000_000, answer / 1_000_000, work / 1_000_000)
+        return "longest: recovery \(recovery) ms, answer \(answer) ms, timer, send or expiry \(work) ms"
+    }
+}
+
+/// Checks that calls, timers, sends and expiries happen in time. Joins, drains and leaves excuse nothing.
+struct LivenessBook {
+    /// A call that begins this long after the last fault must be answered.
+    static let recovery: Time = .seconds(10)
+    /// The same after the world has begun.
+    static let startUp: Time = .seconds(4)
+    /// How long that answer may take.
+    static let answer: Time = .milliseconds(1_500)
+    /// How late a timer, a send or an expiry may be, counted from the end of the last fault if that is later.
+    static let work: Time = .seconds(12)
+    /// How long the entities of a node that alone has lost the database may be away, besides the lease time.
+    static let takeover: Time = .seconds(10)
+    static let auditInterval: Time = .milliseconds(500)
+
+    private(set) var faultsEnd: Time = 0
+    private(set) var calmFrom = Self.startUp
+    /// Since when no node is paused, cut off, gone or waiting for the database.
+    private(set) var contactFrom: Time = 0
+    /// When the database returns for a node whose entities the others must have taken over by `calmFrom`.
+    private var ownOutageEnd: Time = 0
+    /// `nil` if the others would be no majority.
+    private let takeover: Time?
+    private(set) var delays = Delays()
+    /// When each seat that is not back yet was asked to leave.
+    private var leaving: [Int: Time] = [:]
+    /// The calls of the ``StopBook``'s sends that have neither arrived nor been reported.
+    var openSends: [(call: Int, then: Int?)] = []
+    /// When each entity with an expiry was last called.
+    var lastCalls: [ChildID: Time] = [:]
+
+    init(_ plan: Plan) {
+        takeover = plan.nodes > 2 ? Self.takeover + Time(plan.conditions.hubs.leaseTime ?? .zero) : nil
+    }
+
+    mutating func struck(by planned: Planned, isOrderly: Bool) {
+        // With a second node in trouble or away, there may be no majority that can save.
+        if ownOutageEnd > planned.time { extend(to: exchange(&ownOutageEnd, with: 0)) }
+        // A hub that starts says nothing until it has read the database.
+        if case .outage(_, hangs: true, _) = planned.fault { contactFrom = max(contactFrom, planned.lasts) }
+        switch planned.fault {
+        case .leave(let seat, _): leaving[seat] = planned.time
+        case .outage(_?, _, let span):
+            guard let takeover, span > takeover, planned.time >= calmFrom, leaving.isEmpty else { break }
+            (ownOutageEnd, faultsEnd, calmFrom) = (planned.end, planned.time + takeover, planned.time + takeover)
+            return
+        case .outage, .delay: break
+        default: if !isOrderly { contactFrom = max(contactFrom, planned.lasts) }
+        }
+        if !isOrderly { extend(to: planned.lasts) }
+    }
+
+    /// A leave that has met a fault is part of that fault, because the others may lack a quorum until it is back.
+    mutating func started(_ seat: Int, at now: Time) {
+        if let since = leaving.removeValue(forKey: seat), since < calmFrom, faultsEnd > 0 { extend(to: now) }
+    }
+
+    private mutating func extend(to end: Time) {
+        faultsEnd = max(faultsEnd, min(end, .seconds(86_400)))
+        calmFrom = max(calmFrom, faultsEnd + Self.recovery)
+    }
+
+    /// - Returns: what is wrong with the end of a call.
+    mutating func ended(callOf began: Time, isAnswered: Bool, at now: Time) -> String? {
+        let isSlow = now - began > Self.answer
+        if faultsEnd > 0, !isAnswered || isSlow {
+            delays.recovery = max(delays.recovery, (isAnswered ? now : began) - faultsEnd)
+        }
+        guard began >= calmFrom else { return nil }
+        delays.answer = max(delays.answer, now - began)
+        if isAnswered, !isSlow { return nil }
+        return "\(isAnswered ? "is answered" : "fails") after \((now - began) / 1_000_000) ms, \(since(at: began))"
+    }
+
+    /// Notes something that is due and has not happened.
+    ///
+    /// - Returns: what is wrong with that.
+    mutating func waits(since due: Time, at now: Time) -> String? {
+        let delay = now - max(due, faultsEnd)
+        delays.work = max(delays.work, delay)
+        return delay > Self.work ? "is \((now - due) / 1_000_000) ms late, \(since(at: now))" : nil
+    }
+
+    private func since(at time: Time) -> String {
+        faultsEnd == 0 ? "without any fault" : "\((time - faultsEnd) / 1_000_000) ms after the last fault"
+    }
+}
+
+extension HubWorld {
+    /// Looks in the database for what is overdue.
+    func audit(at time: Time) {
+        now = time
+        guard let hub = hubs(of: Self.name(0)).first, let faultsEnd = liveness?.faultsEnd, faultsEnd < now else {
+            return
+        }
+        auditTimers(on: hub)
+        auditSends(on: hub)
+        for (child, called) in liveness?.lastCalls.sorted(by: { $0.key < $1.key }) ?? [] {
+            guard let expiry = expiry(of: child), case let due = called + Time(expiry) * 9 / 8, due < now else {
+                continue
+            }
+            guard hub.store.states[child]?.value.isEmpty == false else { continue }
+            if let fault = liveness?.waits(since: due, at: now) {
+                hub.complain(.overdue, "the expiry of \(child) \(fault)")
+            }
+        }
+    }
+
+    private func auditTimers(on hub: HostedHub) {
+        let wall = Time(hub.node.clock.instant(at: now).wallMilliseconds) * 1_000_000
+        for child in hub.store.due(before: wall) {
+            let record = hub.store.state(of: child, at: 0).flatMap { try? RecordContents($0.state).library }
+            guard let timer = record?.allTimers.min(by: { $0.due < $1.due }),
+                let fault = liveness?.waits(since: now - (wall - timer.due), at: now)
+            else { continue }
+            hub.complain(.overdue, "the timer \(timer.name) of \(child) \(fault)")
+        }
+    }
+
+    private func auditSends(on hub: HostedHub) {
+        var open: [(call: Int, then: Int?)] = []
+        for send in liveness?.openSends ?? [] {
+            guard let debt = once.debts[send.call] else { continue }
+            guard let state = stops.fault(of: send.call, debt, then: send.then, in: self) else {
+                if !stops.isSaved(debt.increment) { open.append(send) }
+                continue
+            }
+            open.append(send)
+            guard let fault = liveness?.waits(since: debt.madeAt, at: now) else { continue }
+            hub.complain(.overdue, "send \(send.call) from \(debt.maker) to \(debt.receiver) \(state): it \(fault)")
+        }
+        liveness?.openSends = open
+    }
+}

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// Draws the worlds of the profile `recommended`: episodes of overlapping faults and rolling deploys, with enough calm
+/// after each for the ``LivenessBook`` to judge it.
+struct RecommendedMaker {
+    private enum Trouble {
+        case crash, vanish, pause, hiccup, isolation, minority, oneWay, brokenLink, leave
+        case shortOutage, longOutage, ownOutage, coldStart
+    }
+
+    private static let troubles: [Trouble] = [
+        .crash, .crash, .vanish, .pause, .pause, .pause, .hiccup, .isolation, .isolation, .minority, .oneWay,
+        .brokenLink, .leave, .leave, .shortOutage, .shortOutage, .longOutage, .ownOutage, .ownOutage, .coldStart,
+    ]
+
+    private let nodes: Int
+    private var chance: SeededGenerator
+    private var faults: [Planned] = []
+
+    /// The configuration has only what the manual sets. Even seeds add the authority, and every third has no fault.
+    static func conditions(on network: Conditions, of seed: UInt64, nodes: Int) -> Conditions {
+        var (conditions, chance) = (network, Chance.hubs.stream(of: seed))
+        (conditions.delay, conditions.jitter) = (min(network.delay, 2_000_000), min(network.jitter, 4_000_000))
+        (conditions.seeds, conditions.callers, conditions.skewPerMillion) = (.all, 1, 100)
+        var hubs = HubConditions()
+        (hubs.store, hubs.setup.storeReadsInWrites) = (.shared, true)
+        hubs.setup.partition = .majority(initialSize: nodes)
+        hubs.leaseTime = seed % 2 == 0 ? .seconds(10) : nil
+        (hubs.hasEntities, hubs.hasRecords, hubs.hasStops, hubs.isOrderly) = (true, true, true, seed % 3 == 0)
+        hubs.idle = chance.pick([.milliseconds(300), .seconds(1), .seconds(3), Limits.entityIdle])
+        hubs.expiry = .seconds(chance.pick([1, 2, 4]))
+        (hubs.hubs, hubs.clients, hubs.areChildrenKept) = (1, 1, true)
+        (hubs.children, hubs.pace, hubs.batch) = (6, .seconds(4), 1)
+        conditions.hubs = hubs
+        return conditions
+    }
+
+    static func faults(of plan: Plan, _ chance: SeededGenerator) -> [Planned] {
+        var maker = RecommendedMaker(nodes: plan.nodes, chance: chance)
+        maker.draw(until: plan.duration, isOrderly: plan.conditions.hubs.isOrderly)
+        return maker.faults.sorted { $0.time < $1.time }
+    }
+
+    private mutating func draw(until end: Time, isOrderly: Bool) {
+        var time = span(5_000...7_000)
+        while time < end {
+            var seats = Array(0..<nodes)
+            chance.shuffle(&seats)
+            let isDeploy = isOrderly || chance.below(5) == 0
+            if isDeploy { deploy(seats, from: time, until: end) } else { strike(seats, from: time) }
+            time = (faults.map(\.end).max() ?? time) + span(isDeploy ? 2_000...4_000 : 12_000...14_000)
+        }
+    }
+
+    /// Each node leaves a moment after the one before is back. Some only drain, and stay.
+    private mutating func deploy(_ seats: [Int], from start: Time, until end: Time) {
+        var time = start
+        for seat in seats where time < end && nodes > 1 {
+            let rest = span(100...2_000)
+            add(time, chance.below(5) == 0 ? .empty(seat, for: rest) : .leave(seat, backAfter: rest))
+            time += rest + span(2_000...3_000)
+        }
+    }
+
+    /// Up to three faults, each on another node, and each soon after the one before has begun.
+    private mutating func strike(_ seats: [Int], from start: Time) {
+        var time = start
+        for seat in seats.prefix(chance.pick([1, 2, 2, 3])) {
+            let trouble = chance.pick(Self.troubles)
+            add(trouble, on: seat, at: time)
+            if trouble == .coldStart { return }
+            time += span(0...chance.pick([300, 3_000, 7_000]))
+        }
+    }
+
+    private mutating func add(_ trouble: Trouble, on seat: Int, at time: Time) {
+        // Half of the faults end at about the time at which their node is declared dead.
+        let length = span(chance.pick([1_000...14_000, 3_000...8_000]))
+        let (other, isSlow) = ((seat + 1 + chance.index(below: max(1, nodes - 1))) % nodes, chance.below(2) == 0)
+        switch trouble {
+        case .crash: add(time, .crash(seat, backAfter: span(1...chance.pick([500, 8_000]))))
+        case .vanish: add(time, .vanish(seat, backAfter: length))
+        case .pause:
+            add(time, .pause(seat, for: length))
+            // The node then gets to the calls that have waited before it hears what has happened meanwhile.
+            if isSlow { add(time + length - .milliseconds(100), .delay(by: span(20...100), for: .seconds(2))) }
+        case .hiccup: add(time, .pause(seat, for: span(100...2_500)))
+        case .isolation: add(time, .split([seat], for: length))
+        case .minority: add(time, .split(Set([seat, other]).sorted(), for: length))
+        case .oneWay: add(time, .cut(seat, other, both: false, for: length))
+        case .brokenLink: add(time, .cut(seat, other, both: true, for: length))
+        case .leave: add(time, .leave(seat, backAfter: span(100...4_000)))
+        case .shortOutage: add(time, .outage(nil, hangs: isSlow, for: span(100...3_000)))
+        case .longOutage: add(time, .outage(nil, hangs: isSlow, for: span(8_000...35_000)))
+        case .ownOutage: add(time, .outage(seat, hangs: isSlow, for: span(2_000...30_000)))
+        case .coldStart: for seat in 0..<nodes { add(time, .crash(seat, backAfter: span(100...4_000))) }
+        }
+    }
+
+    private mutating func add(_ time: Time, _ fault: Fault) { faults.append(Planned(time, fault)) }
+
+    private mutating func span(_ milliseconds: ClosedRange<Int64>) -> Time {
+        .milliseconds(chance.within(milliseconds))
+    }
+}
