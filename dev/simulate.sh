@@ -3,6 +3,7 @@
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
 #   dev/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
+#   dev/simulate.sh regressions         the seeds that have found a bug
 #   dev/simulate.sh planted [MOST [FIRST [BUGS]]]
 #                                       seeds needed to find each planted bug, up to MOST (default 20000), from
 #                                       FIRST; BUGS is an optional comma-separated filter
@@ -17,7 +18,7 @@ root=$PWD
 package=.build/simulate
 mkdir -p "$package/Sources" "$package/Tests"
 for target in CSwiftRuntime HubCore HubWire HubSimulator phub-sim; do ln -sfn "$root/Sources/$target" "$package/Sources/$target"; done
-for target in TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
+for target in TestDirectories TestSupport HubSimulatorTests; do ln -sfn "$root/Tests/$target" "$package/Tests/$target"; done
 ln -sfn "$root/Simulation" "$package/Simulation"
 {
     printf '// swift-tools-version: 6.2\nimport PackageDescription\n'
@@ -48,7 +49,9 @@ let package = Package(
             name: "phub-sim",
             dependencies: ["HubSimulator", .product(name: "ArgumentParser", package: "swift-argument-parser")],
             swiftSettings: settings),
-        .target(name: "TestSupport", path: "Tests/TestSupport", swiftSettings: settings),
+        .target(name: "TestDirectories", path: "Tests/TestDirectories"),
+        .target(
+            name: "TestSupport", dependencies: ["TestDirectories"], path: "Tests/TestSupport", swiftSettings: settings),
         .testTarget(
             name: "HubSimulatorTests",
             dependencies: [
@@ -71,6 +74,14 @@ simulator() { # configuration
 }
 
 case "${1:-}" in
+regressions)
+    release=$(simulator release)
+    # Only a seed that fails prints anything.
+    sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt |
+        xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
+            sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release"
+    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, no violation"
+    ;;
 planted)
     export PHUB_PLANTED_SEEDS=${2:-20000} PHUB_PLANTED_FIRST=${3:-1} PHUB_PLANTED_BUGS=${4:-}
     swift test --package-path "$package" -c release -Xswiftc -enable-testing --filter 'Planted.*Tests' |
@@ -98,6 +109,8 @@ traffic)
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9 --profile "$profile"
     done
+    echo "== recommended"
+    "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-5 --profile recommended
     echo "== drawn"
     "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9
     echo "== drawn, five nodes"
