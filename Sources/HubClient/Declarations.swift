@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// A call that changes a process, and runs at most once however often it is sent.
+/// A call that changes a process, at most once however often it is sent.
 ///
 /// Declare it in a module that the server and the app share. Use ``Nothing`` for no input or output, and `Never` for no
 /// refusal.

@@ -34,7 +34,7 @@ public struct GatewayClient: Sendable {
         streams = Streams(connection, over: transport)
     }
 
-    /// Runs a command at most once, and repeats its request until the outcome is known.
+    /// Runs a command, and repeats its request until the outcome is known. It takes effect at most once.
     ///
     /// - Parameters:
     ///   - command: what to run.

@@ -2,7 +2,7 @@
 
 public import Foundation
 
-/// Commands that wait on disk until they are answered, and run at most once across restarts of the app.
+/// Commands that wait on disk until they are answered, and take effect at most once across restarts of the app.
 ///
 /// Commands for one id leave in order, one at a time. Open one outbox for a user, and keep ``run()`` going.
 public actor Outbox {

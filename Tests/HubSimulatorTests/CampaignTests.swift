@@ -110,7 +110,19 @@ struct CampaignTests {
         #expect(Simulation.run(PlanMaker.plan(seed: 6, nodes: 3, duration: .seconds(3))).traceHash != hashes[0])
     }
 
-    @Test("regression seeds pass")
+    @Test("every exception of the checkers quotes a sentence of the promises")
+    func exceptions() throws {
+        let promises = try SimulationFiles.text(of: "../PROMISES.md").replacing("\n", with: " ")
+        let table = try SimulationFiles.text(of: "README.md").split(separator: "\n")
+            .drop { !$0.hasPrefix("| Situation") }.prefix { $0.hasPrefix("|") }.dropFirst(2)
+        #expect(!table.isEmpty)
+        for row in table {
+            let quotations = row.matches(of: #/"([^"]+)"/#).map(\.output.1)
+            #expect(!quotations.isEmpty && quotations.allSatisfy { promises.contains($0) }, "\(row)")
+        }
+    }
+
+    @Test("regression seeds are well formed, and pass in a thorough run")
     func regressions() async throws {
         let lines = try SimulationFiles.text(of: "Regressions/seeds.txt").split(separator: "\n")
             .filter { !$0.hasPrefix("#") }
