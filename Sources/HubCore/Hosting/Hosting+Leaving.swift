@@ -68,7 +68,8 @@ extension Hosting {
         _ place: UInt32, to target: NodeName, tried: [NodeName] = [], kept: HandedState? = nil, _ hub: inout HubContext
     ) {
         guard let child = children[place], let id = instance(place, &hub)?.child else { return }
-        let plan = plan(child, to: target, &hub)
+        var plan = plan(child, to: target, &hub)
+        if plan.wait == nil, hub.drain == nil, needsSaveInVain(child, plan, &hub) { plan.wait = Limits.storeDoubt }
         if let wait = plan.wait, hub.drain?.leaves != true {
             if let drain = hub.drain, hub.now.advanced(by: wait) >= drain.deadline { hub.keep(child.slot.slot, true) }
             return put(off: place, for: wait, &hub)
@@ -114,6 +115,14 @@ extension Hosting {
             id: recorded.id, kind: recorded.kind, metadata: recorded.metadata, tags: recorded.tags,
             handsOver: hub.settings.handovers.contains(recorded.kind))
         return hub.settings.migration.plan(moving, to: member, because: cause)
+    }
+
+    /// Whether the state would travel through a store that this node cannot reach. A halted node has no choice.
+    private func needsSaveInVain(_ child: HostedChild, _ plan: MovePlan, _ hub: inout HubContext) -> Bool {
+        guard hub.stranding.isAside, !hub.isHalted, child.phase == .active, !(plan.isHot && plan.handsOver) else {
+            return false
+        }
+        return hub.registry.kind(of: child.slot.slot).map(hub.settings.handovers.contains) ?? false
     }
 
     private func manner(of child: HostedChild, _ plan: MovePlan, _ hub: inout HubContext) -> MoveManner {

@@ -8,10 +8,11 @@ struct SteppingAsideTests {
     private let ids = (0..<20).map { ChildID("c-\($0)") }
     private let names: [NodeName] = ["a", "b", "c", "d", "e"]
 
-    private func cluster(authority: AuthorityKind = .local) -> HubCluster {
+    private func cluster(authority: AuthorityKind = .local, migration: any MigrationStrategy = HotSwap()) -> HubCluster
+    {
         let cluster = HubCluster(seed: 2)
         (cluster.settings.handovers, cluster.settings.sharesStore) = (["cart"], true)
-        (cluster.settings.authority, cluster.owners) = (authority, [:])
+        (cluster.settings.authority, cluster.settings.migration, cluster.owners) = (authority, migration, [:])
         for name in names { cluster.boot(name) }
         cluster.view(of: names)
         cluster.start(ids.map { Child(id: $0, kind: "cart") }, on: "a")
@@ -52,6 +53,17 @@ struct SteppingAsideTests {
         let probes = cluster.live.flatMap(\.notes).count { $0 == .saving(.probe) }
         cluster.run(.seconds(30))
         #expect(cluster.live.flatMap(\.notes).count { $0 == .saving(.probe) } == probes)
+    }
+
+    @Test("a state that could move only through the store stays", arguments: [false, true])
+    func withoutHandover(isCold: Bool) throws {
+        let cluster = cluster(migration: isCold ? ColdSwap() : HotSwap(handover: false))
+        let own = cluster["b"].running
+        try #require(!own.isEmpty)
+        cut(["b"], in: cluster)
+        cluster.run(.seconds(30))
+        #expect(standings(in: cluster) == ["b": [true]] && cluster["b"].running == own)
+        #expect(ids.allSatisfy { cluster.counts(of: $0) == [1] })
     }
 
     @Test("nobody steps aside from a slow or absent database, or without a majority that saves")

@@ -2,6 +2,7 @@
 
 import Foundation
 import ProcessHub
+import Synchronization
 
 /// Ranks the members by the sum of the bytes in a child's id and their name.
 private struct BySum: DistributionStrategy {
@@ -15,14 +16,33 @@ private struct BySum: DistributionStrategy {
 
 /// One node's access to a shared store. A killed node still runs in this program, and must not write.
 struct SharedStore: HubStore {
+    final class Line: Sendable {
+        private let state = Mutex(false)
+
+        var isCut: Bool {
+            get { state.withLock { $0 } }
+            set { state.withLock { $0 = newValue } }
+        }
+    }
+
     let records: MemoryStore
+    let line: Line
     let isKilled: @Sendable () -> Bool
 
-    func write(_ new: [StoredRecord]) -> Set<StoredRecord.Key> { isKilled() ? [] : records.write(new) }
-    func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] { records.read(keys) }
+    func write(_ new: [StoredRecord]) throws -> Set<StoredRecord.Key> { isKilled() ? [] : try reach().write(new) }
+    func read(_ keys: [StoredRecord.Key]) throws -> [StoredRecord] { try reach().read(keys) }
 
-    func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
-        records.children(of: hub, after: last, limit: limit)
+    func children(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+        try reach().children(of: hub, after: last, limit: limit)
+    }
+
+    func states(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {
+        try reach().states(of: hub, after: last, limit: limit)
+    }
+
+    private func reach() throws -> MemoryStore {
+        if line.isCut { throw Story.Fault(description: "the store is out of reach") }
+        return records
     }
 }
 

@@ -21,6 +21,7 @@ struct Combination: Hashable, Sendable, CustomStringConvertible {
     enum Origin: Setting { case started, declared }
     enum Interceptors: Setting { case direct, intercepted }
     enum Records: Setting { case noRecords, keysAndTimers }
+    enum Connection: Setting { case connected, storeLost }
 
     var kind = Kind.plain
     var turns = Calls.oneTurn
@@ -36,11 +37,12 @@ struct Combination: Hashable, Sendable, CustomStringConvertible {
     var origin = Origin.started
     var interceptors = Interceptors.direct
     var records = Records.noRecords
+    var connection = Connection.connected
 
     static let settings = [
         Column(\.kind), Column(\.turns), Column(\.restart), Column(\.distribution), Column(\.migration),
         Column(\.redundancy), Column(\.partition), Column(\.store), Column(\.idle), Column(\.synchronization),
-        Column(\.seeds), Column(\.origin), Column(\.interceptors), Column(\.records),
+        Column(\.seeds), Column(\.origin), Column(\.interceptors), Column(\.records), Column(\.connection),
     ]
 
     /// A setting, with its values numbered.

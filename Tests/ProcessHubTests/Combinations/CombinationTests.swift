@@ -14,7 +14,7 @@ struct CombinationTests {
         "replicatedSynchronous,concurrentTurns,guided,coldSwap,twoPassive,staticQuorum,gossip,intercepted,keysAndTimers",
         "plain,temporary,guided,everywherePassive,dynamicQuorum,sharedStore",
         "handoverSynchronous,transient,loadBalancer,hotSwapWithoutHandover,directory,idle",
-        "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers",
+        "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers", "handover,sharedStore,storeLost",
     ]
 
     /// `PHUB_COMBINATIONS` is a seed for all pairs, or rows of values that spaces separate.

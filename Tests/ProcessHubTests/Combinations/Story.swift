@@ -53,9 +53,8 @@ final class Story {
     func tell() async {
         let steps: [(String, () async throws -> Void)] = [
             ("start", begin), ("join", join), ("move", move), ("sleep", sleep), ("failure", fail), ("restart", restart),
-            ("leave", leave),
-            ("return", comeBack), ("entities", useEntities), ("kill", kill), ("entities after the kill", countEntities),
-            ("stop", stop),
+            ("leave", leave), ("return", comeBack), ("loss of the store", loseStore), ("entities", useEntities),
+            ("kill", kill), ("entities after the kill", countEntities), ("stop", stop),
         ]
         for (name, step) in steps {
             do {
@@ -151,6 +150,28 @@ final class Story {
     private func comeBack() async throws {
         try await prepare()
         try await nodes.boot("b")
+    }
+
+    /// Node `b` alone loses the store, with changes that it has not saved, and then gets it back.
+    private func loseStore() async throws {
+        guard settings.connection == .storeLost, settings.store == .sharedStore else { return }
+        try await prepare()
+        let cut = try #require(nodes.hubs.first { $0.node.name == "b" })
+        let own = try ids.filter { try allowedNodes(of: $0).count > 1 && host(of: $0) == "b" }
+        nodes.storeOfB.isCut = true
+        defer { nodes.storeOfB.isCut = false }
+        for id in own where settings.isStored && !settings.isSynchronous && settings.records == .noRecords {
+            expected[id]?.count = try await settings.add(1, to: id, in: hub).count
+        }
+        _ = try? await cut.stored()
+        try await until { cut.hasSteppedAside ? nil : "b has not stepped aside" }
+        if settings.handsOver || settings.kind == .plain {
+            try await until { own.first { (try? self.host(of: $0)) ?? "b" == "b" }.map { "\($0) has not left b" } }
+        }
+        nodes.storeOfB.isCut = false
+        try await until { cut.hasSteppedAside ? "b has not returned" : nil }
+        // Calls that waited for a save on b have failed.
+        _ = await endCallers(of: ids)
     }
 
     private func kill() async throws {

@@ -13,6 +13,8 @@ final class StoryNodes {
 
     /// The hubs of the nodes that run, in the order of their starts.
     private(set) var hubs: [Hub] = []
+    /// Node `b` cannot reach the shared store while this is cut.
+    let storeOfB = SharedStore.Line()
     private var runs: [NodeName: (node: Node, task: Task<Void, any Error>)] = [:]
     private let settings: Combination
     private let declared: [Child]
@@ -40,7 +42,7 @@ final class StoryNodes {
             discovery: seeds.isEmpty ? .none : .seeds(seeds), cluster: ClusterName(rawValue: id),
             callDeadline: Story.patience, logger: Self.logs ? Logger(label: "story") : quietLogger())
         return try Hub("h", on: node) { [watch] in
-            let shared = SharedStore(records: records) { watch.isKilled(name) }
+            let shared = SharedStore(records: records, line: name == "b" ? storeOfB : .init()) { watch.isKilled(name) }
             settings.configure(&$0, directory: folder.appending(path: name.rawValue), shared: shared)
             $0.children = declared
         }
