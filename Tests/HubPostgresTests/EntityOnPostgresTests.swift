@@ -89,7 +89,9 @@
                 for (place, till) in tills.enumerated() { #expect(try await till.add(1) == (place == 0 ? 3 : 2)) }
 
                 try await cluster.setStore(.working)
-                try await until { try !cluster.hub(on: host).hasSteppedAside && cluster.host(of: "Till:0") == host }
+                try await until { try !cluster.hub(on: host).hasSteppedAside }
+                // No node runs it for a moment while it moves back.
+                try await until { (try? cluster.host(of: "Till:0")) == host }
                 #expect(try await tills[0].sum == 3)
                 #expect(try cluster.nodes.allSatisfy { try cluster.hub(on: $0).statesSetAside().isEmpty })
             }
