@@ -130,7 +130,7 @@ struct CallBook {
             return
         }
         let last = answered[key] ?? 0
-        if !contains(max(last, reached), min(last, reached)) {
+        if !keeps(max(last, reached), min(last, reached)) {
             hub.complain(.lost, "\(key.child) answers from state \(reached), and did from \(last) of another line (S4)")
         }
         answered[key] = max(last, reached)
@@ -149,18 +149,28 @@ struct CallBook {
     /// In a lossless world, checks that the surviving state includes every answered call.
     func checkKept(_ state: State, of child: ChildID, on hub: HostedHub) {
         if hub.world.mayFork { return checkNothingDestroyed(state, of: child, on: hub) }
-        guard let last = answered[HubChild(hub: hub.id, child: child)], !contains(state, last) else { return }
+        guard let last = answered[HubChild(hub: hub.id, child: child)], !keeps(state, last) else { return }
         hub.complain(.lost, "\(child) goes on without call \(increments[last].call), which was answered (S4)")
     }
 
     private func checkNothingDestroyed(_ state: State, of child: ChildID, on hub: HostedHub) {
         let asides = hub.store.statesSetAside.filter { $0.child?.id == child }.map { Self.state(of: $0.state) }
-        var (kept, open) = (Set<State>(), [state] + asides)
+        let kept = origins(of: [state] + asides)
+        guard let lost = acknowledged[HubChild(hub: hub.id, child: child)]?.subtracting(kept).min() else { return }
+        hub.complain(.lost, "call \(increments[lost].call) to \(child) was answered, and is in no state (S4)")
+    }
+
+    /// Whether an increment is in the history of a state, or in one that was merged into it.
+    private func keeps(_ state: State, _ increment: State) -> Bool {
+        contains(state, increment) || origins(of: [state]).contains(increment)
+    }
+
+    private func origins(of states: [State]) -> Set<State> {
+        var (kept, open) = (Set<State>(), states)
         while let next = open.popLast() {
             if next > 0, kept.insert(next).inserted { open += [increments[next].before] + increments[next].merged }
         }
-        guard let lost = acknowledged[HubChild(hub: hub.id, child: child)]?.subtracting(kept).min() else { return }
-        hub.complain(.lost, "call \(increments[lost].call) to \(child) was answered, and is in no state (S4)")
+        return kept
     }
 
     /// The children that have answered a call, sorted.

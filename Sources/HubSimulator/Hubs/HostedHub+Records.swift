@@ -135,6 +135,12 @@ extension HostedHub {
         if child.isClerk { return takeParcel(call, in: number) }
         let state = world.calls.execute(call, in: number, on: self)
         instances[number]?.state = state
+        // A life may begin in the last turn of an instance whose stop has been answered.
+        if world.calls.first(of: state) == state, let since = instances[number]?.openSince,
+            world.stops.mayHaveStopped(child, since: since), instances[number]?.life.phase != .serving
+        {
+            world.lives.asksToStop(in: state, world.calls)
+        }
         let bytes = CallBook.bytes(of: state)
         // Long changes make the store cut pieces.
         let sizes = world.isRecommended ? [0, 0, 0, 300] : [0, 0, 600, 3_000]
