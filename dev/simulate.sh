@@ -69,7 +69,8 @@ simulator() { # configuration
     local runtime=()
     # A statically linked runtime is 6% faster. Apple platforms use the system's runtime.
     if [ "$1" = release ] && [ "$(uname)" = Linux ]; then runtime=(--static-swift-stdlib); fi
-    swift build --package-path "$package" -c "$1" --product phub-sim ${runtime[@]+"${runtime[@]}"} >&2 || return 1
+    swift build --package-path "$package" -c "$1" --product phub-sim -debug-info-format none \
+        ${runtime[@]+"${runtime[@]}"} >&2 || return 1
     echo "$package/.build/$1/phub-sim"
 }
 

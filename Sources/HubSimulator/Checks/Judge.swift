@@ -76,6 +76,9 @@ final class Judge {
         case .delay(let delay, let span) where delay > .milliseconds(50): excuse(until: now + span)
         case .reject(let one, let other, _): blocked(one, other, until: Planned(now, fault).lasts, at: now)
         case .heal, .healAll, .resume: excuse(until: now)
+        case .crash, .leave:
+            // The way around a cut link needs two other nodes.
+            if now < blockedUntil, witnesses.count(where: \.isRunning) <= 4 { excuse(until: blockedUntil) }
         default: break
         }
     }

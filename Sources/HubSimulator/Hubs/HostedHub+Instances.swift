@@ -113,7 +113,7 @@ extension HostedHub {
         post(order, to: number)
     }
 
-    private func isStopped(_ child: ChildID) -> Bool {
+    func isStopped(_ child: ChildID) -> Bool {
         machine.registry.peek(child).flatMap { machine.registry.desired(of: $0) } == .stopped
     }
 

@@ -79,6 +79,9 @@ extension HostedHub {
             if instance.gate.runningCount == 0, !instance.waiters.isEmpty {
                 complain(.contract, "\(child) leaves a call")
             }
+            if instance.order.cause == .move, instance.life.isStopAsked || isStopped(child) {
+                world.liveness?.lateStarts[child] = instance.openSince + Time(Limits.movedRecord)
+            }
             instances[number] = nil
             if places[instance.id] == number { places[instance.id] = nil }
         case .runTurns(let turns): begin(turns, number)

@@ -93,6 +93,12 @@ extension HostedHub {
         guard let began = call.madeAt else { return }
         // A stop from outside refuses the calls that wait for its process.
         if end != .answered, world.stops.mayHaveStopped(call.child, since: began) { return }
+        if let held = world.liveness?.heldStops[call.child], held >= began { return }
+        if let start = world.liveness?.lateStarts[call.child], start > began, end == .answered,
+            world.now < start + LivenessBook.answer
+        {
+            return
+        }
         if let fault = world.liveness?.ended(callOf: began, isAnswered: end == .answered, at: world.now) {
             complain(.unserved, "call \(call.number) to \(call.child) \(fault)")
         }

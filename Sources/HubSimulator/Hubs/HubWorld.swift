@@ -15,6 +15,8 @@ final class HubWorld {
     @exclusivity(unchecked) var isCalm = false
     /// No fault is active.
     @exclusivity(unchecked) var isQuiet = false
+    /// The incarnations that some node has seen leave gracefully.
+    var leavers: Set<Incarnation> = []
     /// An operator has reset the cluster size.
     @exclusivity(unchecked) var areSidesSet = false
     /// Callers ask for nothing more.

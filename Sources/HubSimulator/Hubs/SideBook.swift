@@ -7,6 +7,8 @@ struct SideBook {
     /// The static quorum size, or `nil` for a majority.
     private let enough: Int?
     private var members: [Member] = []
+    /// The members that it has lost from sight, and that `most` still counts.
+    private var missing: [Member] = []
     private var most = 0
 
     /// Fails unless the strategy is a majority or static quorum.
@@ -19,15 +21,19 @@ struct SideBook {
     }
 
     /// Stops counting members that left gracefully or are known to be permanently gone.
-    mutating func see(_ view: MemberView) {
-        let hasLeft = members.contains { member in
-            !view.contains(member.name) && view.departure(of: member.name, member.incarnation) == .left
-        }
+    ///
+    /// - Returns: those that this view shows to have left.
+    mutating func see(_ view: MemberView) -> [Incarnation] {
+        let left = members.filter { !view.contains($0.name) && view.departure(of: $0.name, $0.incarnation) == .left }
+        missing = left.isEmpty ? (missing + members).filter { !view.contains($0.name) } : []
         members = view.members
-        most = hasLeft ? members.count : max(most, members.count)
+        most = left.isEmpty ? max(most, members.count) : members.count
+        return left.map(\.incarnation)
     }
 
-    var lacksQuorum: Bool {
+    /// - Parameter left: the members that any node has seen leave, of which it may have told this one.
+    func lacksQuorum(without left: Set<Incarnation>) -> Bool {
+        let most = most - missing.count { left.contains($0.incarnation) }
         guard let enough else { return members.count * 2 <= most }
         return members.count < min(enough, most)
     }
@@ -43,8 +49,8 @@ extension HostedHub {
     /// A side without quorum starts nothing.
     func checkSide(after event: HubEvent, _ effects: ArraySlice<HubEffect>) {
         if world.areSidesSet { return }
-        if case .viewChanged(let view) = event { side?.see(view) }
-        guard side?.lacksQuorum ?? false else { return }
+        if case .viewChanged(let view) = event { world.leavers.formUnion(side?.see(view) ?? []) }
+        guard side?.lacksQuorum(without: world.leavers) ?? false else { return }
         for effect in effects {
             switch effect {
             case .startInstances(let orders):
