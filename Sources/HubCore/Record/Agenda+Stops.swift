@@ -20,6 +20,8 @@ struct RecordEnding: Sendable {
     /// It has asked for the stop itself.
     var leavesKeys = false
     var hasLeftMemory = false
+    /// How many sends a process that stops itself has left, and when it stops waiting for the next to be delivered.
+    var delivering: (left: Int, until: Instant)?
     /// When a stop from outside was announced first, and when it is no longer expected.
     var announced: ClosedRange<Instant>?
     /// The announced stop has waited long enough for a snapshot. A process that gives none must be stoppable too.
@@ -104,16 +106,15 @@ extension Agenda {
         var debts = ending.hasLeftMemory ? [] : state.memory(withKeys: ending.leavesKeys, at: wall)
         ending.hasLeftMemory = true
         debts += takeCallBacks(for: heir)
-        // A process that stops itself delivers its own sends, unless repeats of its keys would wait long for that.
-        let isDelayed = courier.lanes.contains { receiver, lane in
-            state.sends[receiver]?.first?.failures.count ?? 0 > 0
-                || lane.missingSince.map { $0.duration(to: now) >= Limits.pauseLimit } == true
+        // A process that stops itself delivers its own sends while they make progress. A receiver may be stopping too,
+        // and take no calls until this process has ended. Repeats of its keys do not wait for a send that has failed.
+        let left = state.sends.reduce(0) { $0 + ($1.key.kind.isClerk ? 0 : $1.value.count) }
+        if state.isStopAsked, ending.delivering?.left != left {
+            ending.delivering = (left, now.advanced(by: Limits.pauseLimit))
         }
-        // Its receiver may be stopping too, and take no calls until this process has taken one.
-        let isStuck = courier.lanes.values.contains {
-            $0.missingSince.map { $0.duration(to: now) >= Limits.callDeadline } == true
-        }
-        guard isOutboxClosed || isStuck || (isDelayed && !state.keys.isEmpty) else { return (heir, debts) }
+        let isStuck = ending.delivering.map { $0.until <= now } == true
+        let isFailing = courier.lanes.keys.contains { state.sends[$0]?.first?.failures.count ?? 0 > 0 }
+        guard isOutboxClosed || isStuck || (isFailing && !state.keys.isEmpty) else { return (heir, debts) }
         for receiver in state.sends.keys.sorted() where !receiver.kind.isClerk {
             // One that is given up stays until it is reported, unless that waits for a snapshot.
             while let send = state.sends[receiver]?.first, isSaved(send), send.abandoned == nil || ending.isImpatient {
@@ -162,6 +163,7 @@ extension Agenda {
 
     mutating func nextOfStop(_ step: inout Step, at now: Instant, isInTurn: Bool) {
         step.stops = state.isStopAsked && owesNothing && !isOrphan && !ending.isStopComing
+        if let (left, until) = ending.delivering, left > 0, until > now { Instant.lower(&step.wake, to: until) }
         guard let times = ending.announced, !isOrphan else { return }
         let waits = !ending.isImpatient && (!state.sends.isEmpty || owesCallBacks)
         Instant.lower(&step.wake, to: waits ? patience(after: times, isInTurn) : times.upperBound)

@@ -93,7 +93,6 @@ extension HostedHub {
         guard let began = call.madeAt else { return }
         // A stop from outside refuses the calls that wait for its process.
         if end != .answered, world.stops.mayHaveStopped(call.child, since: began) { return }
-        if let held = world.liveness?.heldStops[call.child], held >= began { return }
         if let start = world.liveness?.lateStarts[call.child], start > began, end == .answered,
             world.now < start + LivenessBook.answer
         {

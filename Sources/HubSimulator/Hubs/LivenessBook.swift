@@ -51,8 +51,6 @@ struct LivenessBook {
     var openSends: [(call: Int, then: Int?)] = []
     /// When each entity with an expiry was last called.
     var lastCalls: [ChildID: Time] = [:]
-    /// When each entity was last seen to put off its stop for a send to one that does the same.
-    var heldStops: [ChildID: Time] = [:]
     /// For each entity that has stopped just after a move, when the source forgets that move.
     var lateStarts: [ChildID: Time] = [:]
 
@@ -144,12 +142,6 @@ extension HubWorld {
         }
     }
 
-    private func isStopping(_ child: ChildID) -> Bool {
-        hubs(of: Self.name(0)).contains { hub in
-            hub.open[child].flatMap { hub.instances[$0]?.record }?.writer.agenda.state.isStopAsked == true
-        }
-    }
-
     private func auditSends(on hub: HostedHub) {
         var open: [(call: Int, then: Int?)] = []
         for send in liveness?.openSends ?? [] {
@@ -159,9 +151,6 @@ extension HubWorld {
                 continue
             }
             open.append(send)
-            if debt.madeAt < now - .seconds(1), isStopping(debt.maker), isStopping(debt.receiver) {
-                liveness?.heldStops[debt.maker] = now
-            }
             guard let fault = liveness?.waits(since: debt.madeAt, at: now) else { continue }
             hub.complain(.overdue, "send \(send.call) from \(debt.maker) to \(debt.receiver) \(state): it \(fault)")
         }

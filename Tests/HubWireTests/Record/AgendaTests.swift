@@ -175,11 +175,13 @@ struct AgendaTests {
         try agenda.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
         _ = agenda.postponesStop(heir: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
         if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isHeld: true, at: .zero) }
-        for send in agenda.next(at: .zero, wall: 1, isInTurn: false).sends {
-            agenda.delivered(send, .missed("it stops", .notExecuted), at: .zero, wall: 1)
-        }
-        agenda.passOnDebts(at: Instant.zero.advanced(by: Limits.callDeadline), wall: 1, isInTurn: false)
-        #expect(agenda.state.allSends.map(\.receiver.kind) == [.heir])
+        agenda.passOnDebts(at: .zero, wall: 1, isInTurn: false)
+        // The receiver stops too, so the attempt gets no answer.
+        let step = agenda.next(at: .zero, wall: 1, isInTurn: false)
+        let second = Instant.zero.advanced(by: .seconds(1))
+        #expect(step.sends.contains { $0.receiver.kind == "k" } && step.wake == second)
+        agenda.passOnDebts(at: second, wall: 1, isInTurn: false)
+        #expect(Set(agenda.state.allSends.map(\.receiver.kind)) == [.heir])
     }
 
     @Test("dead letters are bounded, and the oldest go first")
