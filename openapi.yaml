@@ -47,7 +47,9 @@ paths:
       tags: [node]
       summary: Whether the node serves, and knows what runs on the members
       operationId: ready
-      description: A node that finds others by DNS is not ready while it is alone and no name has had an address.
+      description: >-
+        A node that finds others by DNS is not ready while it is alone and no name has had an address. Nor is a node
+        that cannot save while a majority of the members can.
       security: []
       responses:
         "200": {$ref: "#/components/responses/Text"}
