@@ -91,8 +91,8 @@ extension HostedHub {
 
     func checkLiveness(of call: OngoingCall, _ end: CallBook.End) {
         guard let began = call.madeAt else { return }
-        // A stop from outside refuses the calls that wait for its process.
-        if end != .answered, world.stops.mayHaveStopped(call.child, since: began) { return }
+        // A node that shuts down ends its own calls, and a stop from outside refuses those that wait for its process.
+        if end != .answered, resident.isLeaving || world.stops.mayHaveStopped(call.child, since: began) { return }
         if let start = world.liveness?.lateStarts[call.child], start > began, end == .answered,
             world.now < start + LivenessBook.answer
         {
