@@ -61,7 +61,7 @@ export function connect(url, options = {}) {
     const streams = [];
     return {
         /**
-         * Runs a command at most once, and repeats its request until the outcome is known. Rejects with a CallError.
+         * Sends a command until the outcome is known. It takes effect at most once. Rejects with a CallError.
          * @param {string} name @param {string} id @param {unknown} [input] @param {CallOptions} [how]
          */
         call: (name, id, input = {}, how = {}) => connection.perform({ name, id, input, key: randomName() }, how),

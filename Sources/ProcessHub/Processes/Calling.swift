@@ -4,7 +4,7 @@ public import Distributed
 internal import HubCore
 
 extension HubProcess {
-    /// Sends a call and does not wait for it: no reply, executed at most once.
+    /// Sends a call and does not wait for it: there is no reply, and the state changes at most once.
     ///
     /// ```swift
     /// try await counter.cast { try await $0.increment(by: 1) }
