@@ -25,7 +25,9 @@ struct SideBook {
     /// - Returns: those that this view shows to have left.
     mutating func see(_ view: MemberView) -> [Incarnation] {
         let left = members.filter { !view.contains($0.name) && view.departure(of: $0.name, $0.incarnation) == .left }
-        missing = left.isEmpty ? (missing + members).filter { !view.contains($0.name) } : []
+        // A leave still counts after its node has returned, until the cluster has been whole again.
+        let isCounted = left.isEmpty && view.members.count < most
+        missing = isCounted ? (missing + members).filter { view[$0.name]?.incarnation != $0.incarnation } : []
         members = view.members
         most = left.isEmpty ? max(most, members.count) : members.count
         return left.map(\.incarnation)
