@@ -66,6 +66,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let clerks = Features(rawValue: 1 << 4)
     /// The node reads several states, or several acknowledgements, from one frame.
     package static let batchedCopies = Features(rawValue: 1 << 5)
+    /// The node saves a stop with the state, and signals wakes to readers. Releases before 1.2 do neither.
+    package static let savedStops = Features(rawValue: 1 << 6)
 }
 
 /// What a connection is for.

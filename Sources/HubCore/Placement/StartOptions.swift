@@ -61,6 +61,8 @@ public struct StopOptions: Hashable, Sendable {
     package var chain: [TurnID] = []
     /// The children that are asleep, which the registry does not know, with the epochs of their stored states.
     package var sleepers: [ChildID: Epoch] = [:]
+    /// Whether the heirs get the children's idempotency keys, as they do when a process stops itself.
+    package var leavesKeys = false
 
     /// Creates options; by default, a stop has ten seconds.
     public init(deadline: Duration = Self.defaultDeadline) { self.deadline = deadline }

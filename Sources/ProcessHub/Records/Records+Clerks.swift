@@ -28,10 +28,12 @@ extension Records {
     }
 
     /// Whether no member runs a release without clerks.
-    var allKnowClerks: Bool {
+    var allKnowClerks: Bool { callbacks != nil && members(without: .clerks).isEmpty }
+
+    /// The members whose releases lack a feature.
+    func members(without feature: Features) -> [NodeName] {
         let switchboard = calls.switchboard
-        return callbacks?.members().allSatisfy { switchboard?.connection(to: $0)?.features.contains(.clerks) ?? true }
-            ?? false
+        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false } ?? []
     }
 
     private var hasStore: Bool { callbacks?.durability.storage != nil }
