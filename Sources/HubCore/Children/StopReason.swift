@@ -12,7 +12,7 @@ package enum StopReason: Equatable, Sendable {
     case ended(StopScope)
     /// The first instance of a start could not be made, so nothing has run. Earlier releases read this as `ended`.
     case neverRan(StopScope)
-    /// A start is taken back with all its instances. `start` names its operation if that is rolled back.
+    /// A start ends with all its instances. `start` names the operation that is rolled back, or that asked for the stop.
     case takenBack(StopScope, start: RequestID?)
 
     /// `nil` unless the stop follows from one start or instance.

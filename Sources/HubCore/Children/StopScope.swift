@@ -24,3 +24,8 @@ package struct StopScope: Equatable, Sendable {
         epoch.stamp.time > states && (isOfOtherStart || !instances.contains(epoch.stamp.time))
     }
 }
+
+extension Stamp {
+    /// The stamp of an erasure that is limited to the epochs up to this time.
+    package init(erasingUpTo time: UInt64) { self.init(time: time, incarnation: Incarnation(rawValue: .max)) }
+}

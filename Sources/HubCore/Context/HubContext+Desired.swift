@@ -9,11 +9,20 @@ extension HubContext {
         return .running(registry.restart(of: slot), isNew: isNew)
     }
 
-    /// Stops a child without a user's request, such as a temporary child that ended. The tombstone covers only the
-    /// current start, so a later start that has not reached this node still wins.
-    mutating func stopDesiring(of slot: Slot, because reason: StopReason) {
-        let (id, since) = (registry.id(of: slot), registry.since(of: slot))
-        _ = registry.setStopped(id, because: reason, since: since, at: now, into: &step.actions)
+    /// Writes a child's tombstone. It covers only the current start, so a later start that has not reached this node
+    /// still wins.
+    ///
+    /// - Parameter askedAt: the tombstone also covers the starts up to this request.
+    mutating func stopDesiring(of slot: Slot, because reason: StopReason, askedAt: Stamp = .zero) {
+        let (id, since) = (registry.id(of: slot), max(registry.since(of: slot), askedAt))
+        let isUnlisted = !registry.isListed(slot) && (reason == .sleep || endsUnlisted(id, slot))
+        _ = registry.setStopped(id, because: reason, since: since, isUnlisted: isUnlisted, at: now, into: &step.actions)
+    }
+
+    /// Whether the store's tombstone is all that other nodes need of an unlisted child's stop.
+    private func endsUnlisted(_ id: ChildID, _ slot: Slot) -> Bool {
+        guard let kind = registry.kind(of: slot), kind != .standIn || id.isClerk else { return false }
+        return settings.unlisted.contains(kind) && !hasOlderMembers && !settings.declared.contains(id)
     }
 
     /// Ends a start. Two owners may each have decided it, but both after the request.

@@ -35,7 +35,7 @@ extension HubContext {
         case .sleep: return .sleeps
         case .requested, .abandoned: return .stopped(stop)
         case .ended(let scope), .neverRan(let scope), .takenBack(let scope, _):
-            stop.stamp = Stamp(time: scope.states, incarnation: Incarnation(rawValue: .max))
+            stop.stamp = Stamp(erasingUpTo: scope.states)
             // Readers have forgotten the kind if the scope was widened.
             stop.kind = registry.kind(of: slot)
             return .stopped(scope.erases ? stop : nil)

@@ -20,6 +20,8 @@ struct HubContext: Equatable, Sendable {
     /// The operations that this node decided as an owner.
     var decided = DecidedChunks()
     var traps = TrapWatch()
+    var older = OlderMembers()
+    var restore = RestoreMark()
 
     // What this node may do.
     var quorum: QuorumWatch
@@ -42,7 +44,7 @@ struct HubContext: Equatable, Sendable {
     /// The rows that this batch may still process.
     var budget = Limits.batchWork
     var intake = PiecedQueue<Intake>()
-    var settlements = Settlements()
+    var stops = StopMachine()
     var due = DueQueue<Due>()
     /// A move advanced in this batch, so changes are flushed without delay.
     var hasUrgentNews = false
@@ -77,6 +79,7 @@ struct Intake: Equatable, Sendable {
         case .operation(.asked(let request)): request.work.count
         case .operation(.answered(_, _, let items)): items.count
         case .sought(_, let children), .listed(_, let children), .follows(let children): children.count
+        case .signals(let signals, _): signals.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
             .saving, .share, .unknown:
             1

@@ -38,9 +38,10 @@ package enum HubNote: Equatable, Sendable {
     case sizeChanged(Int)
     /// The answer to ``HubEvent/searchAsked(_:_:)``.
     case searched(UInt64, SearchResult)
-    /// Pass what the child owes to its heir, and answer with ``HubEvent/debtsTried(_:since:areSafe:)``.
-    case debtsDue(ChildID, since: Stamp, isRunning: Bool)
-    indirect case debtsAsked(DebtCheck)
+    /// Erase these states, although no published row says so.
+    indirect case erased(StoppedChild)
+    /// News for this node's readers of a child that may be unlisted.
+    indirect case signalled(ChildID, Feed.Signal)
     /// Another member may run children that no registry lists.
     case unlistedExpected
     /// Wakes have waited too long for these members to say what they run, and go on.

@@ -54,6 +54,8 @@ package enum DurabilityEvent: Sendable {
     case altered(FlowID)
     /// A reply waits until the copies have these turns. Answered by ``DurabilityEffect/release(_:_:_:)``.
     case replyWaits(FlowID, Ticket, changed: UInt64)
+    /// The instance's last state has a stop mark.
+    case stopping(FlowID)
     /// The instance lost quorum, so its waiting replies fail.
     case suspended(FlowID)
     /// Another instance goes on. This one saves nothing more, and its last state is offered to the other.

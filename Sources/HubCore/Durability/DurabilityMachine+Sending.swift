@@ -287,10 +287,11 @@ extension DurabilityMachine {
             last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.line != lastLine
             || (isLast && state.gate.version != last?.gate.version)
         // Earlier snapshots stop counting as held, because `run()` changes the state without a turn.
-        if isLast, flow.policy.isRestless { flow.source.renewed() }
+        if isLast, flow.policy.isRestless || flow.isStopping { flow.source.renewed() }
         let number = flow.source.took(state.gate.version, isNews: isNews, at: now)
         flow.same = (isNews ? number : flow.same.since, state.gate.version)
-        let spec = flow.child.idle == nil ? nil : flow.child
+        // A state-only instance may not know the child's specification.
+        let spec = flow.child.idle == nil ? nil : flow.isStopping ? flow.latest?.child ?? flow.child : flow.child
         flow.latest = FoundCopy(state: isNews ? state : last ?? state, number: number, child: spec)
         flow.latestAt = now
         if state.isRecord != last?.isRecord ?? false, hasEarlierReleases { chooseHolders(&flow) }

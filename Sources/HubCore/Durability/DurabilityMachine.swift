@@ -141,6 +141,7 @@ package struct DurabilityMachine: Machine {
         case .hurried(let id): change(id) { $1.source.hurry() }
         case .altered(let id): change(id) { $1.source.renewed() }
         case .replyWaits(let id, let ticket, let turns): hold(ticket, of: id, changed: turns)
+        case .stopping(let id): change(id) { _, flow in (flow.isStopping, flow.policy.isSynchronous) = (true, true) }
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
         case .lostConflict(let id): change(id) { if $1.policy.hasState { $0.outdate(&$1) } }
         case .sealed(let id, let ticket, let state): sealed(id, ticket, state)

@@ -69,6 +69,8 @@ struct Flow: Sendable {
     var rechecks = Rechecks()
     /// The turns that replies may have shown.
     var acknowledged: UInt64
+    /// Its last state has a stop mark, which no turn has made.
+    var isStopping = false
     var isEnded = false
     /// The operator's request that it began with, and whether that has been answered.
     var restoring: Restoring?

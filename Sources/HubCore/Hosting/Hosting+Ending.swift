@@ -36,8 +36,65 @@ extension Hosting {
         order.leavesState = leavesState
         order.isScoped = hub.registry.scope(of: slot) != nil
         order.savesState = children[place]?.leaving?.stage == .ending
-        if case .stopped = cause, let child = children[place] { order.mayBeReplaced = hub.mayHaveReplaced(child) }
+        if case .stopped = cause, let child = children[place] {
+            order.mayBeReplaced = hub.mayHaveReplaced(child)
+            order.isTakenOver = hub.settings.sharesStore && hub.isTakenOver(child)
+            if hub.registry.desired(of: slot) == .running, let stop = hub.stops[instance.child] {
+                (order.savesStop, order.leavesKeys) = (true, stop.leavesKeys)
+            }
+        }
         hub.step.stop(order)
+    }
+
+    // MARK: Stops that are saved
+
+    mutating func endForStop(_ slot: Slot, _ hub: inout HubContext) {
+        guard let place = children.place(of: slot), let child = children[place] else { return }
+        if child.phase != .ending { abandonMove(of: place, child, &hub) }
+        order(place, .stopped, &hub)
+    }
+
+    mutating func beginStateOnly(_ slot: Slot, _ hub: inout HubContext) {
+        if let place = children.place(of: slot), let child = children[place] {
+            abandonMove(of: place, child, &hub)
+            drop(place, &hub)
+        }
+        begin(slot, .restart, epoch: nil, &hub)
+    }
+
+    /// Removes the record of an instance that has finished its stop. After any other, the next instance goes on.
+    ///
+    /// - Returns: what a finished stop has ended.
+    mutating func stopEnded(_ instance: InstanceID, _ exit: ExitReason, isFinished: Bool, _ hub: inout HubContext)
+        -> (Slot, StopScope)?
+    {
+        guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
+            var child = children[place], child.runs(instance.epoch)
+        else { return nil }
+        guard isFinished || (hub.registry.desired(of: slot) == .running && child.leaving?.isCommitted != true) else {
+            set(.ending, place)
+            ended(instance, .stopped, &hub)
+            return nil
+        }
+        hub.budget -= 1
+        deactivate(place, instance.child, exit, &hub)
+        abandonMove(of: place, child, &hub)
+        guard isFinished else {
+            rest(place, until: hub.now.advanced(by: Limits.stopRetry), &hub)
+            return nil
+        }
+        child.noteFenced(instance.epoch)
+        drop(place, &hub)
+        return (slot, hub.scope(ending: child))
+    }
+
+    // MARK: Other ends
+
+    /// Reports the end of an activation, before a successor starts.
+    private mutating func deactivate(_ place: UInt32, _ id: ChildID, _ reason: ExitReason, _ hub: inout HubContext) {
+        guard let child = children[place], child.isActivated else { return }
+        hub.step.announce(.deactivated(InstanceID(child: id, epoch: child.epoch), reason))
+        children.change(place) { $0.isActivated = false }
     }
 
     /// Lets a stop complete before the instance ends, because one of the instance's turns is waiting for the stop.
@@ -78,11 +135,7 @@ extension Hosting {
         guard let slot = hub.registry.slot(of: instance.child), let place = children.place(of: slot),
             let child = children[place], child.runs(instance.epoch)
         else { return }
-        if child.isActivated {
-            // Report the deactivation before a successor starts.
-            hub.step.announce(.deactivated(InstanceID(child: instance.child, epoch: child.epoch), reason))
-            children.change(place) { $0.isActivated = false }
-        }
+        deactivate(place, instance.child, reason, &hub)
         hub.widenStop(after: child)
         switch child.phase {
         case .ending where reason == .normal && hub.registry.desired(of: slot) == .running:
@@ -111,8 +164,10 @@ extension Hosting {
         switch ExitVerdict(hub.registry.restart(of: slot), after: reason) {
         case .stopDesiring:
             drop(place, &hub)
-            if isMade {
-                hub.stopDesiring(after: child, sleeps: sleeps, mayOwe: reason != .normal)
+            if isMade, reason == .normal {
+                hub.stopDesiring(after: child, sleeps: sleeps)
+            } else if isMade {
+                hub.giveUp(slot, .failed, or: .ended(hub.scope(ending: child)))
             } else {
                 hub.takeBackStart(of: slot, after: child)
             }

@@ -8,7 +8,7 @@ extension Hosting {
     /// - Returns: whether it waits.
     mutating func holdBack(_ place: UInt32, _ slot: Slot, _ hub: inout HubContext) -> Bool {
         guard let hold = hub.hold(of: slot), hold.barsInstances, !hub.settings.handovers.contains(hold.last.kind),
-            let child = children[place]
+            let child = children[place], hub.stops[hub.registry.id(of: slot)] == nil
         else { return false }
         if child.arriving == nil { waitForHold(place, &hub) } else { declineAfterFailure(place, child, &hub) }
         return true

@@ -78,6 +78,12 @@ extension Hosting {
         guard var child = hub.registry.child(of: slot), let hosted = children[place] else { return drop(place, &hub) }
         // They hold its replicas, and are saved with its state for the strategy that places it when it wakes.
         if hub.candidates.places { child.nodes = hub.registry.placedOn(slot) }
+        let stop = hosted.arriving == nil ? hub.stops[child.id] : nil
+        if stop != nil, hub.settings.kinds?.contains(child.kind) == false {
+            let idle = child.idle
+            child = Child(id: child.id, kind: .standIn)
+            child.idle = idle
+        }
         set(.starting, place)
         if child.revision != hosted.revision { children.change(place) { $0.revision = child.revision } }
         let kept = hosted.state
@@ -85,11 +91,13 @@ extension Hosting {
             child: child, epoch: instance.epoch, activation: kept?.activation(at: hub.now) ?? .fresh,
             cause: hosted.cause, deadline: startDeadline(of: child.kind, slot, &hub))
         order.place = place
-        if hub.registry.exposure(of: slot).isGuess {
+        (order.finishesStop, order.leavesKeys) = (stop != nil, stop?.leavesKeys == true)
+        if hub.settings.sharesStore, hosted.cause != .start { order.since = hub.registry.since(of: slot) }
+        if hub.registry.exposure(of: slot).isGuess, stop == nil {
             order.guess = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
         }
         order.isHidden = hosted.arriving != nil
-        order.isHusk = hub.barsInstances(of: slot)
+        order.isHusk = stop != nil || hub.barsInstances(of: slot)
         if order.isHusk != hosted.isHusk { children.change(place) { $0.isHusk = order.isHusk } }
         order.state = kept?.state
         hub.step.start(order)

@@ -2,14 +2,45 @@
 
 extension HubContext {
     /// Stops a child whose instance has ended by itself. A successor that this node has not heard of goes on.
-    ///
-    /// - Parameter mayOwe: it has failed, and so has passed nothing to its heir.
-    mutating func stopDesiring(after child: HostedChild, sleeps: Bool, mayOwe: Bool = false) {
-        if mayOwe { return giveUp(child.slot.slot, because: .ended(scope(ending: child))) }
+    mutating func stopDesiring(after child: HostedChild, sleeps: Bool) {
         stopDesiring(of: child.slot.slot, because: sleeps ? .sleep : .ended(scope(ending: child)))
     }
 
-    private func scope(ending child: HostedChild) -> StopScope {
+    /// Whether a stop is saved with the child's state. A sleeper, or a kind that this node does not know, may have one.
+    ///
+    /// A restore discards what a process owes. A side without quorum can save only to a shared store.
+    func savesStop(of child: ChildID, _ slot: Slot?) -> Bool {
+        guard let saved = settings.savedKinds, !child.isClerk, restore.phase(of: child) != .closed,
+            settings.sharesStore || !isPartitioned
+        else { return false }
+        return slot.flatMap(registry.kind(of:)).map { saved.contains($0) || settings.kinds?.contains($0) != true } ?? true
+    }
+
+    /// Stops a child that no caller has asked to stop.
+    ///
+    /// - Parameter reason: that of the tombstone, if there is no state to save the stop with.
+    mutating func giveUp(_ slot: Slot, _ cause: StopMachine.Cause, or reason: StopReason) {
+        let child = registry.id(of: slot)
+        guard savesStop(of: child, slot) else { return stopDesiring(of: slot, because: reason) }
+        stops.begin(child, cause, starter: registry.starter(of: slot))
+        registry.touch(slot)
+    }
+
+    /// The row under which a child's stop is saved. A sleeper gets one that no peer or reader sees.
+    ///
+    /// - Returns: `nil` if the registry is full.
+    mutating func row(toStop id: ChildID, for operation: RequestID) -> Slot? {
+        let found = registry.find(id)
+        if isRunning(found) || stops[id] != nil { return found.slot }
+        let kind = id.entityName.flatMap { settings.entities.contains($0.kind) ? $0.kind : nil }
+        var child = Child(id: id, kind: kind ?? .standIn)
+        child.idle = Limits.heirIdle
+        return registry.setDesired(
+            .running(child, placedOn: []), for: id, at: found, origin: operation, as: .guessed, now,
+            into: &step.actions)?.slot
+    }
+
+    func scope(ending child: HostedChild) -> StopScope {
         let slot = child.slot.slot
         // A target that has been given the child ends with it.
         let given = child.leaving.flatMap { $0.isCommitted ? $0.epoch : nil } ?? .none
@@ -21,11 +52,14 @@ extension HubContext {
         return StopScope(instances: instances, states: max(fenced.stamp.time, erased))
     }
 
+    /// Whether a later instance has finished the child's stop.
+    func isTakenOver(_ child: HostedChild) -> Bool {
+        registry.scope(of: child.slot.slot).map { $0.states > child.epoch.stamp.time } ?? false
+    }
+
     /// Whether a later instance may have run the stopped child, while this node was cut off or paused.
     func mayHaveReplaced(_ child: HostedChild) -> Bool {
-        if case .ended(let scope)? = registry.stopReason(of: child.slot.slot), scope.states > child.epoch.stamp.time {
-            return true
-        }
+        if isTakenOver(child) { return true }
         return child.isSuspended || isHalted || view?.standing == .unsure || child.epoch.stamp < runBegan
             || child.epoch < child.outranker
     }
@@ -49,7 +83,7 @@ extension HubContext {
         stopDesiring(of: slot, because: .takenBack(scope, start: nil))
     }
 
-    /// Erases a state that the stop means, although its writer did not know of it.
+    /// Extends a tombstone to the state of an instance that it ends, and that its writer did not know of.
     mutating func widenStop(after child: HostedChild) {
         let slot = child.slot.slot
         switch registry.stopReason(of: slot) {

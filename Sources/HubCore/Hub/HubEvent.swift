@@ -18,6 +18,9 @@ package enum HubEvent: Equatable, Sendable {
     case drainAsked(deadline: Duration)
     /// Drain the node without leaving, and report by the deadline. The remaining children keep running.
     case emptyAsked(deadline: Duration)
+    /// Which release a peer runs; `nil` for this one or a later one. Arrives before the peer's messages.
+    case releaseSeen(NodeName, OlderRelease?)
+    indirect case restoreMarked(RestoreMark)
     /// Treat the current members as the whole cluster.
     case clusterSizeReset
     case timePassed
@@ -37,10 +40,6 @@ package enum HubEvent: Equatable, Sendable {
     /// Ask the members for a child that readers do not know. Answered by ``HubNote/searched(_:_:)`` with this number.
     /// Without a child, it only asks whether a majority answers.
     case searchAsked(UInt64, ChildID?)
-    /// Whether the heir of a child that was given up has what that owes. If not, the machine may ask again at once.
-    case debtsTried(ChildID, since: Stamp, areSafe: Bool)
-    /// The answer to a ``DebtCheck``, with the children that may still owe. The machine may ask about them again at once.
-    case debtsChecked(UInt64, owing: [ChildID])
     /// A feed of a child that may be unlisted has begun or ended on this node.
     case followed(ChildID, Bool)
 
@@ -67,6 +66,8 @@ package enum HubEvent: Equatable, Sendable {
     case turnsCounted(InstanceID, UInt64)
     /// An instance ended on order, by itself, or because its body threw. Always follows its start event.
     case instanceEnded(InstanceID, ExitReason)
+    /// See ``InstanceReport/stopEnded(_:_:isFinished:)``.
+    case stopEnded(InstanceID, ExitReason, isFinished: Bool)
     /// An idle instance ended, and its state is kept.
     case instanceSlept(InstanceID)
     /// See ``DurabilityEffect/fenced(_:isEmpty:)``.
@@ -100,6 +101,7 @@ extension HubEvent {
         case .notSealed(let instance, let why): self = .instanceNotSealed(instance, why)
         case .failed(let instance, let fault): self = .instanceFailed(instance, fault)
         case .ended(let instance, let reason): self = .instanceEnded(instance, reason)
+        case .stopEnded(let instance, let exit, let isFinished): self = .stopEnded(instance, exit, isFinished: isFinished)
         case .outdated(let instance, let epoch): self = .authorityAnswered(.outdated([instance], by: epoch))
         case .slept(let instance): self = .instanceSlept(instance)
         }

@@ -18,7 +18,7 @@ extension HubMachine {
         case .start(let items, let existing):
             for item in items {
                 let place = ItemPlace(chunk: chunk, place: item.place)
-                if answerKnown(place) || heldStops.queues(request, for: item.child.id, at: hub.now) { continue }
+                if answerKnown(place) { continue }
                 let isLacking = isLacking(item.child.kind)
                 let found = hub.registry.find(item.child.id)
                 if let first = firstToHear(of: item, found, request) {
@@ -48,8 +48,8 @@ extension HubMachine {
         case .stop(let items), .undo(let items):
             for item in items {
                 let place = ItemPlace(chunk: chunk, place: item.place)
-                if answerKnown(place) || heldStops.queues(request, for: item.child, at: hub.now) { continue }
-                let owner = hub.ownerOrRefuser(of: item.child, hub.registry.find(item.child), kind: nil)
+                if answerKnown(place) { continue }
+                let owner = decider(ofStop: item.child)
                 guard owner == hub.node else {
                     let work = request.work.isUndo ? OperationRequest.Work.undo([item]) : .stop([item])
                     pass(work, to: owner, request, place, &foreign)
@@ -57,10 +57,9 @@ extension HubMachine {
                 }
                 stop(item, request, place)
             }
-            askForChecks()
         case .change(let item):
             let place = ItemPlace(chunk: chunk, place: 0)
-            if answerKnown(place) || heldStops.queues(request, for: item.child, at: hub.now) { return }
+            if answerKnown(place) { return }
             let owner = decider(of: item)
             guard owner == hub.node else {
                 return pass(.change(item), to: owner, request, place, &foreign, now: true)
@@ -186,6 +185,7 @@ extension HubMachine {
         _ request: OperationRequest, _ place: ItemPlace
     ) {
         if refusesStart(place) { return }
+        if let slot = found.slot, hub.stops[item.child.id] != nil { return park(.start([item], existing), of: request, at: slot) }
         if let slot = found.slot, !hub.registry.isListed(slot),
             !request.isGuess || hub.registry.kind(of: slot) != item.child.kind,
             !list(slot, for: .start([item], existing), of: request)
@@ -218,9 +218,8 @@ extension HubMachine {
         let nodes = item.placedOn.isEmpty && hub.candidates.isRecorded ? [hub.node] : item.placedOn
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let recorded = hub.registry.setDesired(
-            content, since: since, for: item.child.id, at: found, origin: request.operation, isGuess: request.isGuess,
-            hub.now,
-            into: &hub.step.actions)
+            content, since: since, for: item.child.id, at: found, origin: request.operation,
+            as: request.isGuess ? .guessed : .listed, hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }

@@ -23,7 +23,7 @@ extension HubMachine {
             else { continue }
             hub.step.tell(.undeclared(child))
             if hub.settings.undeclared.stops, searches.mayAbandon(&hub) {
-                hub.giveUp(slot, because: .abandoned, isRunning: true)
+                hub.giveUp(slot, .abandoned, or: .abandoned)
             }
         }
         if declarations.isWaiting { hub.due.add(.undeclared, at: hub.now.advanced(by: hub.settings.undeclared.time)) }

@@ -75,7 +75,6 @@ extension HubMachine {
             }
             return endEmptying()
         }
-        guard heldStops.isEmpty || hub.now >= drain.deadline else { return }
         hub.drain?.isReported = true
         requests.giveUpAll(&hub)
         hub.step.drainEnded(moved: drain.moved, failed: drain.failed)

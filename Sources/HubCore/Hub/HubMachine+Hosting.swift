@@ -21,6 +21,7 @@ extension HubMachine {
         guard let (place, slot) = hosting.find(instance, &hub) else { return }
         if fault == .unknownKind, let kind = hub.registry.kind(of: slot) { lack(kind) }
         guard hosting.startFailed(place, &hub) else { return }
+        if hub.stops[instance.child] != nil { return hosting.rest(place, until: hub.now, &hub) }
         if fault == .wrongGuess {
             // A member's entry may have taken the place of the guess.
             return hub.registry.exposure(of: slot).isGuess

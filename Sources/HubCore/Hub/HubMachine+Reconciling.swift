@@ -6,9 +6,12 @@ extension HubMachine {
     mutating func look(at slot: Slot) {
         hub.budget -= 1
         endReunionIfAlive(slot)
-        if !hub.registry.isListed(slot) { listIfNeeded(slot) }
-        if !listing.parked.isEmpty { unpark(slot) }
-        reconcile(slot)
+        if hub.stops.isEmpty || !advanceStop(of: slot) {
+            if !hub.registry.isListed(slot) { listIfNeeded(slot) }
+            if !listing.parked.isEmpty { unpark(slot) }
+            reconcile(slot)
+        }
+        if listing.follows.hasFollowers { listing.follows.signal(slot, &hub) }
         if !hub.traps.holds.isEmpty { failStarts(ifHeld: slot) }
         // A child that is withheld from peers, or guessed, is hidden from local readers.
         if !hub.registry.isWithheld(slot) {
@@ -28,7 +31,6 @@ extension HubMachine {
             guard hub.view?.standing == .serving || hub.takesIn, hub.registry.desired(of: slot) == .running else {
                 return
             }
-            if hub.isGivenUp(slot) { return }
             if isRefused(slot) { return hub.takeBackStart(of: slot) }
             let named = hub.supervisor(of: slot)
             guard named == hub.node || hub.isGivenToThisNode(slot) else { return }
@@ -64,7 +66,7 @@ extension HubMachine {
         case .arrived: hosting.arrived(slot, &hub)
         case .activate(let isRestored): hosting.activate(slot, isRestored: isRestored, &hub)
         case .count: hosting.count(slot, &hub)
-        case .stopDesiring: if searches.mayAbandon(&hub) { hub.giveUp(slot, because: .abandoned) }
+        case .stopDesiring: if searches.mayAbandon(&hub) { hub.giveUp(slot, .abandoned, or: .abandoned) }
         }
     }
 

@@ -1,9 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// Decides the stops and rollbacks of the children that this node owns.
+// Decides stops and rollbacks, and does what the ``StopMachine`` says.
 
 extension HubMachine {
+    /// The node that decides a stop: the host if it must save the stop, and otherwise the owner.
+    mutating func decider(ofStop child: ChildID) -> NodeName? {
+        let found = hub.registry.find(child)
+        guard hub.isRunning(found), let slot = found.slot else {
+            return hub.ownerOrRefuser(of: child, found, kind: hub.settings.sharesStore ? child.entityName?.kind : nil)
+        }
+        if hub.savesStop(of: child, slot), let host = host(of: slot), !hub.older.contains(host) { return host }
+        return hub.ownerOrRefuser(of: child, found, kind: nil)
+    }
+
+    /// The member that has an instance of a child, or is to make the next.
+    private mutating func host(of slot: Slot) -> NodeName? {
+        if let own = hosting.children[slot], own.arriving == nil, own.leaving?.isCommitted != true { return hub.node }
+        let copies = hub.registry.copies(of: slot).filter { hub.memberIncarnations.contains($0.incarnation) }
+        return copies.sorted { $0.copy.epoch > $1.copy.epoch }.compactMap { known -> NodeName? in
+            switch known.copy.status {
+            case .moved(let target, _): target
+            case .prepared, .passive: nil
+            case .starting, .active, .moving, .idle: known.node
+            }
+        }.first
+    }
+
     mutating func stop(_ item: StopItem, _ request: OperationRequest, _ place: ItemPlace) {
+        if hub.stops.isAsked(item.child, by: request.operation) { return saveStop(of: item.child, request, place) }
         let undone = AskedOperation.undone(by: request.operation)
         let slot = hub.registry.slot(of: item.child)
         let desired = slot.flatMap { hub.registry.desired(of: $0) }
@@ -14,13 +38,22 @@ extension HubMachine {
         }
         let origin = hub.registry.origin(of: slot)
         if item.known > hub.registry.stamp(of: slot) { return }
+        if case .ended(let scope)? = hub.registry.stopReason(of: slot), hub.registry.stamp(of: slot) > request.stamp,
+            !request.work.isUndo, hub.savesStop(of: item.child, slot)
+        {
+            // A successor may have found the mark of this very stop.
+            let sharesStore = hub.settings.sharesStore
+            hub.stopDesiring(
+                of: slot, because: StopMachine.reason(for: .requested(request.operation), scope, sharesStore: sharesStore))
+            return watchStop(slot, place)
+        }
         // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
         let isAsleep = hub.registry.isAsleep(slot) || (item.isAsleep && origin != request.operation)
         if desired == .stopped, !isAsleep || request.work.isUndo {
             guard origin == request.operation || (request.work.isUndo && origin == undone) else {
                 return miss(item.child, request, place)
             }
-            return watchStop(slot, hub.registry.stamp(of: slot), hub.registry.tellAgain(slot), place)
+            return watchStop(slot, place)
         }
         if request.work.isUndo { return undoStart(of: slot, request, place) }
         if hub.registry.stamp(of: slot) > request.stamp {
@@ -55,13 +88,22 @@ extension HubMachine {
             return acknowledgements.say(.decided(.stopped(hosts: [], holders: 1), stamp: .zero), place, &hub)
         }
         if let child { scope.add(stateOf: child) }
-        recordStop(of: hub.registry.id(of: slot), request, place, scope: scope)
+        // A state that is older than the start stays, with all that it owes.
+        let keepsState = !(child?.ownsState ?? !hub.registry.isOnDemand(slot))
+        recordStop(of: hub.registry.id(of: slot), request, place, scope: scope, keepsState: keepsState)
     }
 
     private mutating func recordStop(
-        of child: ChildID, _ request: OperationRequest, _ place: ItemPlace, scope: StopScope? = nil
+        of child: ChildID, _ request: OperationRequest, _ place: ItemPlace, scope: StopScope? = nil,
+        keepsState: Bool = false
     ) {
-        if holdsStop(of: child, request, scope: scope) { return }
+        let slot = hub.registry.slot(of: child)
+        if !keepsState, hub.savesStop(of: child, slot) {
+            guard let host = slot.flatMap({ host(of: $0) }), hub.older.contains(host) else {
+                return saveStop(of: child, request, place)
+            }
+            guard hub.olderHostOwesNothing(for: child, on: host) else { return }
+        }
         // What a rollback ends bears the name of the start, so that a late request of it starts nothing.
         let name = request.work.isUndo ? AskedOperation.undone(by: request.operation) : request.operation
         let since = request.work.isUndo ? nil : hub.registry.since(request.stamp, at: hub.now)
@@ -72,73 +114,121 @@ extension HubMachine {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
         if !request.work.isUndo { forgive(child, withKind: false) }
-        watchStop(recorded.slot, recorded.stamp, recorded.mark, place)
+        watchStop(recorded.slot, place, mark: recorded.mark)
     }
 
-    private mutating func watchStop(_ slot: Slot, _ stamp: Stamp, _ mark: DesiredMark, _ place: ItemPlace) {
-        let hosts = hub.possibleHosts(of: slot)
+    /// Answers an operation once the members know of the child's tombstone.
+    private mutating func watchStop(_ slot: Slot, _ place: ItemPlace, mark: DesiredMark? = nil) {
+        defer { look(at: slot) }
+        guard hub.registry.isListed(slot) else {
+            let erased = Stamp(erasingUpTo: hub.registry.erasedUntil(slot))
+            return acknowledgements.say(.decided(.stopped(hosts: [hub.node], holders: 0), stamp: erased), place, &hub)
+        }
+        var hosts = hub.possibleHosts(of: slot)
+        if mark == nil, hosts.isEmpty { hosts = [hub.node] }
         for host in hosts { hub.registry.tellDirectly(host, at: hub.now) }
-        let state = ItemState.stopping(stamp: stamp, mark: mark.number, hosts: hosts)
+        let mark = mark ?? hub.registry.tellAgain(slot)
+        let state = ItemState.stopping(stamp: hub.registry.stamp(of: slot), mark: mark.number, hosts: hosts)
         hub.decided.set(state, of: place, slot: slot)
         acknowledgements.watch(slot, place, &hub)
-        look(at: slot)
     }
 }
 
-// MARK: - Debts
+// MARK: - Stops that are saved
 
 extension HubMachine {
-    /// Whether the stop has to wait for a ``DebtCheck``. One that was made of an earlier instance does not count.
-    private mutating func holdsStop(of child: ChildID, _ request: OperationRequest, scope: StopScope?) -> Bool {
-        let slot = hub.registry.slot(of: child)
-        guard !child.isClerk, hub.mayOwe(slot) else { return false }
-        let host = slot.flatMap { hub.hosts(of: $0).first }
-        if heldStops.cleared[child] == host?.epoch ?? Epoch.none { return false }
-        if let scope, let slot, host.map({ scope.spares($0.epoch) }) ?? awaitsFirstInstance(slot) { return false }
-        heldStops.hold(child, at: host, for: request, at: hub.now)
+    private mutating func saveStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
+        let isNew = !hub.stops.isAsked(child, by: request.operation)
+        // The request may have lain in a paused node. Only a caller that still waits makes a new one.
+        if isNew, !request.work.isUndo, case let present = hub.registry.mint(at: hub.now),
+            present.isLate(for: request.stamp, by: Limits.stopWanted * 2 * max(1, hub.settings.distance))
+        {
+            return acknowledgements.say(.outdated(present), place, &hub)
+        }
+        guard let slot = hub.row(toStop: child, for: request.operation) else {
+            return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
+        }
+        let asker = StopMachine.Asker(request: request, place: place.place)
+        hub.stops.ask(child, for: asker, starter: hub.registry.starter(of: slot), at: hub.now)
+        // Code of an instance that is ending already may be waiting for this operation.
+        if isNew, hosting.children[slot]?.phase == .ending { hosting.endForStop(slot, &hub) }
+        look(at: slot)
+    }
+
+    /// - Returns: whether a stop is under way, so that the reconciler must leave the child alone.
+    mutating func advanceStop(of slot: Slot) -> Bool {
+        let child = hub.registry.id(of: slot)
+        guard let stop = hub.stops[child] else { return false }
+        let facts = facts(of: stop, child, slot)
+        switch hub.stops.next(for: child, facts, at: hub.now) {
+        case .reconcile: return false
+        case .wait(let time): if let time { hub.due.add(.child(hub.registry.reference(to: slot)), at: time) }
+        case .endInstance: hosting.endForStop(slot, &hub)
+        case .startStateOnly: hosting.beginStateOnly(slot, &hub)
+        case .giveUp:
+            _ = hub.stops.remove(child)
+            if hub.registry.exposure(of: slot).isGuess, facts.instance != .running { refuteGuess(slot) }
+            return false
+        }
         return true
     }
 
-    private mutating func awaitsFirstInstance(_ slot: Slot) -> Bool {
-        hosting.children[slot]?.cause == .start && isBegun(slot)
+    private mutating func facts(of stop: StopMachine.Stop, _ child: ChildID, _ slot: Slot) -> StopMachine.Facts {
+        var facts = StopMachine.Facts()
+        facts.isDesired =
+            hub.registry.desired(of: slot) == .running
+            && stop.ends(startOf: hub.registry.starter(of: slot), since: hub.registry.since(of: slot))
+        let hosted = hosting.children[slot]
+        switch hosted?.phase {
+        case .ending?: facts.instance = .stopping
+        case _ where hosted?.arriving != nil || hosted?.leaving?.isCommitted == true: facts.instance = .arriving
+        case .queued?, .claiming?: facts.instance = .queued
+        case .starting?: facts.instance = hosted?.isHusk == true ? .stopping : .running
+        case .hidden?, .opening?, .active?: facts.instance = .running
+        case .waiting?, .given?, nil:
+            let isHashOwner = hub.registry.exposure(of: slot).isGuess || hub.supervisor(of: slot) == hub.node
+            facts.isDecidedHere =
+                hub.drain == nil && (host(of: slot).map { $0 == hub.node } ?? (isHashOwner || decider(ofStop: child) == hub.node))
+            let verdict = hub.shareVerdict(on: slot)
+            facts.mayStart = hub.doubt(about: .takingOver) == nil && verdict != .unsettled && verdict != .foreign
+        }
+        return facts
     }
 
-    mutating func debtsChecked(_ number: UInt64, owing: [ChildID]) {
-        guard var held = heldStops.release(number) else { return }
-        let (stop, children) = (held.waiting.removeFirst(), Set(held.check.children))
-        for child in owing { held.epochs[child] = nil }
-        heldStops.cleared = held.epochs
-        if case .undo(let items) = stop.request.work {
-            rollBack(items.filter { children.contains($0.child) }, stop.request)
+    mutating func advanceQueuedStop() -> Bool {
+        guard let child = hub.stops.takeQueued() else { return false }
+        if let slot = hub.registry.slot(of: child) { look(at: slot) }
+        return true
+    }
+
+    /// An instance has ended, and has tried to save its stop and to pass on what it owes.
+    mutating func stopEnded(_ instance: InstanceID, _ exit: ExitReason, isFinished: Bool) {
+        guard let (slot, scope) = hosting.stopEnded(instance, exit, isFinished: isFinished, &hub) else { return }
+        let stop = hub.stops.remove(instance.child)
+        let (starter, since) = (hub.registry.starter(of: slot), hub.registry.since(of: slot))
+        if hub.registry.desired(of: slot) == .running, stop?.ends(startOf: starter, since: since) != false {
+            let reason = StopMachine.reason(for: stop?.cause, scope, sharesStore: hub.settings.sharesStore)
+            hub.stopDesiring(of: slot, because: reason, askedAt: stop?.askedAt ?? .zero)
         } else {
-            decide(stop)
+            hub.step.announce(.erased(StoppedChild(instance.child, at: Stamp(erasingUpTo: scope.states), kind: nil)))
         }
-        heldStops.cleared = [:]
-        for var next in held.waiting {
-            // This node's own callers asked after the stop, so its tombstone must not outdate them.
-            if next.request.asker == hub.node, !next.request.work.isUndo, hub.acts {
-                next.request.stamp = hub.registry.mint(at: hub.now)
-            }
-            decide(next)
+        if case .requested? = stop?.cause { forgive(instance.child, withKind: false) }
+        hub.registry.pin(slot)
+        for asker in stop?.askers ?? [] {
+            if let chunk = open(asker.request) { watchStop(slot, ItemPlace(chunk: chunk, place: asker.place)) }
         }
+        look(at: slot)
+        hub.registry.unpin(slot)
     }
 
-    private mutating func decide(_ waiting: HeldStops.Waiting) {
-        guard waiting.isCurrent(at: hub.now) else { return }
-        var request = waiting.request
-        request.remaining -= waiting.since.duration(to: hub.now)
-        decide(request)
+    /// One of an instance's turns waits for its stop, and the instance for that turn.
+    mutating func letGo(_ instance: InstanceID) {
+        guard let slot = hosting.letGo(instance, &hub) else { return }
+        for asker in hub.stops.takeAskersOfTurns(instance.child) {
+            guard let chunk = open(asker.request) else { continue }
+            let result = ItemResult.decided(.stopped(hosts: [hub.node], holders: 1), stamp: .zero)
+            acknowledgements.say(result, ItemPlace(chunk: chunk, place: asker.place), &hub)
+        }
+        acknowledgements.settle(slot, hosting.children, &hub)
     }
-
-    /// Nobody repeats a rollback after its deadline, so this node finishes it, whoever owns the children by now.
-    private mutating func rollBack(_ items: [StopItem], _ request: OperationRequest) {
-        hub.decided.resume(request.operation)
-        guard let chunk = open(request) else { return }
-        hub.step.waitingTurns = request.chain
-        defer { hub.step.waitingTurns = [] }
-        for item in items { stop(item, request, ItemPlace(chunk: chunk, place: item.place)) }
-        askForChecks()
-    }
-
-    mutating func askForChecks() { for check in heldStops.takeChecks() { hub.step.tell(.debtsAsked(check)) } }
 }

@@ -6,7 +6,7 @@
 /// What the machine keeps for children that are not listed.
 struct Listing: Equatable, Sendable {
     var follows = Follows()
-    /// The operations that wait until a guess is decided.
+    /// The operations that wait until a guess is decided, or a stop is over.
     var parked: [Slot: [OperationRequest]] = [:]
     /// Shares may be on their way, or owed.
     var isExchanging = false
@@ -28,7 +28,7 @@ extension HubMachine {
         }
         let mayStay =
             isOwner && !isTroubled && hub.settings.unlisted.contains(kind)
-            && !hub.registry.hasForeignCopy(slot) && !listing.follows.contains(hub.registry.id(of: slot))
+            && !hub.registry.hasForeignCopy(slot) && !needsListingForOlder(slot, kind)
             && hub.shares.mayKeep(hub.registry.hash(of: slot)) { !hub.candidates.lacks(kind, $0) }
         if !mayStay { hub.registry.list(slot, at: hub.now, into: &hub.step.actions) }
     }
@@ -37,7 +37,7 @@ extension HubMachine {
     mutating func needsSearch(_ found: Registry.Found) -> Bool {
         guard hub.settings.registry.isRecorded, !hub.candidates.places else { return true }
         guard let slot = found.slot, !hub.isRunning(found) else { return false }
-        return hosting.children.place(of: slot) != nil || hub.registry.stopReason(of: slot) ?? .sleep != .sleep
+        return hosting.children.place(of: slot) != nil || (hub.registry.desired(of: slot) != nil && !hub.registry.hasLocalTombstone(slot))
     }
 
     /// Puts a guess without an instance to sleep. Its askers look for the stored specification, and start that.
@@ -56,20 +56,22 @@ extension HubMachine {
     mutating func list(_ slot: Slot, for work: OperationRequest.Work, of request: OperationRequest) -> Bool {
         hub.registry.list(slot, at: hub.now, into: &hub.step.actions)
         guard hub.registry.exposure(of: slot).isGuess else { return true }
+        park(work, of: request, at: slot)
+        return false
+    }
+
+    mutating func park(_ work: OperationRequest.Work, of request: OperationRequest, at slot: Slot) {
         var request = request
         request.work = work
         if listing.parked[slot]?.count ?? 0 < Limits.parkedRequests {
             listing.parked[slot, default: []].append(request)
         }
-        return false
     }
 
     mutating func unpark(_ slot: Slot) {
-        guard !hub.registry.exposure(of: slot).isGuess else { return }
+        guard !hub.registry.exposure(of: slot).isGuess, hub.stops[hub.registry.id(of: slot)] == nil else { return }
         for request in listing.parked.removeValue(forKey: slot) ?? [] { hub.send(.asked(request), to: hub.node) }
     }
-
-    mutating func followed(_ children: [ChildID]) { listing.follows.heard(children, &hub) }
 
     mutating func followsDue() { listing.follows.periodEnded(&hub) }
 }

@@ -26,6 +26,7 @@ extension HubMachine {
             if hosting.startQueue.count > 0, hosting.startMore(&hub) { isIdle = false }
             if hosting.moveQueue.count > 0, moveMore() { isIdle = false }
             if hosting.waitingOffers.count > 0, takeMore() { isIdle = false }
+            if hub.stops.hasQueued, advanceQueuedStop() { isIdle = false }
             if sweep.left > 0, sweepOn() { isIdle = false }
             if hosting.recovery.left > 0, hub.budget > 0 {
                 hosting.recoverMore(&hub)
@@ -83,7 +84,7 @@ extension HubMachine {
             hub.registry.hasWork || (isBorn && (hub.registry.hasDirty || hub.intake.count > 0))
             || requests.runnable.count > 0
             || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
-            || hosting.canTakeMore || searches.hasWork || (hub.budget <= 0 && isBorn && listing.hasWork)
+            || hosting.canTakeMore || searches.hasWork || hub.stops.hasQueued || (hub.budget <= 0 && isBorn && listing.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
         return isContinued
@@ -132,8 +133,10 @@ extension HubMachine {
         case .sought(let number, let children): searches.answer(number, children, to: next.node, &hub)
         case .listed(let number, let children): searches.heard(number, children, from: next.node, &hub)
         case .share(let news): if let incarnation = next.incarnation { heard(news, from: next.node, incarnation) }
-        case .follows(let children): followed(children)
-        case .copy, .record, .unknown: break  // copies and records are handled outside the machine
+        case .follows(let children): listing.follows.heard(children, from: next.node, &hub)
+        case .signals(let signals, let stamp): listing.follows.heard(signals, stamp, from: next.node, &hub)
+        case .record(let message): hub.heardFromOlderHost(message)
+        case .copy, .unknown: break  // copies are handled outside the machine
         }
         return true
     }

@@ -23,7 +23,6 @@ package struct HubMachine: Machine, Equatable {
     var changes = MemberChanges()
     var refusals = Refusals()
     var passedStarts = PassedStarts()
-    var heldStops = HeldStops()
     var searches = Searches()
     var listing = Listing()
     var saving: SavingWatch
@@ -124,7 +123,7 @@ package struct HubMachine: Machine, Equatable {
             if let epoch = options.sleepers.values.max() {
                 _ = hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
             }
-            let work = AskedOperation.Work.stop(children, asleep: Set(options.sleepers.keys))
+            let work = AskedOperation.Work.stop(children, asleep: Set(options.sleepers.keys), leavesKeys: options.leavesKeys)
             requests.ask(id, work, deadline: options.deadline, chain: options.chain, &hub)
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             let item = ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags)
@@ -137,18 +136,16 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
-        case .debtsTried(let child, let since, let areSafe):
-            let mayAbandon = searches.mayAbandon(&hub)
-            hub.debtsTried(of: child, since: since, areSafe: areSafe, mayAbandon: mayAbandon)
-        case .debtsChecked(let number, let owing): debtsChecked(number, owing: owing)
+        case .releaseSeen(let node, let release): if hub.older.see(node, release), isBorn { beginSweep() }
+        case .restoreMarked(let mark): hub.restore = mark
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)
         case .followed(let child, let isFollowed): listing.follows.set(child, isFollowed)
         case .guessConfirmed(let instance): hosting.confirmed(instance, &hub)
         case .instanceWaits(let instance): hosting.startWaits(instance, &hub)
-        case .instanceLetGo(let instance):
-            if let slot = hosting.letGo(instance, &hub) { acknowledgements.settle(slot, hosting.children, &hub) }
+        case .instanceLetGo(let instance): letGo(instance)
+        case .stopEnded(let instance, let exit, let isFinished): stopEnded(instance, exit, isFinished: isFinished)
         case .instanceSealed(let instance, let state): hosting.sealed(instance, state, &hub)
         case .instanceNotSealed(let instance, let why): hosting.notSealed(instance, why, &hub)
         case .stateTaken(let instance): stateTaken(by: instance)

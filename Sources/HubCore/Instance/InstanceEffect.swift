@@ -41,6 +41,8 @@ package indirect enum InstanceEffect: Sendable {
     case altered
     /// The answer to `snapshotAsked`.
     case snapshot(Result<HandedState, SealFault>, reader: UInt64?)
+    /// Its next state has the stop mark, which only a confirmed fence may vouch for.
+    case stopping
     case copyLast(HandedState)
 
     case begin(Work, WorkID)
@@ -51,6 +53,10 @@ package indirect enum InstanceEffect: Sendable {
     package enum Work: Sendable {
         /// `stateTaken`
         case takeState
+        /// `stateTaken`, with the stop mark. The record passes nothing on by itself from now on.
+        case takeStoppedState(leavesKeys: Bool)
+        /// Give the heir what the record owes.
+        case passOnDebts
         /// `stateTaken`, which fails with `busy` if nobody would merge it.
         case takeRivalState(GateCopy)
         /// `stateLabelled`
@@ -69,6 +75,8 @@ package indirect enum InstanceEffect: Sendable {
 
     package enum Warning: Sendable {
         case abandoned(unfinished: String)
+        case stopNotSaved
+        case debtsNotPassedOn(String)
         case notMerged(String)
         case notHandedOver(String)
     }

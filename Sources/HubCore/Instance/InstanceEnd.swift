@@ -34,11 +34,21 @@ package struct InstanceEnd: Sendable {
     /// Running turns get the shutdown time before they are cancelled.
     var isGentle = false
     var isLastStateHeld = false
+    /// `nil` unless the instance saves its stop.
+    var stop: SavedStop?
+
+    /// Steps 2 and 3 of `StopMachine.swift`.
+    struct SavedStop: Sendable {
+        var leavesKeys = false
+        var hasState = true
+        var isFinished = false
+    }
 
     /// The instance lost to a duplicate, which may merge its state.
     package var leavesState: Bool { order?.leavesState == true }
     /// The process moves without a handover.
     var savesState: Bool { order?.savesState == true }
+    package var savesStop: Bool { stop != nil }
     package var successor: Route? { if case .redirect(let route) = refusal { route } else { nil } }
     private var isFailure: Bool { if case .failed = exit { true } else { false } }
 
@@ -50,14 +60,22 @@ package struct InstanceEnd: Sendable {
     }
 
     func remains(_ facts: InstanceFacts, hasStarted: Bool, isHidden: Bool, isStopAsked: Bool) -> Remains {
+        if let stop {
+            return Remains(
+                state: .other, releasesReplies: isLastStateHeld,
+                record: (stop.isFinished, stop.isFinished ? .goOn : .stay))
+        }
         let isDiscarded = refusal == .stopped && order?.isScoped != true
         let isStopped = hasStarted && (refusal == .stopped || isStopAsked)
         let isHandedOver = successor != nil && facts.handsOver && !savesState && !leavesState
         let isKept = isHandedOver || (facts.copies != .none && !(isFailure && facts.isTemporary))
         let isInDoubt = refusal == .stopped && facts.copies != .none && (order?.mayBeReplaced == true || !facts.isOwned)
-        let sends: Sends = isStopped || (hasStarted && !isKept) ? (isInDoubt ? .inDoubt : .goOn) : .stay
+        let goOn = order?.isTakenOver != true && (isStopped || (hasStarted && !isKept))
+        let sends: Sends = goOn ? (isInDoubt ? .inDoubt : .goOn) : .stay
+        // Without a saved stop, a crash could still lose a send that a reply acknowledges.
+        let isSafe = isDiscarded && !isInDoubt && !(facts.hasRecord && facts.copies != .none)
         return Remains(
-            state: isDiscarded ? .stopped : .other, releasesReplies: (isDiscarded && !isInDoubt) || isLastStateHeld,
+            state: isDiscarded ? .stopped : .other, releasesReplies: isSafe || isLastStateHeld,
             record: isHidden || facts.isPassive ? nil : (isStopped, sends),
             sleeps: reason == .idle && isKept)
     }
@@ -72,6 +90,13 @@ extension InstanceEnd {
             self.init(reason: .superseded, refusal: route.map(Refusal.redirect) ?? .notHere, isGentle: true)
         }
         self.order = order
+        if order.savesStop { stop = SavedStop(leavesKeys: order.leavesKeys) }
+    }
+
+    /// The end of an instance that finishes a stop which no order names.
+    init(finishing stop: SavedStop) {
+        self = .asked
+        self.stop = stop
     }
 
     static let asked = InstanceEnd(reason: .stopped, exit: .normal, isGentle: true)

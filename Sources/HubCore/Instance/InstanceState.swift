@@ -44,13 +44,13 @@ package struct InstanceState: Sendable {
         case roleChange
         /// turns. It stays reachable while they run, because they may need their call-backs.
         case lingering(InstanceEnd)
-        /// turns, cancelledTurns, rival, taking, copies, working
+        /// turns, cancelledTurns, rival, taking, copies, working, debts
         case end
     }
 
     /// What a pause waits for.
     private indirect enum Stage {
-        case turns, cancelledTurns, body, record, rival, labelling, working
+        case turns, cancelledTurns, body, record, rival, labelling, working, debts
         /// The gate goes with the state.
         case taking(GateCopy)
         /// `limit` holds while callers wait for their replies.
@@ -118,6 +118,8 @@ package struct InstanceState: Sendable {
     package private(set) var body = Body.due
     /// The process has asked to be stopped, which decides the exit that is reported.
     package private(set) var isStopAsked = false
+    /// Its record has kept a stop request, because it owes something.
+    private var wasStopPostponed = false
     /// `false` in the `terminate` of one that never owned its child or state. A database must refuse its writes.
     package private(set) var ownsEpoch = true
     /// It was made for a move, and has not served.
@@ -254,10 +256,19 @@ package struct InstanceState: Sendable {
 extension InstanceState {
     private mutating func made(from start: StartingState?, _ step: inout Step) {
         pauses = []
-        if let end {
+        let isStateOnly = start?.isStopped == true
+        if var end {
             guard end.order != nil else { return fail(.nodeLeaves, ending: end, &step) }
-            if !isHidden { reportStart(&step) }
+            if end.stop != nil { enter(from: start, &step) }
+            if isStateOnly, start?.state == nil { end.stop?.hasState = false }
+            if !isHidden, !isStateOnly { reportStart(&step) }
             return begin(end, &step)
+        }
+        if let start, isStateOnly {
+            enter(from: start, &step)
+            // The heir may have to start on this node.
+            step.add(.report(.waits(id(step))))
+            return begin(InstanceEnd(finishing: .init(leavesKeys: start.leavesKeys, hasState: start.state != nil)), &step)
         }
         guard isHidden else { return serve(from: start, &step) }
         phase = .hidden
@@ -307,15 +318,21 @@ extension InstanceState {
         }
     }
 
-    private mutating func serve(from start: StartingState?, _ step: inout Step) {
-        lift(where: { _ in true }, &step)
+    /// Its record and its copies begin.
+    private mutating func enter(from start: StartingState?, _ step: inout Step) {
         if let start, let copy = start.state?.gate {
             let line: Continuation = start.isUnbroken ? .unbroken : .newLine
             gate = Gate(continuing: copy, under: gate.epoch, as: line, concurrent: step.facts.isConcurrent)
         }
-        if isHidden, step.facts.hearsRole { pause(.roleChange) }
-        (phase, note, isHidden, hasServed) = (.serving, .none, false, true)
+        hasServed = true
         step.add(.enter(start))
+    }
+
+    private mutating func serve(from start: StartingState?, _ step: inout Step) {
+        lift(where: { _ in true }, &step)
+        enter(from: start, &step)
+        if isHidden, step.facts.hearsRole { pause(.roleChange) }
+        (phase, note, isHidden) = (.serving, .none, false)
         if isStopAsked, step.facts.hasRecord {
             _ = gate.retire()
             step.add(.postponeStop)
@@ -391,13 +408,14 @@ extension InstanceState {
     }
 
     private mutating func take(_ step: inout Step) {
-        ask(.takeState, as: .taking(gate.copyOfFinishedTurns()), within: Limits.handoverTime, &step)
+        let work = end?.stop.map { InstanceEffect.Work.takeStoppedState(leavesKeys: $0.leavesKeys) } ?? .takeState
+        ask(work, as: .taking(gate.copyOfFinishedTurns()), within: Limits.handoverTime, &step)
     }
 
     private mutating func taken(_ result: Result<HandedState, SealFault>, _ step: inout Step) {
         var state: HandedState
         do { state = try result.get() } catch { return abort(0, error, &step) }
-        guard state.byteCount <= Limits.stateBytes else { return abort(0, .tooLarge(state.byteCount), &step) }
+        guard state.byteCount <= Limits.stateBytes || end?.stop != nil else { return abort(0, .tooLarge(state.byteCount), &step) }
         guard case .taking(let copy) = pauses[0].stage else {
             state.isRival = true
             step.add(.report(.sealed(id(step), state)))
@@ -413,10 +431,11 @@ extension InstanceState {
         case .move where step.facts.copies == .none: handOver(state, &step)
         case .move: ask(.label(state), as: .labelling, &step)
         default:
+            if end?.stop != nil { step.add(.stopping) }
             step.add(.copyLast(state))
             // Where replies wait for the store, a restart in place of the sleep would serve nobody sooner.
             let isPatient = end?.savesState == true || (end?.reason == .idle && step.facts.copies == .synchronous)
-            let time = max(Limits.pauseLimit, isPatient ? shutdown(step) : .zero)
+            let time = max(end?.stop == nil ? Limits.pauseLimit : Limits.stopStep, isPatient ? shutdown(step) : .zero)
             ask(.awaitCopies, as: .copies(state, limit: step.after(shutdown(step))), within: time, &step)
         }
     }
@@ -458,7 +477,7 @@ extension InstanceState {
             step.add(.report(.took(order.instance)))
         case (.opening, let why?): fail(.initializerThrew(why), ending: .failed(why), &step)
         case (.opening(let start), nil): serve(from: start, &step)
-        case (.end, _): finish(&step)
+        case (.end, _): if case .debts = pauses[0].stage { passedOnDebts(failure, &step) } else { passOnDebts(&step) }
         default: remove(0)
         }
     }
@@ -494,9 +513,10 @@ extension InstanceState {
             let unfinished = (isBodyRunning ? ["run()"] : []) + gate.runningTurns.map { "turn \($0)" }
             step.add(.warn(.abandoned(unfinished: unfinished.joined(separator: ", "))))
             copyLastState(&step)
+        case (.end, .debts): passedOnDebts("its heir has not answered", &step)
         case (.end, _):
             step.add(.warn(.abandoned(unfinished: "terminate")))
-            finish(&step)
+            passOnDebts(&step)
         case (_, .body): abort(index, .bodyRuns, &step)
         default: abort(index, .busy, &step)
         }
@@ -524,7 +544,8 @@ extension InstanceState {
         case .hidden, .serving:
             begin(end, &step)
             if isAwaited { step.add(.report(.letGo(order.instance))) }
-        case .ending, .ended: break
+        case .ending: if isAwaited, order.savesStop { step.add(.report(.letGo(order.instance))) }
+        case .ended: break
         }
         if isOwn { step.add(.releaseOwnStop) }
     }
@@ -533,19 +554,20 @@ extension InstanceState {
         guard phase != .ended else { return }
         // The request is saved with the last state, and the next instance follows it. Or else both are lost.
         if isPostponed == true, awaitsLastState(step) { return }
+        if phase == .ending, wasStopPostponed || end?.stop != nil { return }
         isStopAsked = true
         guard phase == .serving else { return }
         guard let isPostponed else { return step.effects += [.refuse(gate.retire(), .notHere), .postponeStop] }
-        guard isPostponed else { return begin(.asked, &step) }
+        guard isPostponed else { return begin(wasStopPostponed ? InstanceEnd(finishing: .init()) : .asked, &step) }
         if let move = pauses.first, move.isMove {
             // A state that was taken before lacks the request. If it has left, only an end can stop the child.
             switch move.stage {
-            case .over: return begin(.asked, &step)
+            case .over where !wasStopPostponed: return begin(.asked, &step)
             case .taking, .labelling, .copies: abort(0, .busy, &step)
             default: break
             }
         }
-        isStopAsked = false
+        (isStopAsked, wasStopPostponed) = (false, true)
         step.add(.refuse(gate.retire(), .notHere))
     }
 
@@ -567,7 +589,7 @@ extension InstanceState {
         guard phase < .ending else { return }
         lift(where: { _ in true }, &step)
         (phase, note) = (.ending, .end(end))
-        step.add(.withdraw(end, isAwaited: !isHidden && (end.refusal == .notHere || end.savesState)))
+        step.add(.withdraw(end, isAwaited: !isHidden && (end.refusal == .notHere || end.savesState || end.stop != nil)))
         if case let refused = gate.stop().refused, !refused.isEmpty { step.add(.refuse(refused, end.refusal)) }
         pause(.end, until: due ?? step.after(shutdown(step)))
         if !end.isGentle { cancelTurns(within: shutdown(step), &step) }
@@ -585,7 +607,10 @@ extension InstanceState {
     }
 
     private mutating func copyLastState(_ step: inout Step) {
-        guard hasServed, end?.copiesLastState(step.facts, isStopAsked: isStopAsked) == true else {
+        if let stop = end?.stop, !stop.hasState || step.facts.copies == .none {
+            return terminate(isLastStateHeld: true, &step)
+        }
+        guard hasServed, end?.stop != nil || end?.copiesLastState(step.facts, isStopAsked: isStopAsked) == true else {
             return terminate(isLastStateHeld: nil, &step)
         }
         if isQuiet { take(&step) } else { terminate(isLastStateHeld: false, &step) }
@@ -595,15 +620,34 @@ extension InstanceState {
     private mutating func terminate(isLastStateHeld: Bool?, _ step: inout Step) {
         guard var end else { return }
         if let isLastStateHeld {
-            end.isLastStateHeld = isLastStateHeld
+            end.isLastStateHeld = isLastStateHeld && (end.stop == nil || step.facts.isOwned)
             if !isLastStateHeld, end.reason == .idle {
                 end.exit = .failed("its state could not be stored before sleeping")
             }
             note = .end(end)
         }
-        guard step.facts.terminates, end.reason != .promoted else { return finish(&step) }
+        guard step.facts.terminates, end.reason != .promoted else { return passOnDebts(&step) }
         if isHidden || step.facts.isPassive { ownsEpoch = false }
         ask(.terminate(end), within: shutdown(step), &step)
+    }
+
+    /// It follows `terminate`, which may send too.
+    private mutating func passOnDebts(_ step: inout Step) {
+        guard let end, end.stop != nil else { return finish(&step) }
+        guard end.isLastStateHeld else {
+            step.add(.warn(.stopNotSaved))
+            return finish(&step)
+        }
+        guard step.facts.hasRecord else { return passedOnDebts(nil, &step) }
+        ask(.passOnDebts, as: .debts, within: Limits.stopStep, &step)
+    }
+
+    private mutating func passedOnDebts(_ failure: String?, _ step: inout Step) {
+        guard var end else { return }
+        if let failure { step.add(.warn(.debtsNotPassedOn(failure))) }
+        end.stop?.isFinished = failure == nil
+        note = .end(end)
+        finish(&step)
     }
 
     /// None of its code is called again, or waited for.
@@ -612,7 +656,7 @@ extension InstanceState {
         case .making: return giveUp(StartFault(code, why), &step)
         case .hidden: fail(StartFault(code, why), ending: .failed(why), &step)
         case .serving: begin(.failed(why), &step)
-        case .ending: note = .end(.failed(why))
+        case .ending: if end?.stop == nil { note = .end(.failed(why)) }
         case .ended: return
         }
         finish(&step)
@@ -626,6 +670,7 @@ extension InstanceState {
             let remains = end.remains(step.facts, hasStarted: reportsEnd, isHidden: isHidden, isStopAsked: isStopAsked)
             step.add(.leave(remains))
         }
+        if let stop = end.stop { return reportEnd(.stopEnded(id(step), end.exit, isFinished: stop.isFinished), &step) }
         let sleeps = end.reason == .idle && end.exit == .normal && !isStopAsked
         reportEnd(sleeps ? .slept(id(step)) : .ended(id(step), isStopAsked ? .normal : end.exit), &step)
     }

@@ -14,10 +14,15 @@ package struct StartingState: Sendable {
     /// `state` holds every update that was acknowledged.
     var isUnbroken = false
 
-    static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
+    /// The process is stopped, so the instance is state-only, and finishes that. See ``StopMachine``.
+    package var isStopped = false
+    var leavesKeys = false
+
+    package static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
 
     package init(_ order: StartOrder) {
         (state, own, epoch, activation) = (order.state, order.state, order.epoch, order.activation)
+        (isStopped, leavesKeys) = (order.finishesStop, order.leavesKeys)
     }
 
     init(_ order: OpenOrder, own: HandedState?) {
@@ -25,11 +30,24 @@ package struct StartingState: Sendable {
         (isHandedOver, isUnbroken) = (!order.mayBeStale, order.activation == .handedOver)
     }
 
+    /// The kind that was saved with the state, as it is for a child with an idle time.
+    package var storedKind: ProcessKind? { fenced?.origin?.child?.kind }
+
     package func activating(_ child: Child) -> Activating {
         var activating = Activating(child, under: epoch, own: own)
         activating.isHandedOver = isHandedOver
         return activating
     }
+
+    /// Whether a shared store has nothing but the erasure of this start's state.
+    package func isErased(since start: Stamp?) -> Bool {
+        guard let start, state == nil, let stop = fenced?.line.earlier.first(where: { $0.line == .stop })?.epoch.stamp
+        else { return false }
+        return stop == Stamp(erasingUpTo: stop.time) && stop >= start
+    }
+
+    /// Lets a stop go on without a state that cannot be read.
+    package mutating func dropState() { state = nil }
 
     /// Takes what the copies have.
     ///
@@ -50,7 +68,7 @@ package struct StartingState: Sendable {
 
 extension StartOrder {
     /// Whether the copies are asked before the actor is made, because a predecessor may have left a state.
-    package var recovers: Bool { !isHidden && (cause != .start || child.idle != nil) }
+    package var recovers: Bool { !isHidden && (cause != .start || child.idle != nil || finishesStop) }
 }
 
 extension StartOrder {

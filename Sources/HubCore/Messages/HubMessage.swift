@@ -25,8 +25,10 @@ package enum HubMessage: Equatable, Sendable {
     /// Those of them that are.
     case listed(UInt64, [ChildID])
     indirect case share(ShareNews)
-    /// The sender has readers of these children, so they must be listed whenever they run.
+    /// The sender has readers of these children, and wants their signals.
     case follows([ChildID])
+    /// For nodes with readers. Of a sender's signals for one child, that with the later stamp holds.
+    case signals([WakeSignal], Stamp)
     /// A message that only a newer version knows; it is counted and dropped.
     case unknown(UInt8)
 }

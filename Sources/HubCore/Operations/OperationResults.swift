@@ -4,7 +4,7 @@
 package enum ChildOutcome: Hashable, Sendable {
     /// The child runs at this route, and `holders` nodes hold its desired record.
     case started(Route, holders: Int)
-    /// The child is stopped, and `holders` nodes hold the tombstone. `hosts` ran it.
+    /// The child is stopped, and `holders` nodes hold the tombstone: none if it is unlisted. `hosts` ran it.
     case stopped(hosts: [NodeName], holders: Int)
     /// The child's metadata, tags or host changed.
     case changed(holders: Int)

@@ -14,6 +14,12 @@ package struct StartOrder: Equatable, Sendable {
     package var isHidden = false
     /// Make a husk: an instance that carries the child's state and runs none of its code, because that has trapped.
     package var isHusk = false
+    /// The instance only saves the child's stop. See ``StopMachine``.
+    package var finishesStop = false
+    /// See ``StopOptions/leavesKeys``.
+    package var leavesKeys = false
+    /// The stamp of the child's start, if a shared store would show that this start was stopped.
+    package var since: Stamp?
     /// The state to restore, if any.
     package var state: HandedState?
     package var role = Role.active
@@ -121,6 +127,12 @@ package struct StopOrder: Equatable, Sendable {
     package var isScoped = false
     /// Another instance may have gone on from the saved state, and the stop may mean that one.
     package var mayBeReplaced = false
+    /// Another instance has read the shared store's state, and has finished the stop.
+    package var isTakenOver = false
+    /// No tombstone exists yet. The instance saves the stop, and passes on what it owes.
+    package var savesStop = false
+    /// See ``StopOptions/leavesKeys``.
+    package var leavesKeys = false
 
     package init(instance: InstanceID, shutdown: Duration, cause: Cause) {
         self.instance = instance

@@ -17,6 +17,10 @@ package enum InstanceReport: Equatable, Sendable {
     case notSealed(InstanceID, SealFault)
     case failed(InstanceID, StartFault)
     case ended(InstanceID, ExitReason)
+    /// An instance that was to save its stop has ended. A state-only instance reports this without a start.
+    ///
+    /// - `isFinished`: the copies have its stop mark, and its heir has what it owes.
+    case stopEnded(InstanceID, ExitReason, isFinished: Bool)
     /// The instance was idle, and its state is saved.
     case slept(InstanceID)
     /// The recovered state has a later epoch than the instance. A failure report follows.

@@ -5,17 +5,15 @@ internal import DequeModule
 // Calls that run once: those with a key, and sends that arrive.
 extension Agenda {
     /// Call this as the turn begins, and ``finish(_:keeping:at:)`` before it ends if the verdict is `run`.
-    ///
-    /// - Parameter isStopAnnounced: see ``AnnouncedStops``.
-    package mutating func admit(_ once: Once, at wall: WallTime, isStopAnnounced: Bool = false) -> Verdict {
+    package mutating func admit(_ once: Once, at wall: WallTime) -> Verdict {
         if once.awaitsCommit { wantsCommit = true }
         if let verdict = state.verdict(on: once, at: wall) { return verdict }
         switch once {
         case .cursor: return .run
+        case .send: break
         case .key(_, _, let terms):
             let horizon = max(state.digests.horizon, wall.later(by: .zero - settings.keys.time))
             if terms.born > 0, terms.born <= horizon { return .expired }
-        case .send: if ending.isStopComing || isStopAnnounced { return .stopping }
         case .forget(let id):
             if state.received[id.origin]?.number ?? .max <= id.number { record(.senderForgotten(id.origin)) }
             return .answer(.whole(.empty))
@@ -36,14 +34,13 @@ extension Agenda {
             answer.terms = terms
             record(.key(state.name(of: key, terms, at: wall), answer))
             forgetKeys(at: wall)
-            if ending.leavesKeys { ending.hasLeftMemory = false }
         case .send(let id, let wantsAnswer):
             guard !reply.isFailure || (wantsAnswer && fits) else { return }
             // A parcel that comes twice changes nothing, and a receipt would only prolong the heir's life.
             if state.received[id.origin]?.number ?? 0 < id.number, !settings.isHeir {
                 record(.received(id, at: wall, answer: wantsAnswer && fits ? reply : nil))
             }
-            (wantsCommit, ending.hasLeftMemory) = (true, false)
+            wantsCommit = true
             sweepReceipts(at: wall)
         }
     }

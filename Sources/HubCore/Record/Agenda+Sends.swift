@@ -148,11 +148,6 @@ extension Agenda {
         while courier.underWay < Limits.sendsUnderWay, let receiver = courier.ready.popFirst() {
             if let send = state.sends[receiver]?.first { attempt(send, &step, at: now, wall: wall) }
         }
-        // A stop does not wait for attempts that hang.
-        if let heir = ending.heir?.receiver, let place = courier.ready.firstIndex(of: heir) {
-            courier.ready.remove(at: place)
-            if let send = state.sends[heir]?.first { attempt(send, &step, at: now, wall: wall) }
-        }
         if tellsToForget { nextEnded(&step, at: wall) }
         if commitsUnderWay == 0, !courier.parked.isEmpty { wantsCommit = true }
         Instant.lower(&step.wake, to: courier.paused.next)
@@ -172,8 +167,7 @@ extension Agenda {
                 && commit.serial >= courier.lanes[send.receiver]?.serial ?? 0
                 && commit.since.duration(to: now) < Limits.sendConfirmation
         }
-        let isUrgent = skipsCommit && send.receiver.kind.isClerk
-        guard isOrphan || isUrgent || isCommitted == true else { return courier.parked.append(send.receiver) }
+        guard isOrphan || isCommitted == true else { return courier.parked.append(send.receiver) }
         if send.abandoned == nil, courier.lanes[send.receiver]?.missingSince != nil {
             guard courier.retries.count < Limits.sendsUnderWay / 2 else {
                 return courier.paused.add(send.receiver, at: now.advanced(by: Limits.sendPause.upperBound / 4))
@@ -226,6 +220,7 @@ extension Agenda {
 
     package mutating func delivered(_ send: KeptSend, _ delivery: Delivery, at now: Instant, wall: WallTime) {
         courier.underWay -= 1
+        if ending.isFrozen { return }
         courier.retries.remove(send.id)
         courier.attempts.remove(send.id)
         let receiver = send.receiver
@@ -294,6 +289,7 @@ extension Agenda {
     @discardableResult
     package mutating func reported(_ sends: [KeptSend], at wall: WallTime) -> [KeptSend] {
         courier.underWay -= 1
+        if ending.isFrozen { return [] }
         var (letters, lane) = ([KeptSend](), Receiver?.none)
         for send in sends where state.sends[send.receiver]?.first?.id == send.id {
             let isTold = callBack(send, with: .givenUp(send.abandoned ?? .unknown), at: wall)

@@ -78,8 +78,6 @@ package struct Agenda: Sendable {
         case busy
         /// The key is not known, and is older than one that was forgotten.
         case expired
-        /// The process is about to be stopped.
-        case stopping
     }
 
     package var settings: AgendaSettings
@@ -191,11 +189,8 @@ extension Agenda {
     package mutating func orphan(isAlone: Bool) {
         (isOrphan, changes, courier.tellsToForget) = (true, nil, isAlone)
         for name in state.timerOrder where !CallBack.isTimer(name) { apply(.timerRemoved(name)) }
-        if !isAlone { ending.heir = nil }
-        if ending.heir == nil || ending.hasLeftMemory {
-            apply(.keysForgotten(state.keys.count))
-            apply(.digests([], dropped: state.digests.count, horizon: 0))
-        }
+        apply(.keysForgotten(state.keys.count))
+        apply(.digests([], dropped: state.digests.count, horizon: 0))
         courier.unpark()
     }
 
@@ -260,8 +255,8 @@ extension Agenda {
         }
         swap(&step.warnings, &warnings)
         nextOfStop(&step, at: now, isInTurn: isInTurn)
-        if pausedUntil <= now, !state.isStopAsked, !ending.isStopComing, !isOrphan { nextTimers(&step, at: wall) }
-        nextSends(&step, at: now, wall: wall)
+        if pausedUntil <= now, !state.isStopAsked, !isOrphan { nextTimers(&step, at: wall) }
+        if !step.stops, !leavesSendsToHeir { nextSends(&step, at: now, wall: wall) }
         if pausedUntil > now {
             Instant.lower(&step.wake, to: pausedUntil)
         } else if isChanged || wantsCommit, !isTouching, !isOrphan, !isInTurn, !step.stops {

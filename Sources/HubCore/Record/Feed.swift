@@ -17,6 +17,13 @@ package struct Feed: Sendable {
         case store
     }
 
+    /// What the owner of a child that may be unlisted has said. See `Follows.swift`.
+    package enum Signal: Equatable, Sendable {
+        /// Where it runs unlisted. If nowhere, it may have woken and slept again.
+        case host(Route?)
+        case stopped(on: NodeName)
+    }
+
     package enum Action: Equatable, Sendable {
         case follow(Follow, on: NodeName)
         /// Ask every member, this node too, for the last events of the stopped process.
@@ -50,6 +57,8 @@ package struct Feed: Sendable {
     private var source = Source.unknown
     /// Where the registry has the process. It is the source, unless the store is awaited.
     private var listed = Source.unknown
+    /// `nil` until its owner has sent one.
+    private var signal: Signal?
     /// The process may be awake unseen, so only the store can say where its readers begin. Until it has, this node's
     /// calls to the process must wait, so that their events come after that place.
     package private(set) var awaitsStore = false
@@ -70,7 +79,7 @@ package struct Feed: Sendable {
     /// The request that last asked the host to begin anew.
     private var reset: UInt64 = 0
     private var pause = Limits.followRetry.lowerBound
-    /// When a shared store is read once more after a change of links or members.
+    /// When a shared store is read once more after a change of links or members, for a process without signals.
     private var rereadAt: Instant?
     /// Set once the process is known to be stopped: until when its last events are waited for.
     private var stoppedUntil: Instant?
@@ -183,7 +192,7 @@ extension Feed {
         switch source {
         case _ where stoppedUntil != nil:
             follow.isForStopped = true
-            actions.append(.followEverywhere(follow))
+            if case .stopped(let node)? = signal { actions.append(.follow(follow, on: node)) } else { actions.append(.followEverywhere(follow)) }
         case .host(let route, _): actions.append(.follow(follow, on: route.node))
         case .store: actions.append(.lookUp(request: asked))
         case .unknown, .noHost: return asked
@@ -198,7 +207,9 @@ extension Feed {
 extension Feed {
     package mutating func moved(to new: Source, at now: Instant) {
         listed = new
-        let new = awaitsStore && new != .unknown ? .store : new
+        var new = new
+        if new == .store, case .host(let route?)? = signal { new = .host(route, isComing: false) }
+        if awaitsStore, new != .unknown { new = .store }
         guard new != source, !isStopped else { return }
         // The old host may never say where its log ended, and the new one may have published by the time it is asked.
         if let old = source.route, old != new.route {
@@ -206,6 +217,18 @@ extension Feed {
         }
         (source, pause) = (new, Limits.followRetry.lowerBound)
         ask(resets: true, at: now)
+    }
+
+    package mutating func signalled(_ new: Signal, at now: Instant) {
+        guard !isStopped else { return }
+        signal = new
+        guard case .host(let route) = new else {
+            stopped(at: now)
+            ask(resets: true, at: now)
+            return
+        }
+        if route == nil { slept(at: now) }
+        moved(to: listed, at: now)
     }
 
     /// Slices may have been lost with the last connection.
@@ -224,6 +247,7 @@ extension Feed {
     package mutating func readStoreAgain(at now: Instant) {
         guard isStoreShared else { return }
         slept(at: now)
+        if signal != nil { return }
         rereadAt = now.advanced(by: Limits.followRetry.upperBound)
         Instant.lower(&wake, to: rereadAt)
     }

@@ -246,7 +246,7 @@ package enum RecordChange: Equatable, Sendable {
     case eventsDropped(Int)
     /// The process has asked for its stop, which waits for its sends.
     case stopAsked
-    /// The same, and its heir has some of its sends. A later one would overtake those, so it goes there too.
+    /// The stop mark: the process is stopped, and its heir may have its sends.
     case sendsLeft
 }
 
@@ -273,7 +273,7 @@ package struct LibraryState: Equatable, Sendable {
 
     package private(set) var events = EventLog()
     package private(set) var isStopAsked = false
-    private(set) var hasLeftSends = false
+    package private(set) var hasLeftSends = false
 
     package struct Receipt: Equatable, Sendable {
         package var number: UInt64
@@ -283,7 +283,7 @@ package struct LibraryState: Equatable, Sendable {
 
     package init() {}
 
-    /// Whether a release without records loses nothing by dropping it.
+    /// Whether it holds nothing.
     package var isEmpty: Bool {
         timers.isEmpty && keys.isEmpty && sends.isEmpty && endedSends.isEmpty && received.isEmpty
             && events.end == .start && !isStopAsked && digests.isEmpty

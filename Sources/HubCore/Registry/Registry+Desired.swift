@@ -19,14 +19,12 @@ extension Registry {
     /// Writes a desired entry for a child that was just looked up.
     package mutating func setDesired(
         _ content: DesiredChild.Content, since: Stamp? = nil, for id: ChildID, at found: Found, origin: RequestID,
-        scope: StopScope? = nil, isGuess: Bool = false, _ now: Instant, into actions: inout [RegistryAction]
+        scope: StopScope? = nil, as exposure: Exposure = .listed, _ now: Instant, into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         guard let slot = insert(id, found) else { return nil }
         var desiredEntry = DesiredChild(
             id: id, stamp: clock.mint(at: now), since: since, origin: origin, content: content)
         desiredEntry.scope = scope
-        let exposure: Exposure =
-            isGuess ? .guessed : !isListed(slot) && desiredEntry.stopReason == .sleep ? .unlisted : .listed
         guard write(desiredEntry, to: slot, mark: log.last + 1, as: exposure, at: now) else {
             free(slot)
             return nil
@@ -37,10 +35,13 @@ extension Registry {
 
     /// Writes a tombstone, as ``setDesired(_:since:for:origin:scope:at:into:)`` does.
     mutating func setStopped(
-        _ id: ChildID, because reason: StopReason, since: Stamp?, at now: Instant, into actions: inout [RegistryAction]
+        _ id: ChildID, because reason: StopReason, since: Stamp?, isUnlisted: Bool = false, at now: Instant,
+        into actions: inout [RegistryAction]
     ) -> RecordedEntry? {
         let origin = reason.origin(writtenBy: clock.incarnation)
-        return setDesired(.stopped, since: since, for: id, origin: origin, scope: reason.scope, at: now, into: &actions)
+        return setDesired(
+            .stopped, since: since, for: id, at: find(id), origin: origin, scope: reason.scope,
+            as: isUnlisted ? .unlisted : .listed, now, into: &actions)
     }
 
     /// Replicates the entry again with the same stamp. The returned mark tracks the acknowledgements.
@@ -260,7 +261,7 @@ extension Registry {
             let extra = DesiredExtra(since: since, shutdown: shutdown, history: history)
             if extra != DesiredExtra() { desiredEntries[slot.index].extra = extras.insert(extra) }
             counts.stopped += 1
-            if isAsleep(slot) {
+            if hasLocalTombstone(slot) {
                 laySleeper(slot, desiredEntry.stamp, at: now)
                 break
             }

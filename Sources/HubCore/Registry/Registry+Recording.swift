@@ -30,6 +30,7 @@ extension Registry {
         while let index = unrecorded.popFirst() {
             guard desiredEntries[index].isUnrecorded else { continue }
             desiredEntries[index].isUnrecorded = false
+            if hasLocalTombstone(Slot(index)), !isAsleep(Slot(index)) { continue }
             if let desiredEntry = desiredEntry(of: Slot(index)) { records.desiredEntries.append(desiredEntry) }
         }
         return records

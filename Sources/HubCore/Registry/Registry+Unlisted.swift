@@ -62,7 +62,7 @@ extension Registry {
     ) -> Bool {
         // A sleep is that of another instance.
         if entry.stopReason == .sleep { return true }
-        if isAsleep(slot) || entry.version > version(of: slot) { return false }
+        if hasLocalTombstone(slot) || entry.version > version(of: slot) { return false }
         if exposure(of: slot).isGuess {
             // No exchange completes while a guess stands against a peer's entry, and a guess that has not begun may
             // be waiting for that exchange. Its askers start the child again, in the registry.
@@ -82,15 +82,6 @@ extension Registry {
         guard let place = peer(incarnation), peers[place].isExchanged else { return false }
         return hasSlice(of: place, upTo: number)
     }
-
-    /// Whether the node is known to check a guessed specification.
-    func takesGuesses(_ name: NodeName) -> Bool {
-        let named = peers.indices.filter { peers[$0].name == name }
-        return !named.isEmpty && named.allSatisfy { peers[$0].takesGuesses == true }
-    }
-
-    /// Whether a member runs a release that finds only listed children.
-    var needsAllListed: Bool { peers.indices.contains { peers[$0].isMember && peers[$0].takesGuesses == false } }
 
     /// Whether the node may run unlisted children; `nil` until it has said.
     func hasShare(_ incarnation: Incarnation) -> Bool? { peer(incarnation).flatMap { peers[$0].hasShare } }

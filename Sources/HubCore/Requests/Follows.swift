@@ -1,60 +1,171 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The unlisted children that have readers. A reader finds a host in the registry, so their owners list them.
+/// What a node knows of a child that the registry may not show, for a node with readers of it.
+package struct WakeSignal: Equatable, Sendable {
+    package enum State: UInt8, Sendable {
+        /// The sender runs it unlisted. The stamp is that of its epoch.
+        case awake
+        /// The sender does not. The stamp is that of its last sleep, if the sender remembers one.
+        case asleep
+        /// It has stopped on the sender, unlisted, at this stamp.
+        case stopped
+    }
+
+    package let child: ChildID
+    package let state: State
+    package let stamp: Stamp
+
+    package init(_ child: ChildID, _ state: State, _ stamp: Stamp) {
+        (self.child, self.state, self.stamp) = (child, state, stamp)
+    }
+}
+
+/// Tells readers where unlisted children run. A node with readers *follows* a child at its owner. The owner answers with
+/// a signal, and sends another whenever the child wakes, sleeps or stops. A signal says how things stand, so the next
+/// one makes up for one that was lost.
 struct Follows: Equatable, Sendable {
-    /// The number of this node's feeds for each child.
-    private var own: [ChildID: Int] = [:]
+    private struct Followed: Equatable, Sendable {
+        struct Heard: Equatable, Sendable {
+            let signal: WakeSignal
+            let sentAt: Stamp
+        }
+
+        var feeds = 0
+        var heard: [NodeName: Heard] = [:]
+        /// When the first signal was sent. An earlier stop ended another process of the id.
+        var since: Stamp?
+        /// The nodes whose next signal has the store read again, because a wake may have gone unseen.
+        var awaited: Set<NodeName> = []
+
+        var host: Route? {
+            heard.filter { $1.signal.state == .awake }.map { Route(node: $0, epoch: Epoch($1.signal.stamp)) }
+                .max { $0.epoch < $1.epoch }
+        }
+    }
+
+    private struct Followers: Equatable, Sendable {
+        /// The period in which each node has last asked.
+        var nodes: [NodeName: Int] = [:]
+        var last: WakeSignal?
+    }
+
+    private var followed: [ChildID: Followed] = [:]
     private var untold: [ChildID] = []
     private var tellsAll = false
-    /// What members have told in this period and in the two before.
-    private var told: [Set<ChildID>] = [[], [], []]
+    /// Whether a wake may have gone unseen, for the children in `untold` and for those of the next pass.
+    private var isInDoubt = false
+    private var isNextInDoubt = false
+    private var followers: [ChildID: Followers] = [:]
+    private var period = 0
     private var isScheduled = false
 
     var hasWork: Bool { tellsAll || !untold.isEmpty }
+    var hasFollowers: Bool { !followers.isEmpty }
 
-    func contains(_ child: @autoclosure () -> ChildID) -> Bool { told.contains { !$0.isEmpty && $0.contains(child()) } }
+    // MARK: The readers' node
 
     mutating func set(_ child: ChildID, _ isFollowed: Bool) {
-        let count = own[child, default: 0] + (isFollowed ? 1 : -1)
-        own[child] = count == 0 ? nil : count
-        if isFollowed { untold.append(child) }
+        followed[child, default: Followed()].feeds += isFollowed ? 1 : -1
+        if followed[child]?.feeds == 0 { followed[child] = nil }
+        guard isFollowed else { return }
+        untold.append(child)
+        isInDoubt = true
     }
 
     /// Owners have changed, or a message may be lost.
-    mutating func tellAll() { tellsAll = !own.isEmpty }
+    mutating func tellAll() { (tellsAll, isNextInDoubt) = (!followed.isEmpty, !followed.isEmpty) }
 
     /// Tells the owners of the next children.
     mutating func work(_ hub: inout HubContext) {
-        if untold.isEmpty { (untold, tellsAll) = (own.keys.sorted(), false) }
+        if untold.isEmpty {
+            (untold, tellsAll, isInDoubt, isNextInDoubt) = (followed.keys.sorted(), false, isNextInDoubt, false)
+        }
         var messages: [NodeName: [ChildID]] = [:]
         let share = hub.share
         for _ in 0..<Limits.operationChunk {
             guard let child = untold.popLast() else { break }
-            let hash = SlotTable.hash(child.rawValue)
-            var owners = Set(hub.shares.holders(of: hash))
-            if let owner = share.owner(ofHash: hash) { owners.insert(owner) }
-            for owner in owners { messages[owner, default: []].append(child) }
             hub.budget -= 1
+            guard var own = followed[child] else { continue }
+            let (hash, host) = (SlotTable.hash(child.rawValue), own.host)
+            own.heard = own.heard.filter { hub.view?.contains($0.key) == true }
+            if own.host != host { hub.step.tell(.signalled(child, .host(own.host))) }
+            let owners = Set(hub.shares.holders(of: hash) + [share.owner(ofHash: hash), own.host?.node].compactMap(\.self))
+            if isInDoubt { own.awaited = owners }
+            followed[child] = own
+            for owner in owners { messages[owner, default: []].append(child) }
         }
         for (owner, children) in messages.sorted(by: { $0.key < $1.key }) {
-            if owner == hub.node { heard(children, &hub) } else { hub.step.send(.follows(children), to: owner) }
+            if owner == hub.node { heard(children, from: owner, &hub) } else { hub.step.send(.follows(children), to: owner) }
         }
         schedule(&hub)
     }
 
-    mutating func heard(_ children: [ChildID], _ hub: inout HubContext) {
-        told[0].formUnion(children)
-        for child in children { _ = hub.list(child) }
+    mutating func heard(_ signals: [WakeSignal], _ sentAt: Stamp, from node: NodeName, _ hub: inout HubContext) {
+        for signal in signals {
+            guard var own = followed[signal.child], own.heard[node]?.sentAt ?? .zero < sentAt else { continue }
+            let isNews = own.heard.updateValue(.init(signal: signal, sentAt: sentAt), forKey: node)?.signal != signal
+            let (isAwaited, since) = (own.awaited.remove(node) != nil, own.since ?? sentAt)
+            own.since = since
+            followed[signal.child] = own
+            if signal.state == .stopped, isNews, signal.stamp > since {
+                hub.step.tell(.signalled(signal.child, .stopped(on: node)))
+            } else if isNews || isAwaited {
+                hub.step.tell(.signalled(signal.child, .host(own.host)))
+            }
+        }
+    }
+
+    // MARK: The owner
+
+    func nodes(following child: ChildID) -> [NodeName] { followers[child].map { $0.nodes.keys.sorted() } ?? [] }
+
+    mutating func heard(_ children: [ChildID], from node: NodeName, _ hub: inout HubContext) {
+        var signals: [WakeSignal] = []
+        for child in children {
+            let signal = hub.registry.slot(of: child).flatMap { hub.signal(of: $0) } ?? WakeSignal(child, .asleep, .zero)
+            followers[child, default: Followers(last: signal)].nodes[node] = period
+            if hub.older.contains(node) { _ = hub.list(child) } else { signals.append(signal) }
+        }
+        send(signals, to: node, &hub)
         schedule(&hub)
+    }
+
+    /// Call this whenever a child may have changed.
+    mutating func signal(_ slot: Slot, _ hub: inout HubContext) {
+        let child = hub.registry.id(of: slot)
+        guard let known = followers[child], let signal = hub.signal(of: slot), signal != known.last else { return }
+        followers[child]?.last = signal
+        for node in nodes(following: child) where !hub.older.contains(node) { send([signal], to: node, &hub) }
+    }
+
+    private mutating func send(_ signals: [WakeSignal], to node: NodeName, _ hub: inout HubContext) {
+        if signals.isEmpty { return }
+        let stamp = hub.registry.mint(at: hub.now)
+        if node == hub.node { heard(signals, stamp, from: node, &hub) } else { hub.step.send(.signals(signals, stamp), to: node) }
     }
 
     mutating func periodEnded(_ hub: inout HubContext) {
-        (told, isScheduled) = ([[]] + told.dropLast(), false)
-        tellAll()
-        if told.contains(where: { !$0.isEmpty }) { schedule(&hub) }
+        (period, isScheduled, tellsAll) = (period + 1, false, !followed.isEmpty)
+        followers = followers.compactMapValues { [period] old in
+            let nodes = old.nodes.filter { period - $0.value < 3 }
+            return nodes.isEmpty ? nil : Followers(nodes: nodes, last: old.last)
+        }
+        if hasFollowers { schedule(&hub) }
     }
 
     private mutating func schedule(_ hub: inout HubContext) {
         if !exchange(&isScheduled, with: true) { hub.due.add(.follows, at: hub.now.advanced(by: Limits.followsRepeat)) }
+    }
+}
+
+extension HubContext {
+    /// - Returns: `nil` while an unlisted child starts or ends.
+    fileprivate mutating func signal(of slot: Slot) -> WakeSignal? {
+        let (child, isListed) = (registry.id(of: slot), registry.isListed(slot))
+        if let reason = registry.stopReason(of: slot) {
+            return WakeSignal(child, isListed || reason == .sleep ? .asleep : .stopped, registry.stamp(of: slot))
+        }
+        if isListed { return WakeSignal(child, .asleep, .zero) }
+        return activation(of: slot).flatMap { $0.node == node ? WakeSignal(child, .awake, $0.epoch.stamp) : nil }
     }
 }

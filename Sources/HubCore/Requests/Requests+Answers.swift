@@ -16,6 +16,11 @@ extension Requests {
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions),
                     operation.heard(outcome, stamp, chunk: chunk, place: item.place)
                 else { continue }
+                // No tombstone reaches this node, and the caller must not find the state afterwards.
+                if case .stopped(_, holders: 0) = outcome {
+                    let child = operation.id(chunk: chunk, place: item.place)
+                    hub.step.announce(.erased(StoppedChild(child, at: stamp, kind: nil)))
+                }
                 unseen.append(UnseenItem(operation: number, chunk: chunk, place: item.place))
             case .outdated(let stamp):
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions) else { continue }
@@ -85,6 +90,7 @@ extension Requests {
         _ outcome: ChildOutcome, _ stamp: Stamp, of id: ChildID, askedAt: Stamp, _ hub: inout HubContext
     ) -> Bool {
         if outcome.isFailure || outcome.unlistedRoute != nil { return true }
+        if case .stopped(_, holders: 0) = outcome { return true }
         guard let slot = hub.registry.slot(of: id), hub.registry.desired(of: slot) != nil else { return stamp == .zero }
         // A late decision is ordered by its request time, so a record with a lower stamp can supersede it.
         let isOvertaken = stamp.isLate(for: askedAt) && hub.registry.since(of: slot) > askedAt
@@ -159,7 +165,7 @@ extension Requests {
         if isOver { finish(number, &hub) } else { runnable.append(number) }
     }
 
-    /// The outcome for a child that the rollback did not stop, because the operation had not created it.
+    /// The outcome for a child that the rollback did not stop: the operation had not created it, or its stop is not saved.
     private func spared(_ index: Int, by operation: AskedOperation, _ hub: inout HubContext) -> ChildOutcome? {
         guard case .start(let children, let options) = operation.work else { return nil }
         let child = children[index]
@@ -167,7 +173,10 @@ extension Requests {
         guard let slot = hub.registry.slot(of: child.id), hub.registry.desired(of: slot) == .running else {
             return wasAsleep ? .spared(at: nil, isKept: true) : nil
         }
-        guard wasAsleep || hub.registry.origin(of: slot) != operation.key else { return nil }
+        guard wasAsleep || hub.registry.origin(of: slot) != operation.key else {
+            let isOpen = hub.savesStop(of: child.id, slot)
+            return isOpen ? .failed(.deadlinePassed(accepted: true)) : nil
+        }
         let isKept = options.existing == .keep && hub.registry.kind(of: slot) == child.kind
         return .spared(at: hub.hosts(of: slot).first, isKept: isKept)
     }

@@ -137,6 +137,7 @@ extension Requests {
             request.isDeclared = operation.work.isDeclared
             request.isGuess = operation.work.isGuess
             request.chain = operation.chain
+            if case .stop(_, _, let leavesKeys) = operation.work { request.leavesKeys = leavesKeys }
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)
             hub.send(.asked(request), to: owner)
         }
@@ -203,7 +204,7 @@ extension Requests {
         for place in places {
             let id = operation.work.id(at: operation.index(chunk: chunk, place: place))
             var item = StopItem(place: place, child: id, known: knownStamp(of: id, &hub))
-            if case .stop(_, let asleep) = operation.work { item.isAsleep = asleep.contains(id) }
+            if case .stop(_, let asleep, _) = operation.work { item.isAsleep = asleep.contains(id) }
             items.append(item)
         }
         return items

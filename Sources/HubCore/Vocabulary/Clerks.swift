@@ -6,6 +6,8 @@
 extension ProcessKind {
     /// Keeps what a stopped process still owes.
     package static let heir: ProcessKind = "$hub.Heir"
+    /// The kind of a state-only instance whose process's kind this node does not know. Every member keeps its states.
+    package static let standIn = heir
     package static let deadLetters: ProcessKind = "$hub.DeadLetters"
 
     package var isClerk: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
@@ -15,9 +17,8 @@ extension ChildID {
     package static let deadLetters: ChildID = "$hub.dead-letters"
     private static let heirPrefix = "$hub.heir:"
 
-    package var isClerk: Bool {
-        rawValue.utf8.first == 0x24 && (self == .deadLetters || rawValue.utf8.starts(with: Self.heirPrefix.utf8))
-    }
+    package var isClerk: Bool { rawValue.utf8.first == 0x24 && (self == .deadLetters || isHeir) }
+    package var isHeir: Bool { rawValue.utf8.starts(with: Self.heirPrefix.utf8) }
 
     /// The id of the clerk that keeps what this process owes once it is stopped.
     package var heir: ChildID {

@@ -72,16 +72,14 @@ extension Limits {
 
     /// How long an heir keeps a receipt: twice as long as its sender tries.
     package static let owedReceiptTime = sendPatience * 2
-    /// How long a process waits for a stop that was announced.
-    package static let stopExpected: Duration = .seconds(5)
-    /// The longest that a member expects a stop without hearing of it again.
-    package static let stopAnnounced: Duration = .seconds(60)
-    /// How many children that a node has given up pass on their debts at once.
-    package static let parallelSettlements = 256
-    /// How long a request may wait for a held stop without being repeated. It is less than failure detection takes.
-    package static let heldRequest: Duration = .seconds(1)
-    /// The requests that wait for one held stop. Further ones are decided when their requesters repeat them.
-    package static let requestsBehindStop = 256
+    /// How long a stop waits for its mark to be saved, and then for its heir, before a new instance tries again.
+    package static let stopStep: Duration = .seconds(5)
+    /// The pause between two such instances.
+    package static let stopRetry: Duration = .milliseconds(250)
+    /// The state-only instances that a node starts at once. Their heirs need places among the parallel starts too.
+    package static let parallelStops = parallelStarts / 2
+    /// How long a request for a stop counts without being repeated. It is less than failure detection takes.
+    package static let stopWanted: Duration = .seconds(1)
     /// The states that a member keeps for a backup, because their processes were stopped during it.
     package static let pinnedBytes = 16 << 20
     /// By then, the senders of an heir's receipts have told it to forget them.

@@ -227,3 +227,13 @@ public struct MethodName: TextName {
     public static let noun = "method name"
     public init(rawValue: String) { self.rawValue = rawValue }
 }
+
+extension ChildID {
+    /// Its parts, if it has the form of an entity's id. It is split by bytes, since a key may begin with an accent.
+    package var entityName: (kind: ProcessKind, key: String)? {
+        let bytes = rawValue.utf8
+        guard let colon = bytes.firstIndex(of: UInt8(ascii: ":")) else { return nil }
+        let kind = ProcessKind(String(decoding: bytes[..<colon], as: UTF8.self))
+        return (kind, String(decoding: bytes[colon...].dropFirst(), as: UTF8.self))
+    }
+}

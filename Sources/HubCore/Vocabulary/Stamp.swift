@@ -74,11 +74,11 @@ package struct StampClock: Equatable, Sendable {
 }
 
 extension Stamp {
-    /// Whether this is more than ``Limits/lateRequest`` after `request`. A late decision is ordered by its request.
-    package func isLate(for request: Stamp) -> Bool {
+    /// Whether this is more than `limit` after `request`. A late decision is ordered by its request.
+    package func isLate(for request: Stamp, by limit: Duration = Limits.lateRequest) -> Bool {
         guard time > request.time else { return false }
         let lag = (time - request.time) / StampClock.ticksPerMillisecond
-        return Duration.milliseconds(Int64(lag)) > Limits.lateRequest
+        return Duration.milliseconds(Int64(lag)) > limit
     }
 }
 

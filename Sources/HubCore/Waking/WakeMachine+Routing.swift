@@ -66,7 +66,7 @@ package struct WakeRequest: Sendable {
     /// Whether the wake can do without a search by the caller: the owner's search then comes before the initializer.
     package var mayGuess: Bool {
         guard let origin, origin.idle != nil else { return false }
-        if hasUnlisted, isEntity { return origin.tags.isEmpty && origin.metadata.isEmpty }
+        if hasUnlisted, isEntity || origin.kind == .heir { return origin.tags.isEmpty && origin.metadata.isEmpty }
         return hasStore && isHashed && !awaitsReunion && hasState && !hasStartHooks && origin.nodes.isEmpty
             && origin.restart != .temporary
     }

@@ -296,7 +296,7 @@ extension HostedHub {
             return complain(.operations, "finishes operation \(number), which is over")
         }
         world.operationsEnded += 1
-        if world.hasStops, work.sort == .stop, !work.hasFailed { world.stops.endRace(work.key, at: world.now) }
+        if world.hasStops, work.sort == .stop, !work.hasFailed { world.stops.ended(work.key, at: world.now) }
         var named: [ChildID: Int] = [:]
         for child in work.children { named[child, default: 0] += 1 }
         if named != work.answers {

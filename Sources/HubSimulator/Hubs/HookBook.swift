@@ -32,8 +32,8 @@ struct HookBook {
             active[instance.child] = nil
         case .droppedAsStopped(let child): dropped.insert(child)
         case .informed, .quarantined, .conflictResolved, .refusedStamp, .childMoved, .moveFailed, .memberChanged,
-            .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .debtsDue,
-            .debtsAsked, .unlistedExpected, .sharesUnanswered, .saving:
+            .locked, .redistributed, .quorumChanged, .sizeChanged, .searched, .loadSeen, .undeclared, .traps, .erased,
+            .signalled, .unlistedExpected, .sharesUnanswered, .saving:
             break
         }
     }

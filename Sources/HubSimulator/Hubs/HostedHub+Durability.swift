@@ -28,7 +28,7 @@ enum DurabilityQuestion {
     case events(ChildID, request: UInt64)
     case savedRecord((HostedHub, Recovery) -> Void)
     /// Only the ``StopBook`` waits.
-    case save(CallBook.State, of: ChildID, expectsStop: Bool)
+    case save(CallBook.State, of: ChildID)
 }
 
 extension Machine {
@@ -192,6 +192,11 @@ extension HostedHub {
             if let epoch { report(.outdated(id, by: epoch)) }
             return post(.startFailed(StartFault(.startFailed, why)), to: number)
         }
+        if let order = instances[number]?.order { instances[number]?.start.lookForStop(order) }
+        if let start = instances[number]?.start, start.isStopped {
+            instances[number]?.take(start.state)
+            return post(.made(start), to: number)
+        }
         if instances[number]?.order.guess == .exact {
             world.marks.reach(.record(.rightGuess))
             report(.confirmed(id))
@@ -238,8 +243,8 @@ extension HostedHub {
         switch questions.removeValue(forKey: ticket) {
         case .copies(let work)?:
             return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
-        case .save(let state, let child, let expectsStop)?:
-            if loss == nil { world.stops.save(state, of: child, expectsStop: expectsStop, on: self) }
+        case .save(let state, let child)?:
+            if loss == nil { world.stops.save(state, of: child, on: self) }
         case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil && isOwned)
         default: break
         }

@@ -8,7 +8,7 @@ extension HostedHub {
     var guesses: Bool { world.plan.profile == .entities }
     var hasUnlisted: Bool { !settings.unlisted.isEmpty }
 
-    func mayBeUnlisted(_ child: ChildID) -> Bool { hasUnlisted && !child.isClerk }
+    func mayBeUnlisted(_ child: ChildID) -> Bool { hasUnlisted && child != .deadLetters }
 
     /// Some entities are slow, and nodes disagree about the arguments of others.
     func vary(_ origin: inout Child) {

@@ -25,10 +25,9 @@ struct LastEvents {
 
 extension HostedHub {
     func subscribe(to child: ChildID) {
-        // A reader has its entity listed, so most entities get none.
         let hasFew = guesses || world.isRecommended
         if hasFew, callChance.below(guesses ? 50 : 5) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
-        guard feeds[child] == nil, feeds.count < (hasFew ? 1 : 4) else { return }
+        guard feeds[child] == nil, feeds.count < 4 else { return }
         if mayBeUnlisted(child) { post(.followed(child, true)) }
         var feed = Feed(
             id: resident.mint(), source(of: child), mayBeUnlisted: mayBeUnlisted(child),
@@ -170,11 +169,7 @@ extension HostedHub {
         case .events(let child, let slice): if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
-        case .stopOver: break
-        case .stopComing(let children, let request, _, _): send(expectStop(of: children, request), to: peer)
-        case .owing(let request, let owing, let absent):
-            announced(request, isOwing: absent.isEmpty ? !owing.isEmpty : nil)
-        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck:
+        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .stopComing, .stopOver, .owing:
             complain(.wire, "a question that no simulated node asks")
         }
     }

@@ -23,7 +23,7 @@ extension HostedHub {
 
     func makeSends(from number: UInt64, to receiver: ChildID) {
         guard let instance = instances[number], let agenda = instance.record?.writer.agenda,
-            !instance.life.isStopAsked, !agenda.state.isStopAsked, !agenda.isOutboxClosed
+            !instance.life.isStopAsked, !agenda.state.isStopAsked
         else { return }
         let child = instance.id.child
         let start = world.isRecommended || storeChance.below(2) == 0 ? origin(of: receiver) : nil

@@ -10,7 +10,8 @@ extension HostedHub {
         var facts = InstanceFacts(child: instance.id.child, shutdown: instance.order.child.shutdown)
         (facts.handsOver, facts.hasRecord) = (instance.behaviour.handsOver, instance.record != nil)
         if facts.handsOver, hasCopies { facts.copies = .synchronous }
-        (facts.isOwned, facts.hasBody, facts.terminates) = (isOwned, !world.isRecommended, !world.isRecommended)
+        let hasCode = !world.isRecommended && !instance.start.isStopped
+        (facts.isOwned, facts.hasBody, facts.terminates) = (isOwned, hasCode, hasCode)
         let (old, wasHidden, isPerforming) = (instance.id, instance.life.phase == .hidden, !instance.effects.isEmpty)
         let effects = instance.life.handle(event, facts, at: now)
         instance.book.check(event, effects, instance.life)
@@ -41,7 +42,7 @@ extension HostedHub {
     func report(_ report: InstanceReport) {
         switch report {
         case .failed(_, let fault): world.marks.reach(.startFault(fault.kind))
-        case .ended(_, let reason): world.marks.reach(.exit(reason.kind))
+        case .ended(_, let reason), .stopEnded(_, let reason, _): world.marks.reach(.exit(reason.kind))
         default: break
         }
         guard case .started(let new) = report, case .instancesStarted(let others) = inbox.last else {
@@ -95,6 +96,9 @@ extension HostedHub {
             routeChanged(of: child)
         case .suspended: if instance.flow != nil { tell(.suspended(number)) }
         case .snapshot(let result, _): tell(.took(number, try? result.get(), changed: changed, isLast: false))
+        case .stopping:
+            if !world.isMortal(child) { world.calls.beginsAnew(child, on: self) }
+            tell(.stopping(number))
         case .copyLast(let state): tell(.took(number, state, changed: changed, isLast: true))
         case .begin(.label(let state), let id): ask(.label(number, id)) { .sealed(number, $0, state) }
         case .begin(.awaitCopies, let id): ask(.copies(id)) { .replyWaits(number, $0, changed: changed) }
@@ -169,6 +173,9 @@ extension HostedHub {
             guard let state = instances[number]?.snapshot(at: now) else { break }
             if state.isBlank { world.marks.reach(.record(.blankState)) }
             post(.stateTaken(id, .success(state)), to: number)
+        case .takeStoppedState(let leavesKeys):
+            post(.stateTaken(id, takeStoppedState(of: number, leavesKeys: leavesKeys)), to: number)
+        case .passOnDebts: passOnDebts(of: number, as: id)
         case .takeRivalState: post(.stateTaken(id, .failure(.busy)), to: number)
         // A process of another release may be unable to read the state.
         case .give where !world.canRead(instance.id.child, on: seat):

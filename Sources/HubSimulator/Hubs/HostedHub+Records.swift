@@ -29,8 +29,8 @@ enum OncePurpose {
     case key(attempts: Int, born: WallTime = 0)
     case send(KeptSend, of: UInt64)
     case forget(EndedSend, of: UInt64)
-    /// Gives an heir the debts of a child without an instance.
-    case parcel(before: ComingStop)
+    /// Gives an heir the debts of a stopping instance.
+    case parcel(before: [KeptCall], ChildID, of: UInt64, WorkID)
 
     func once(_ call: Int) -> Once? {
         switch self {
@@ -106,8 +106,8 @@ extension HostedHub {
         let runs = verdict == .run || world.meddler?.ignoresRecords == true
         if case .forget = once {} else { noteCall(in: number, runs: runs) }
         guard runs else {
-            if verdict != .stopping { world.marks.reach(.record(verdict == .expired ? .expiredKey : .repetition)) }
-            return verdict != .expired && verdict != .stopping
+            world.marks.reach(.record(verdict == .expired ? .expiredKey : .repetition))
+            return verdict != .expired
         }
         if case .forget = once { return true }
         world.once.willExecute(caller.number, on: instances[number]?.state ?? 0, in: self, isSend: once.awaitsCommit)
@@ -171,8 +171,7 @@ extension HostedHub {
     func turnEnded(_ number: UInt64, _ commit: Agenda.Commit?) {
         guard let instance = instances[number], instance.record != nil else { return }
         if world.hasStops, !instance.id.child.isClerk {
-            let expectsStop = instance.record?.writer.agenda.isOutboxClosed == true
-            ask(.save(instance.state, of: instance.id.child, expectsStop: expectsStop)) {
+            ask(.save(instance.state, of: instance.id.child)) {
                 .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
             }
         }
@@ -203,7 +202,6 @@ extension HostedHub {
         let instance = instances[number].flatMap { $0.life.phase == .serving ? $0 : nil }
         guard let child = instance?.id.child ?? orphans[number]?.child else { return }
         let isInTurn = instance?.gate.runningCount ?? 0 > 0
-        change(agendaOf: number) { $0.passOnDebts(at: now, wall: wall, isInTurn: isInTurn) }
         guard let step = change(agendaOf: number, { $0.next(at: now, wall: wall, isInTurn: isInTurn) }) else { return }
         if orphans[number]?.agenda.isDone == true { return orphans[number] = nil }
         if step.stops { askToStop(number) }
@@ -270,7 +268,9 @@ extension HostedHub {
     func report(_ delivery: Delivery, for purpose: OncePurpose) {
         switch purpose {
         case .key: break
-        case .parcel(let stop): if delivery == .committed { complete(stop) }
+        case .parcel(let rest, let heir, let number, let work):
+            guard delivery == .committed else { return post(.done(work, failure: "missed"), to: number) }
+            deliver(rest, to: heir, of: number, as: work)
         case .send(let send, let number):
             change(agendaOf: number) { $0.delivered(send, delivery, at: now, wall: wall) }
             wakeAgenda(number, after: 0)

@@ -107,10 +107,6 @@ extension HostedHub {
     }
 
     func searched(_ number: UInt64, _ result: SearchResult) {
-        if let stop = comingStops.removeValue(forKey: number) {
-            if case .unsure = result { return }
-            return secure(stop)
-        }
         guard let (child, since) = searches.removeValue(forKey: number) else {
             return complain(.contract, "search \(number) ends twice")
         }

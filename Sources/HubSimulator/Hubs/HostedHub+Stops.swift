@@ -3,26 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// Stops from outside, in the steps of the runtime's `secureDebts`. Only the host is told, and no reply is held.
-
-/// A stop that waits until the child's heir has what it owes.
-struct ComingStop {
-    enum Purpose {
-        /// With its number in the ``StopBook``.
-        case request(race: Int)
-        case check(UInt64)
-    }
-
-    let child: ChildID
-    let purpose: Purpose
-    let began: Instant
-    var options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
-    var parcels: [KeptCall] = []
-
-    var isCheck: Bool { if case .check = purpose { true } else { false } }
-    var patience: Duration { options.deadline / 4 }
-    var end: Instant { began.advanced(by: options.deadline) }
-}
+// Plays the callers that stop processes, and does the work that a stopping instance asks for.
 
 extension HostedHub {
     func requestStopOrMove(_ deadline: Duration) {
@@ -33,97 +14,43 @@ extension HostedHub {
         }
         let child = chance.pick(StopBook.victims)
         guard isInformed, !isPartitioned, rows[child] != nil || world.plan.conditions.hubs.idle != nil else { return }
-        let race = world.stops.beginRace(of: child, until: world.now + HubConditions.longestDeadline)
-        let (stop, number) = (ComingStop(child: child, purpose: .request(race: race), began: now), resident.mint())
-        guard world.plan.conditions.hubs.store == .shared else { return secure(stop) }
-        comingStops[number] = stop
-        // A search for the child also lists it.
-        post(.searchAsked(number, hasUnlisted && rows[child] == nil ? child : nil))
-    }
-
-    /// Only victims have debts and are stopped from outside.
-    func checkDebts(_ check: DebtCheck) {
-        let debtors = check.children.filter(StopBook.victims.contains)
-        debtChecks[check.number] = debtors
-        let stops = debtors.map { ComingStop(child: $0, purpose: .check(check.number), began: now) }
-        later(.resumes { $0.endCheck(check.number) }, after: Time(stops.first?.options.deadline ?? .zero))
-        for stop in stops {
-            world.stops.checked(stop.child, at: world.now)
-            later(.resumes { $0.secure(stop) }, after: 0)
+        let options = StopOptions(deadline: .nanoseconds(HubConditions.longestDeadline))
+        guard rows[child] == nil else { return requestStop(of: child, options) }
+        readRecord(of: child, by: now.advanced(by: options.deadline)) { hub, record, copy in
+            var options = options
+            options.sleepers[child] = copy?.epoch
+            if record != nil, !hub.isLeaving { hub.requestStop(of: child, options) }
         }
     }
 
-    private func endCheck(_ number: UInt64) {
-        if let owing = debtChecks.removeValue(forKey: number) { post(.debtsChecked(number, owing: owing)) }
+    private func requestStop(of child: ChildID, _ options: StopOptions) {
+        stop([child], options)
+        if let key = operations[lastOperation]?.key { world.stops.asked(key, toStop: child, at: world.now) }
     }
 
-    func secure(_ stop: ComingStop) {
-        guard now.advanced(by: stop.patience) < stop.end else { return }
-        guard let host = routes[stop.child]?.route?.node else { return secureSavedDebts(stop) }
-        let request = resident.mint()
-        comingStops[request] = stop
-        later(.resumes { $0.announced(request, isOwing: nil) }, after: Time(stop.patience))
-        send(.stopComing([stop.child], request: request, stop: request, within: .zero), to: host)
-    }
-
-    func expectStop(of children: [ChildID], _ request: UInt64) -> RecordMessage {
-        var (owing, absent) = ([ChildID](), [ChildID]())
-        for child in children {
-            guard let number = open[child], instances[number]?.life.phase == .serving, let heir = heir(of: child) else {
-                absent.append(child)
-                continue
-            }
-            change(agendaOf: number) { agenda in
-                agenda.expectStop(heir: heir, at: now)
-                agenda.passOnDebts(at: now, wall: wall, isInTurn: false)
-                if !agenda.owesNothing { owing.append(child) }
-            }
-            wakeAgenda(number, after: 0)
-        }
-        return .owing(request: request, owing, absent: absent)
-    }
-
-    /// - Parameter isOwing: `nil` if the host lacks the child, or is silent.
-    func announced(_ request: UInt64, isOwing: Bool?) {
-        guard let stop = comingStops.removeValue(forKey: request) else { return }
-        if isOwing == false {
-            world.marks.reach(.record(.announcedStop))
-            complete(stop)
-        } else if isOwing == true || stop.began.duration(to: now) < stop.patience {
-            later(.resumes { $0.secure(stop) }, after: .milliseconds(30))
-        } else {
-            secureSavedDebts(stop)
+    func takeStoppedState(of number: UInt64, leavesKeys: Bool) -> Result<HandedState, SealFault> {
+        guard let instance = instances[number] else { return .failure(.busy) }
+        world.marks.reach(.record(instance.start.isStopped ? .stateOnlyStop : .savedStop))
+        // The process hangs, or cannot give its state.
+        if !instance.start.isStopped, world.liveness == nil, chance.below(8) == 0 { return .failure(.noState("it threw")) }
+        change(agendaOf: number) { $0.freeze(for: heir(of: instance.id.child), leavesKeys: leavesKeys) }
+        let state = instance.start.isStopped ? instance.start.state : instances[number]?.snapshot(at: now)
+        return Result { () throws(SealFault) in
+            guard let state else { throw .busy }
+            return try state.withStopMark(leavesKeys: leavesKeys)
         }
     }
 
-    /// The runtime also stops a child whose state is damaged, and logs that its sends are lost.
-    private func secureSavedDebts(_ stop: ComingStop) {
-        readRecord(of: stop.child, by: stop.end) { hub, record, copy in
-            guard let record else { return }
-            guard let copy else { return stop.isCheck ? hub.complete(stop) : () }
-            var stop = stop
-            if hub.rows[stop.child] == nil { stop.options.sleepers[stop.child] = copy.epoch }
-            stop.parcels = Parcel(keys: nil).calls(with: record.debts(of: stop.child, at: hub.wall))
-            hub.world.marks.reach(.record(.unhostedStop))
-            hub.complete(stop)
+    func passOnDebts(of number: UInt64, as work: WorkID) {
+        guard let (heir, parcels) = change(agendaOf: number, { $0.takeParcels(at: wall) }) ?? nil else {
+            return post(.done(work), to: number)
         }
+        deliver(parcels, to: heir.receiver.child, of: number, as: work)
     }
 
-    func complete(_ coming: ComingStop) {
-        guard now < coming.end, !isLeaving else { return }
-        if let parcel = coming.parcels.first {
-            var rest = coming
-            rest.parcels.removeFirst()
-            let heir = coming.child.heir
-            return call(heir, pack(parcel, for: heir), for: .parcel(before: rest), mayStart: true)
-        }
-        switch coming.purpose {
-        case .request(let race):
-            stop([coming.child], coming.options)
-            if let key = operations[lastOperation]?.key { world.stops.asked(key, in: race, at: world.now) }
-        case .check(let number):
-            debtChecks[number]?.removeAll { $0 == coming.child }
-            if debtChecks[number] == [] { endCheck(number) }
-        }
+    func deliver(_ parcels: [KeptCall], to heir: ChildID, of number: UInt64, as work: WorkID) {
+        guard let parcel = parcels.first else { return post(.done(work), to: number) }
+        let purpose = OncePurpose.parcel(before: Array(parcels.dropFirst()), heir, of: number, work)
+        call(heir, pack(parcel, for: heir), for: purpose, mayStart: true)
     }
 }

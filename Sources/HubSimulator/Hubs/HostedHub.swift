@@ -86,10 +86,6 @@ final class HostedHub: MachineHolder {
     @exclusivity(unchecked) var promoting: [Ticket: ChildID] = [:]
     /// The records of stopped instances whose sends go on, by the numbers that those had.
     @exclusivity(unchecked) var orphans: [UInt64: SimulatedOrphan] = [:]
-    /// The stops that wait for a majority or for a host, by the number of their question.
-    @exclusivity(unchecked) var comingStops: [UInt64: ComingStop] = [:]
-    /// The children of each ``DebtCheck`` that may still owe.
-    @exclusivity(unchecked) var debtChecks: [UInt64: [ChildID]] = [:]
     @exclusivity(unchecked) var storePlan: StorePlan
     @exclusivity(unchecked) var feeds: [ChildID: SimulatedFeed] = [:]
     /// The events of stopped processes, which stay a while for their readers.
@@ -281,8 +277,8 @@ extension HostedHub {
         case .informed(let isInformed): informed(isInformed)
         case .sizeChanged(let size): tell(.sizeChanged(size))
         case .searched(let number, let result): searched(number, result)
-        case .debtsAsked(let check): checkDebts(check)
-        case .debtsDue(let child, let since, _): post(.debtsTried(child, since: since, areSafe: true))
+        case .erased(let stop): tell(.stopped([stop], isAwaited: true))
+        case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }
         case .saving(let note): perform(note)
         case .sharesUnanswered(let members): checkSilence(of: members)
         case .quorumChanged(let hasQuorum, _, _):

@@ -7,7 +7,7 @@ struct InstanceBook {
     private var (phase, epoch) = (InstanceState.Phase.making, Epoch.none)
     private var (isStartAnswered, isEndReported, isStopOrdered, isStopAsked) = (false, false, false, false)
     private var (openStops, openSeals, openSnapshots) = (0, 0, 0)
-    private var (isBodyRunning, isHandedOver, isLastStateTaken) = (false, false, false)
+    private var (isBodyRunning, isHandedOver, isLastStateTaken, isPostponed) = (false, false, false, false)
     /// Whether a move has sealed it.
     private(set) var isSealed = false
     private(set) var timer: Instant?
@@ -23,8 +23,10 @@ struct InstanceBook {
         case .snapshotAsked: openSnapshots += 1
         // The last state has the request, for a successor.
         case .stopAsked(true?) where phase == .ending && !isLastStateTaken: break
+        case .stopAsked where phase == .ending && (isPostponed || life.end?.savesStop == true): break
         case .stopAsked(let isPostponed) where phase != .ended:
             isStopAsked = isPostponed != true || life.phase != .serving
+            if !isStopAsked { self.isPostponed = true }
         case .bodyEnded: isBodyRunning = false
         case .timePassed: timer = nil
         default: break
@@ -54,7 +56,7 @@ struct InstanceBook {
             expect(openSeals == 1, "a seal is answered once")
             openSeals = 0
             if case .report(.sealed) = effect { isHandedOver = true }
-        case .report(.ended), .report(.slept):
+        case .report(.ended), .report(.slept), .report(.stopEnded):
             expect(!isEndReported || openStops > 0, "an end is reported once")
             (isEndReported, openStops) = (true, 0)
         case .leave: expect(!isStopAsked || life.isStopAsked, "a stop request decides the exit")

@@ -60,8 +60,7 @@ struct OnceBook {
         for earlier in lanes[Lane(debt)] ?? [] where earlier < call {
             // A receiver that stops may have got it in an earlier life.
             guard !(isMortal ? calls.wasExecuted(earlier) : calls.has(state, executed: earlier)),
-                let other = debts[earlier], !other.isGivenUp, calls.contains(debt.increment, other.increment),
-                !hub.world.stops.hasRaced(other.increment)
+                let other = debts[earlier], !other.isGivenUp, calls.contains(debt.increment, other.increment)
             else { continue }
             hub.complain(.lost, "send \(call) to \(debt.receiver) overtakes send \(earlier)")
         }

@@ -12,11 +12,10 @@ struct StopBook {
     /// These are also stopped from outside, which erases their keys.
     static let victims: [ChildID] = ["v0", "v1"]
 
-    /// The time from its owner's check of what a child owes until its stop has arrived.
-    private struct Race {
+    /// A stop from outside, and the time until which it may take effect.
+    private struct Asked {
         let child: ChildID
-        var isChecked = false
-        var stop: RequestID?
+        let stop: RequestID
         var end: Time
     }
 
@@ -35,50 +34,31 @@ struct StopBook {
     private var saved: Set<CallBook.State> = []
     /// The saved increment of each call.
     private var effects: [Int: CallBook.State] = [:]
-    private var races: [Race] = []
-    /// The increments that were saved during a race by an instance that did not expect the stop.
-    private var raced: Set<CallBook.State> = []
-
-    func hasRaced(_ increment: CallBook.State) -> Bool { raced.contains(increment) }
+    private var stops: [Asked] = []
 
     func isSaved(_ increment: CallBook.State) -> Bool { saved.contains(increment) }
 
     /// Whether a stop from outside was under way at that time, or since. Even one that fails can end its process.
     func mayHaveStopped(_ child: ChildID, since time: Time) -> Bool {
-        races.contains { $0.child == child && $0.end >= time }
-    }
-
-    mutating func beginRace(of child: ChildID, until end: Time) -> Int {
-        races.append(Race(child: child, end: end))
-        return races.count - 1
+        stops.contains { $0.child == child && $0.end >= time }
     }
 
     /// If its outcome stays unknown, the stop may arrive much later.
-    mutating func asked(_ stop: RequestID, in race: Int, at now: Time) {
-        (races[race].stop, races[race].end) = (stop, now + DesiredBook.afterlife)
+    mutating func asked(_ stop: RequestID, toStop child: ChildID, at now: Time) {
+        stops.append(Asked(child: child, stop: stop, end: now + DesiredBook.afterlife))
     }
 
-    mutating func checked(_ child: ChildID, at now: Time) {
-        for race in races.indices where races[race].child == child && races[race].end >= now {
-            races[race].isChecked = true
-        }
+    mutating func ended(_ stop: RequestID, at now: Time) {
+        if let place = stops.lastIndex(where: { $0.stop == stop }) { stops[place].end = now }
     }
 
-    mutating func endRace(_ stop: RequestID, at now: Time) {
-        if let race = races.lastIndex(where: { $0.stop == stop }) { races[race].end = now }
-    }
-
-    mutating func save(_ state: CallBook.State, of child: ChildID, expectsStop: Bool, on hub: HostedHub) {
+    mutating func save(_ state: CallBook.State, of child: ChildID, on hub: HostedHub) {
         let world = hub.world
         var state = state
         while state > 0, saved.insert(state).inserted {
             let (call, before) = world.calls.step(to: state)
             world.note(call: call, hub, "to \(child) is saved as state \(state)")
-            if !expectsStop, races.contains(where: { $0.child == child && $0.isChecked && $0.end >= world.now }) {
-                raced.insert(state)
-                world.marks.reach(.record(.racedStop))
-            }
-            if call >= 0, let first = effects.updateValue(state, forKey: call), world.losesNothing, !hasRaced(first),
+            if call >= 0, effects.updateValue(state, forKey: call) != nil, world.losesNothing,
                 world.once.debts[call] != nil || !Self.victims.contains(child), !world.once.forkedTimers.contains(call)
             {
                 hub.complain(.twice, "call \(call) to \(child) takes effect again after a stop")
@@ -103,7 +83,6 @@ struct StopBook {
         guard saved.contains(debt.increment) else {
             return effects[call] == nil || Self.victims.contains(debt.maker) ? nil : "was executed, and never saved"
         }
-        if hasRaced(debt.increment) { return nil }
         if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
         if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
         // Its receiver has refused it, and the call-back has said so.

@@ -87,7 +87,7 @@ extension DurabilityEffect {
 package enum RecordMark: UInt8, CaseIterable, Sendable {
     case timer, wokenByTimer, send, forget, repetition, event, piece
     // Only in worlds with stops.
-    case ownStop, announcedStop, unhostedStop, racedStop, orphan, inheritedSend, inheritedMemory, recalledSend
+    case ownStop, savedStop, stateOnlyStop, orphan, inheritedSend, inheritedMemory, recalledSend
     case expiredKey, callBack, deadLetter, heirEnds
     // Only in worlds with entities.
     case unlistedAnswer, unlistedAtRest, staleRoute, wrongGuess, rightGuess

@@ -29,7 +29,7 @@ extension HubEvent {
         case .timePassed: .timePassed
         case .workContinued: .workContinued
         case .startAsked: .startAsked
-        case .stopAsked, .debtsTried, .debtsChecked: .stopAsked
+        case .stopAsked, .stopEnded, .releaseSeen, .restoreMarked: .stopAsked
         case .searchAsked, .followed: .searchAsked
         case .changeAsked, .restartAsked: .changeAsked
         case .instancesStarted: .instancesStarted
@@ -118,7 +118,7 @@ extension HubMessage {
         case .sought: .sought
         case .listed: .listed
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
-        case .load, .declares, .stranded, .saving, .share, .follows, .unknown: nil
+        case .load, .declares, .stranded, .saving, .share, .follows, .signals, .unknown: nil
         case .traps: nil  // No simulated process traps.
         case .copy, .record: nil  // They have marks of their own.
         }
@@ -178,9 +178,7 @@ extension HubNote {
         // No strategy of a simulated hub looks at load, and none has a configuration that changes.
         case .loadSeen, .undeclared: nil
         case .traps: nil  // No simulated process traps.
-        case .debtsDue: nil  // No simulated sender is temporary.
-        case .debtsAsked: nil  // Every stop of a sender has one.
-        case .saving, .sharesUnanswered: nil
+        case .saving, .sharesUnanswered, .erased, .signalled: nil
         case .childMoved: .childMoved
         case .moveFailed: .moveFailed
         case .memberChanged: .memberChanged

@@ -18,9 +18,8 @@ extension TraceBytes {
             text(child.rawValue)
             text(node.rawValue)
             traced(deadline)
-        case .timePassed, .workContinued, .clusterSizeReset: break
-        case .debtsTried(let child, _, _): text(child.rawValue)
-        case .debtsChecked(let number, _): varint(number)
+        case .timePassed, .workContinued, .clusterSizeReset, .releaseSeen, .restoreMarked: break
+        case .stopEnded(let instance, _, _): traced(instance)
         case .searchAsked(_, let child): text(child?.rawValue ?? "")
         case .recalled(let records, let members):
             for desiredEntry in records.desiredEntries { text(desiredEntry.id.rawValue) }

@@ -59,6 +59,15 @@ extension HubMessage {
             case .saving(let report):
                 writer.u8(15)
                 writer.u8(report.rawValue)
+            case .signals(let signals, let stamp):
+                writer.u8(16)
+                try writer.rowCount(signals.count)
+                try writer.names(signals.map(\.child))
+                for signal in signals {
+                    writer.u8(signal.state.rawValue)
+                    writer.stamp(signal.stamp)
+                }
+                writer.stamp(stamp)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -79,7 +88,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 15
+    private static let lastTag: UInt8 = 16
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -105,6 +114,12 @@ extension HubMessage {
         case 13: return .share(try ShareNews(from: &fields))
         case 14: return .follows(try fields.names(try fields.rowCount()))
         case 15: return SavingReport(rawValue: try fields.u8()).map(HubMessage.saving)
+        case 16:
+            var signals: [WakeSignal] = []
+            for child in try fields.names(try fields.rowCount()) as [ChildID] {
+                signals.append(WakeSignal(child, .init(rawValue: try fields.u8()) ?? .asleep, try fields.stamp()))
+            }
+            return .signals(signals, try fields.stamp())
         default: return nil
         }
     }

@@ -22,6 +22,7 @@ extension OperationMessage {
                 }
                 if case .start(let items, _) = request.work { writer.idleTimes(of: items.map(\.child)) }
                 request.encodeSleepers(into: &writer)
+                if request.leavesKeys { writer.extensionField(Self.leavesKeysField, [1]) }
             case .answered(let operation, let chunk, let items):
                 writer.u8(2)
                 writer.request(operation)
@@ -34,6 +35,7 @@ extension OperationMessage {
 
     /// The target node of a move; an older deciding node ignores it and changes nothing.
     private static let hostField: UInt64 = 16
+    private static let leavesKeysField: UInt64 = 22
 
     /// `nil` for a message, or a sort of work, that only a newer version knows.
     package init?(from reader: inout ByteReader) throws(WireFault) {
@@ -51,6 +53,7 @@ extension OperationMessage {
             try request.decodeRevisions(from: &fields)
             try request.decodeIdleTimes(from: &fields)
             try request.decodeSleepers(from: &fields)
+            request.leavesKeys = try fields.extensionField(Self.leavesKeysField) != nil
             self = .asked(request)
         case 2:
             let operation = try fields.request()

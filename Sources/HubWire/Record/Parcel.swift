@@ -51,10 +51,9 @@ package struct Parcel: Codable, Sendable {
 }
 
 extension Agenda {
-    /// Call this before ``next(at:wall:isInTurn:)``.
-    package mutating func passOnDebts(at now: Instant, wall: WallTime, isInTurn: Bool) {
-        guard let (heir, debts) = takeDebts(at: now, wall: wall, isInTurn: isInTurn) else { return }
-        send(Parcel(keys: settings.keys).calls(with: debts), to: heir)
+    /// See ``takeDebts(for:at:)``.
+    package mutating func takeParcels(for heir: Clerk? = nil, at wall: WallTime) -> (heir: Clerk, calls: [KeptCall])? {
+        takeDebts(for: heir, at: wall).map { ($0, Parcel(keys: settings.keys).calls(with: $1)) }
     }
 
     /// As an heir.

@@ -69,7 +69,7 @@ extension Hub {
     public func stop(_ ids: [ChildID], options: StopOptions = StopOptions()) -> StopOperation {
         var replicas: [ChildID: [NodeName]] = [:]
         if runtime.mayHaveSeveralActive { for id in ids { replicas[id] = lookup(id)?.others.map(\.node) } }
-        return StopOperation(record: runtime.stop(ids, options, keepsDebts: true), hub: self, replicas: replicas)
+        return StopOperation(record: runtime.stop(ids, options), hub: self, replicas: replicas)
     }
 
     /// Moves a child to another member and waits until it runs there. A ``Handover`` process keeps its state.

@@ -261,7 +261,7 @@ extension CallServer {
             copies.isSynchronous || (copies.hasState && call.once?.awaitsCommit == true), call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)
         else { return self.answer(call, answer, epoch) }
-        call.instance.whenSafe(copies, by: call.deadline) { loss in
+        copies.afterHeld(by: call.deadline) { loss in
             self.answer(
                 call, (loss ?? call.instance.lostLease).map { .error(HubError(unheld: call.place, $0)) } ?? answer,
                 epoch)

@@ -98,7 +98,7 @@ extension CallServer {
         _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan?, by limit: Instant
     ) async throws {
         let promise = Promise<HubError?>()
-        instance.whenSafe(copies, by: limit) { loss in
+        copies.afterHeld(by: limit) { loss in
             promise.fulfill(
                 (loss ?? instance.lostLease).map {
                     HubError(unheld: "\(instance.id).\(TrapSite(turnOf: method).name)", $0)

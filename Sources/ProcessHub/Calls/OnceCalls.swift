@@ -168,10 +168,8 @@ extension CallServer {
             }
         }
         let (wall, holds) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
-        let isAnnounced =
-            once.awaitsCommit && call.instance.owner.records?.isStopAnnounced(of: call.instance.child) == true
         let verdict = record.state.withLock { state in
-            let verdict = state.agenda.admit(once, at: wall, isStopAnnounced: isAnnounced)
+            let verdict = state.agenda.admit(once, at: wall)
             if verdict == .run { state.holds += holds }
             return verdict
         }
@@ -185,7 +183,6 @@ extension CallServer {
         case .expired:
             let why = "\(call.place): the idempotency key is older than those that the process remembers"
             return .error(HubError(.expired, why, outcome: .unknown))
-        case .stopping: return .error(HubError(refused: .stopped, call.place, outcome: .notExecuted))
         case .busy:
             return .error(HubError(.overloaded, "\(call.place): an earlier attempt still runs", outcome: .unknown))
         }

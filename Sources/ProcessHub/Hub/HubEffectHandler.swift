@@ -207,8 +207,8 @@ extension HubEffectHandler {
             logger.warning(
                 "members have not said which entities they run: wakes go on without them",
                 metadata: ["members": "\(members.prefix(10).map(\.rawValue).joined(separator: ", "))"])
-        case .debtsDue(let child, let since, let isRunning): records.callbacks?.settle(child, since, isRunning)
-        case .debtsAsked(let check): records.callbacks?.check(check)
+        case .erased(let stop): durability.post(.stopped([stop], isAwaited: true))
+        case .signalled(let child, let signal): records.signalled(child, signal)
         case .searched(let number, let result): searches.answer(number, result)
         case .unlistedExpected:
             hasUnlisted.store(true, ordering: .relaxed)

@@ -54,7 +54,7 @@ final class HubHooks: Sendable {
             if dispatcher.hears(.preChildrenRedistribution) { gathered.withLock { $0.add(child, to: target) } }
         case .loadSeen(let node, let load, let before):
             dispatcher.tell(.scoreboardUpdated, ScoreboardUpdate(node: node, load: load, before: before))
-        case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .debtsDue, .debtsAsked,
+        case .informed, .refusedStamp, .searched, .sizeChanged, .moveFailed, .traps, .erased, .signalled,
             .unlistedExpected, .sharesUnanswered, .saving:
             break
         }

@@ -98,6 +98,7 @@ extension HubRuntime {
 
     func adopt(_ mark: RestoreMark) {
         guard let old = hold.adopt(mark, publish: { calls.holds.replace(with: mark, of: id) }) else { return }
+        driver.post(.restoreMarked(mark))
         store(mark)
         showMark(to: members.map(\.name))
         if old.phase == .open, mark.phase == .open { return }

@@ -40,8 +40,10 @@ extension HubRuntime {
     }
 
     /// Runs an operation's asynchronous first step once the hub is ready, then calls `next` with the remaining time.
+    ///
+    /// - Parameter untilDone: later operations wait for its outcome, because another node may decide them.
     private func prepare<Value: Sendable>(
-        _ record: OperationRecord, within time: Duration, leads: Bool = false,
+        _ record: OperationRecord, within time: Duration, leads: Bool = false, untilDone: Bool = false,
         _ step: @escaping @Sendable () async throws -> Value,
         then next: @escaping @Sendable (Value, Duration) -> Void
     ) -> OperationRecord {
@@ -61,6 +63,7 @@ extension HubRuntime {
             case .failure(let fault as HubError)?: record.fail(fault)
             case .failure?, nil: record.fail(self.neverAsked())
             }
+            if untilDone { _ = try? await record.outcome() }
         }
         return record
     }
@@ -141,8 +144,7 @@ extension HubRuntime {
         return .spared(at: entry?.route, isKept: options.existing == .keep && entry?.kind == child.kind)
     }
 
-    /// - Parameter keepsDebts: whether what the processes still owe goes to their heirs first.
-    func stop(_ ids: [ChildID], _ options: StopOptions, keepsDebts: Bool = false) -> OperationRecord {
+    func stop(_ ids: [ChildID], _ options: StopOptions) -> OperationRecord {
         var refused: [Int: ChildFailure] = [:]
         var accepted: [ChildID] = []
         var seen: Set<ChildID> = []
@@ -162,22 +164,13 @@ extension HubRuntime {
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
         let needsMajority = storage?.isShared == true && !accepted.isEmpty
         let areListed = !accepted.contains(where: mayBeUnlisted)
-        let debtors = keepsDebts ? possibleDebtors(among: accepted) : []
-        let end = Clock.elapsed().advanced(by: options.deadline * 0.9)
-        if !needsMajority, areListed, debtors.isEmpty { return stop(accepted, options, as: record) }
-        let coming = ComingStop(end: end, lapses: Clock.elapsed().advanced(by: options.deadline + Limits.stopExpected))
-        if !debtors.isEmpty { callOff(coming, after: record) }
-        return prepare(record, within: options.deadline, leads: areListed) { [accepted, options] in
+        let mayBeSaved = storage != nil || durability.settings.hasReplicas
+        if !mayBeSaved, areListed { return stop(accepted, options, as: record) }
+        return prepare(record, within: options.deadline, leads: areListed, untilDone: true) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
-            await self.list(accepted)
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }
-            let confirmed = Clock.elapsed()
-            try await self.secureDebts(of: debtors, before: coming)
-            if needsMajority, confirmed.duration(to: Clock.elapsed()) > Limits.declaredLook {
-                try await self.confirmMajorityForStop(outcome: .unknown)
-            }
             return sleepers
         } then: { [accepted, options] sleepers, time in
             var options = options

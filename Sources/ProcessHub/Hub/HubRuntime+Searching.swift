@@ -51,14 +51,14 @@ extension HubRuntime {
 
     /// Returns once a majority has answered. A stop erases a shared store's state for all nodes, so one that is cut off
     /// would erase what a successor has acknowledged.
-    func confirmMajorityForStop(outcome: Outcome = .notExecuted) async throws(HubError) {
+    func confirmMajorityForStop() async throws(HubError) {
         let promise = Promise<SearchResult>()
         guard let number = handler.searches.add({ promise.fulfill($0) }) else { throw left() }
         driver.postSoon(.searchAsked(number, nil))
         guard case .unsure(let doubt) = await promise.value() else { return }
         if isOver { throw left() }
         throw HubError(
-            .partitioned, "node \(calls.name) may be cut off: a stop waits for \(doubt.awaited)", outcome: outcome)
+            .partitioned, "node \(calls.name) may be cut off: a stop waits for \(doubt.awaited)", outcome: .notExecuted)
     }
 
     /// Finds a child that readers do not know, for its subscribers. They ask again if `done` is not called.

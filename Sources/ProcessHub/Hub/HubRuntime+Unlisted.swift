@@ -13,7 +13,7 @@ extension HubRuntime {
         return calls.kinds.plan(of: kind).map { $0.entity != nil } ?? hasUnlisted
     }
 
-    func mayRunUnlisted(_ child: ChildID) -> Bool { hasUnlisted && isOfEntity(child) }
+    func mayRunUnlisted(_ child: ChildID) -> Bool { hasUnlisted && (isOfEntity(child) || child.isHeir) }
 
     /// Has the hosts list those of the children that are awake, which they then are until they sleep.
     func list(_ children: [ChildID]) async {

@@ -134,8 +134,11 @@ final class HubRuntime: NodeComponent {
                     self?.members.contains { $0.service == .inService && $0.traits.weight > 0 } ?? false
                 }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .relaxed) },
-                settle: { [weak self] in self?.settleDebts(of: $0, since: $1, isRunning: $2) },
-                check: { [weak self] in self?.checkDebts($0) }))
+                exemptFromBackup: { [weak self] in await self?.exemptFromBackup($0) },
+                reachesStores: { [weak self] child in
+                    guard let self, (try? await checkKeepers()) != nil else { return false }
+                    return (try? await heads(of: [child])) != nil
+                }))
     }
 }
 
@@ -207,6 +210,7 @@ extension HubRuntime {
             // The first view can make the hub ready, and a ready hub has members.
             state.withLock { $0.view = own }
         }
+        for member in own.members { noteRelease(of: member.name, onlyIfOlder: true) }
         membersWillChange(to: own.members)
         handler.see(own)
         durability.post(.viewChanged(own))  // Before the view can start any instance.
@@ -296,6 +300,7 @@ extension HubRuntime {
 
     func linkUp(_ peer: NodeName, _ incarnation: Incarnation) {
         showMark(to: [peer])
+        noteRelease(of: peer)
         driver.post(.linkUp(peer, incarnation))
         durability.post(.linkUp(peer))
         handler.records.linked(peer)
@@ -344,9 +349,12 @@ extension HubRuntime {
             heard(inquiry: bytes, number, from: peer)
             return (true, false)
         case .copy(let message): return (true, durability.add(message, from: peer))
+        case .record(.stopComing(let children, let request, _, _)):
+            answerAnnouncedStop(of: children, request, from: peer)
+            return (true, false)
         case .record(let message):
             handler.records.received(message, from: peer)
-            return (true, false)
+            guard case .owing = message else { return (true, false) }
         case .move(.state(let child, let epoch, let state)) where state.continues != nil:
             let whole = handler.records.whole(state, of: child, under: epoch)
             message = .move(whole.map { .state(child, epoch, $0) } ?? .declined(child, epoch))

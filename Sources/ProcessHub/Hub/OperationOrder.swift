@@ -3,9 +3,9 @@
 internal import HubCore
 internal import Synchronization
 
-/// Keeps later operations on a child behind a stop that first asks the members.
+/// Keeps later operations on a child behind a stop that takes several steps.
 final class OperationOrder: Sendable {
-    /// For each child, what opens once its last such operation is submitted or has failed.
+    /// For each child, what opens once its last such operation lets the next one go.
     private let last = Mutex<[ChildID: Latch]>([:])
 
     func holdsBack(_ children: [ChildID]) -> Bool {

@@ -44,6 +44,7 @@ extension Instances: InstanceHost {
         case .snapshot(let result, nil): instance.owner.copies?.took(result, of: instance)
         case .snapshot(let result, let reader?):
             instance.state.withLock { $0.errands.readers.removeValue(forKey: reader) }?.fulfill(result)
+        case .stopping: instance.copies?.stopping()
         case .copyLast(let state): instance.copies?.took(state, isLast: true)
         case .begin(let work, let id):
             // Detached, so it inherits no deadline, call chain or priority. The instance keeps its time limit.
@@ -111,6 +112,9 @@ extension Instances: InstanceHost {
             switch warning {
             case .abandoned(let rest):
                 (.warning, "a process did not stop in time and was abandoned", "unfinished", rest)
+            case .stopNotSaved:
+                (.warning, "a stop could not be saved with a process's last state", "drops", "what no snapshot has")
+            case .debtsNotPassedOn(let why): (.warning, "a stop waits until what its process owes is saved", "why", why)
             case .notMerged(let why):
                 (.error, "could not merge two instances of a process: the state of one is lost", "error", why)
             case .notHandedOver(let why):

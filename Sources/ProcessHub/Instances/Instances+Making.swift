@@ -3,6 +3,8 @@
 internal import Distributed
 internal import Foundation
 internal import HubCore
+internal import HubWire
+internal import Logging
 internal import Synchronization
 
 // Makes the actors of new instances, and gives them their states.
@@ -13,7 +15,7 @@ extension Instances {
         guard let hooks = owner.hooks, hooks.preparesStarts else { return begin(queue) }
         // The task ends when the hooks return or time out.
         Task.detached {
-            await hooks.prepare(orders)
+            await hooks.prepare(orders.filter { !$0.finishesStop })
             self.begin(queue)
         }
     }
@@ -70,7 +72,9 @@ extension Instances {
 
     /// Makes an instance and then runs its body, on this thread until the first suspension.
     private func launch(_ instance: Instance, _ order: StartOrder, in batch: StartBatch) {
-        let hooks = instance.owner.hooks.flatMap { $0.altersChildren && !order.child.kind.isClerk ? $0 : nil }
+        let hooks = instance.owner.hooks.flatMap {
+            $0.altersChildren && !order.child.kind.isClerk && !order.finishesStop ? $0 : nil
+        }
         let (strand, handle) = (calls.rig?.hand.clock.beginStrand(), TurnHandle())
         instance.state.withLock { $0.task = handle }
         let task = ImmediateTask.begin {
@@ -88,6 +92,7 @@ extension Instances {
         guard let type = instance.kind.type as? any HubProcess.Type else {
             return instance.post(.startFailed(.unknownKind))
         }
+        if order.finishesStop { return instance.post(await makeToStop(instance, order)) }
         let child = await hooks?.alter(order.child, order.cause, in: instance) ?? order.child
         if hooks != nil { instance.post(.initializing(within: order.deadline)) }
         let isHusk = order.isHusk || holds.vacancy(of: instance.id, instance.kind.kind) != nil
@@ -121,6 +126,7 @@ extension Instances {
         if order.recovers, let fault = await recover(instance, order, child.arguments, into: &start, &standby) {
             return .startFailed(fault)
         }
+        if let start, start.isStopped { return makeHusk(instance, order, from: start) }
         if order.guess == .exact { owner.report(.confirmed(order.instance)) }
         // The process may have trapped elsewhere during the search. The next start makes a husk.
         if let hold = holds.vacancy(of: instance.id, plan.kind) {
@@ -145,7 +151,7 @@ extension Instances {
             }
             if let entity = plan.entity, let process { await entity.made(process) }
         }
-        instance.embody(process, info)
+        if let process { instance.embody(process, info) }
         // A guess is made for a call or a timer, which brings a record. No call may follow any other start.
         let expires = plan.entity?.expiry != nil && order.guess == nil
         if plan.record.isJournaled || plan.record.events != nil || expires { _ = calls.server.record(of: info, plan) }
@@ -172,11 +178,36 @@ extension Instances {
         if order.recovers, let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) {
             return .startFailed(fault)
         }
-        if order.isHidden || isStandby { start = nil } else if start?.state == nil { return refused }
-        instance.embody(nil, InstanceInfo())
-        instance.info.belong(to: instance, order, as: order.child, order.activation)
-        instance.husk?.state = start?.state
+        if order.isHidden || isStandby { return makeHusk(instance, order, from: nil) }
+        return start?.state == nil && start?.isStopped != true ? refused : makeHusk(instance, order, from: start)
+    }
+
+    private func makeHusk(_ instance: Instance, _ order: StartOrder, from start: StartingState?) -> InstanceEvent {
+        instance.embody(Husk(start?.state, of: start?.storedKind), order)
         return .made(start)
+    }
+
+    /// Makes a husk for a stop. A damaged state must not keep a process from being stopped.
+    private func makeToStop(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
+        var (start, standby, why) = (StartingState(order) as StartingState?, nil as Instance?, "")
+        // Twice, because an outage may end between a read and the question to the stores.
+        for _ in 1...2 {
+            guard let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) else {
+                return makeHusk(instance, order, from: start)
+            }
+            guard fault != StartFault(.startFailed, StartingState.outranked),
+                await instance.owner.records?.reachesStores(of: instance.child) == true
+            else { return .startFailed(fault) }
+            why = "\(fault)"
+        }
+        logDroppedState(of: instance, why)
+        return makeHusk(instance, order, from: start)
+    }
+
+    private func logDroppedState(of instance: Instance, _ why: String) {
+        logger.error(
+            "a stop discards a state that cannot be decoded, with any sends in it",
+            metadata: ["process": "\(Escaped("\(instance.id)"))", "why": "\(Escaped(why))"])
     }
 
     /// Finds the state and the standby for an instance whose predecessor was lost, failed or went to sleep.
@@ -195,7 +226,9 @@ extension Instances {
             if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }
             return StartFault(.startFailed, why)
         }
+        if !found.lookForStop(order) { logDroppedState(of: instance, "its record is unknown") }
         (start, child.arguments) = (found, arguments)
+        if found.isStopped { return nil }
         let isWanted = order.state == nil && (found.state != nil || !mayHaveState)
         standby = await copies.promoteStandby(of: child, isWanted: isWanted)
         return nil

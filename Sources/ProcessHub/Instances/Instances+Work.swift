@@ -12,6 +12,13 @@ extension Instances {
         var result = InstanceEvent.done(id)
         switch (work, instance.copies, instance.owner.copies) {
         case (.takeState, _, _): result = .stateTaken(id, await takeState(of: instance))
+        case (.takeStoppedState(let leavesKeys), _, _):
+            result = .stateTaken(id, await takeStoppedState(of: instance, leavesKeys: leavesKeys))
+        case (.passOnDebts, _, _):
+            let wall = calls.wall
+            if let (heir, parcels) = instance.info.record?.state.withLock({ $0.agenda.takeParcels(at: wall) }) {
+                result = .done(id, failure: await instance.owner.records?.deliver(parcels, to: heir))
+            }
         case (.takeRivalState(let gate), _, _): result = .stateTaken(id, await takeRivalState(of: instance, with: gate))
         case (.give(let state), _, _): result = .done(id, failure: await give(state, to: instance))
         case (.merge(let state, let gate), _, _): result = .done(id, failure: await merge(state, into: instance, gate))
@@ -46,6 +53,20 @@ extension Instances {
         if let kept = instance.husk?.state { return .success(kept.taken(with: kept.gate)) }
         guard let handover = instance.kind.handover else { return .failure(.noState("it does not support handover")) }
         return await run(.takingState, of: instance) { try await handover.take(instance.actor, calls.stateCodec) }
+    }
+
+    private func takeStoppedState(of instance: Instance, leavesKeys: Bool) async -> Result<HandedState, SealFault> {
+        if let kept = instance.husk?.state, kept.isRecord, let contents = try? RecordContents(kept) {
+            let kind = instance.husk?.kind ?? instance.kind.kind
+            let record = calls.server.record(of: instance.info, calls.kinds.plan(of: kind))
+            record.adopt(kept, contents)
+            record.state.withLock { $0.agenda.settings.kind = kind }
+        }
+        let heir = instance.owner.records?.heir(of: instance.child)
+        instance.info.record?.state.withLock { $0.agenda.freeze(for: heir, leavesKeys: leavesKeys) }
+        return await takeState(of: instance).flatMap { state in
+            Result { () throws(SealFault) in try state.withStopMark(leavesKeys: leavesKeys) }
+        }
     }
 
     private func takeRivalState(of instance: Instance, with gate: GateCopy) async -> Result<HandedState, SealFault> {

@@ -45,9 +45,6 @@ extension HubProcess {
                 let why = "\(self.id) has stopped, so a crash would lose the send: send before context.stop()"
                 throw HubError(.processStopped, why, outcome: .notExecuted)
             }
-            if agenda.isOutboxClosed, self.id.info?.instance?.isEnding == false {
-                throw HubError(.processStopped, "\(self.id) is being stopped", outcome: .notExecuted)
-            }
             try agenda.send(kept, to: Receiver(id.child, of: id.hub, kind: kind), start: start, then: then)
         }
     }

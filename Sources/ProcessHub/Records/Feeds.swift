@@ -156,6 +156,11 @@ extension Records {
         }
     }
 
+    func signalled(_ child: ChildID, _ signal: Feed.Signal) {
+        guard let feed = state.withLock({ $0.feeds.current[child] }) else { return }
+        change(feed) { $0.feed.signalled(signal, at: Clock.elapsed()) }
+    }
+
     func informed() { for feed in state.withLock({ Array($0.feeds.current.values) }) { look(at: feed) } }
 
     func linked(_ peer: NodeName) {

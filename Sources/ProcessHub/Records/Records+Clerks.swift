@@ -15,25 +15,12 @@ extension Records {
 
     var mayStartHeirs: Bool { callbacks?.takesChildren() == true }
 
-    func isStopAnnounced(of child: ChildID) -> Bool { announced.withLock { $0.contains(child) } }
-
-    func endStop(_ stop: UInt64) {
-        for child in announced.withLock({ $0.end(stop) }) { instance(of: child)?.info.record?.proceed() }
-    }
+    func reachesStores(of child: ChildID) async -> Bool { await callbacks?.reachesStores(child) == true }
 
     func deadLetters(for child: ChildID) -> Clerk {
         var start = Child(DeadLetterBox.self, id: .deadLetters, NoArguments())
         if hasStore { start.idle = Limits.deadLettersIdle }
         return Clerk(start, of: hub, for: child)
-    }
-
-    /// Whether no member runs a release without clerks.
-    var allKnowClerks: Bool { callbacks != nil && members(without: .clerks).isEmpty }
-
-    /// The members whose releases lack a feature.
-    func members(without feature: Features) -> [NodeName] {
-        let switchboard = calls.switchboard
-        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false } ?? []
     }
 
     private var hasStore: Bool { callbacks?.durability.storage != nil }
@@ -85,33 +72,17 @@ extension Records {
         record.state.withLock { $0.agenda.inherit(memory, at: wall) }
     }
 
-    /// Has these processes pass on what they owe, and waits a moment for that.
-    func expectStop(of children: [ChildID], _ request: UInt64) async -> RecordMessage {
-        var (absent, open) = ([ChildID](), [(child: ChildID, record: ProcessRecord)]())
-        for child in children {
-            guard let instance = instance(of: child), instance.husk == nil, !instance.isEnding,
-                isStopAnnounced(of: child)
-            else {
-                absent.append(child)
-                continue
+    func deliver(_ parcels: [KeptCall], to heir: Clerk) async -> String? {
+        guard parcels.isEmpty || mayStartHeirs else { return "no member takes processes" }
+        let end = Clock.elapsed().advanced(by: Limits.stopStep)
+        for parcel in parcels {
+            await callbacks?.exemptFromBackup(heir.sender)
+            let delivery = await hold.attempt(from: heir.sender, toHeir: true) {
+                do { _ = try await call(parcel, of: heir, by: end) } catch { return .missed("\(error)", .unknown) }
+                return .committed
             }
-            guard instance.copies?.hasState == true, let heir = heir(of: child) else { continue }
-            let record = calls.server.record(of: instance.info, instance.kind)
-            let wall = wall
-            record.change { state in
-                state.agenda.expectStop(heir: heir, at: Clock.elapsed())
-                state.agenda.passOnDebts(at: Clock.elapsed(), wall: wall, isInTurn: false)
-            }
-            open.append((child, record))
+            guard delivery == .committed else { return "\(delivery)" }
         }
-        let end = Clock.elapsed().advanced(by: Limits.pauseLimit / 10)
-        func owes(_ record: ProcessRecord) -> Bool { record.state.withLock { !$0.agenda.owesNothing } }
-        for (_, record) in open where owes(record) && Clock.elapsed() < end {
-            let settled = Latch()
-            state.withLock { $0.settling[ObjectIdentifier(record)] = settled }
-            if owes(record) { _ = await settled.wait(atMost: Clock.elapsed().duration(to: end)) }
-            state.withLock { $0.settling[ObjectIdentifier(record)] = nil }
-        }
-        return .owing(request: request, open.filter { owes($0.record) }.map(\.child), absent: absent)
+        return nil
     }
 }

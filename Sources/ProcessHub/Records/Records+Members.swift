@@ -27,14 +27,7 @@ extension Records {
                 self.send(.journal(request: request, self.journal(of: child, position, for: peer)), to: peer)
             }
         case .pendingAsked(let child, let request): send(.pending(request: request, pending(of: child)), to: peer)
-        case .stopComing(let children, let request, let stop, let time):
-            if announced.withLock({ $0.add(children, to: stop) }) {
-                LoopTimer.after(min(max(time, .zero), Limits.stopAnnounced)) { [weak self] in self?.endStop(stop) }
-            }
-            questions.answer(atMost: Limits.operations) {
-                self.send(await self.expectStop(of: children, request), to: peer)
-            }
-        case .stopOver(let stop): endStop(stop)
+        case .stopComing, .stopOver: break  // See `HubRuntime+OlderStops.swift`.
         case .giveUp(let child, let id, let request):
             let isOwed = instance(of: child).map { $0.info.record?.change { $0.agenda.giveUp(send: id) } ?? false }
             send(

@@ -13,17 +13,15 @@ extension Records {
         }
         let (wall, key) = (wall, ObjectIdentifier(record))
         record.change { $0.agenda.delivered(send, delivery, at: Clock.elapsed(), wall: wall) }
-        let (isSettled, isClosed) = record.state.withLock { ($0.agenda.owesNothing, $0.isClosed) }
-        let (settled, untold) = state.withLock { state -> (Latch?, [EndedSend]) in
-            let settled = isSettled ? state.settling.removeValue(forKey: key) : nil
+        let isClosed = record.state.withLock { $0.isClosed }
+        let untold = state.withLock { state -> [EndedSend] in
             switch delivery {
-            case .committed, .answered, .refused: return (settled, state.untold.take(for: send.receiver))
+            case .committed, .answered, .refused: return state.untold.take(for: send.receiver)
             case .missed: if !isClosed { state.missing[key] = child }
             case .threw, .unknown, .impossible: break
             }
-            return (settled, [])
+            return []
         }
-        settled?.open()
         await tellToForget(untold, of: child)
     }
 

@@ -23,9 +23,10 @@ final class Records: Sendable {
         let takesChildren: @Sendable () -> Bool
         let durability: Durability
         let isInformed: @Sendable () -> Bool
-        /// See ``HubNote/debtsDue(_:since:isRunning:)``.
-        let settle: @Sendable (ChildID, Stamp, Bool) -> Void
-        let check: @Sendable (DebtCheck) -> Void
+        /// Lets a process deliver to its heir during a backup.
+        let exemptFromBackup: @Sendable (ChildID) async -> Void
+        /// Whether all stores answer for a process.
+        let reachesStores: @Sendable (ChildID) async -> Bool
     }
 
     struct State {
@@ -39,8 +40,6 @@ final class Records: Sendable {
         var feeds = Feeds()
         /// Opens when an orphan has done something.
         var progress: Latch?
-        /// Each opens when its record owes nothing.
-        var settling: [ObjectIdentifier: Latch] = [:]
         /// The records whose last attempt of some send has missed its receiver.
         var missing: [ObjectIdentifier: ChildID] = [:]
         var untold = UntoldReceivers()
@@ -52,7 +51,6 @@ final class Records: Sendable {
     let alarms: Alarms
     let hold = DeliveryHold()
     let state = Mutex(State())
-    let announced = Mutex(AnnouncedStops())
     let questions = Questions<RecordMessage>()
     let hooks: HookDispatcher
     let logger: Logger
@@ -134,10 +132,10 @@ extension Records: RecordKeeper {
         let isKept = state.withLock { state in
             if !state.isOver { state.orphans[ObjectIdentifier(record)] = record }
             state.missing[ObjectIdentifier(record)] = nil
-            guard state.publishers[id.child] === record else { return false }
-            state.publishers[id.child] = nil
-            if isStopped { state.stopped[id.child] = record }
-            return isStopped
+            if state.publishers[id.child] === record { state.publishers[id.child] = nil }
+            guard isStopped, record.publishes, !state.isOver else { return false }
+            state.stopped[id.child] = record
+            return true
         }
         guard isKept else { return }
         LoopTimer.after(Limits.lastEventsPatience) { [weak self, key = ObjectIdentifier(record)] in
@@ -169,8 +167,7 @@ extension Records: RecordKeeper {
         for send in step.ended { Task.detached { await self.tellToForget(send, for: record) } }
         guard let instance = work.instance else { return }
         warn(of: step.warnings, instance)
-        // One that has moved during a stop must leave its end to that stop, which would not find it otherwise.
-        if step.stops, !isStopAnnounced(of: instance.child) { instance.info.requestStop(always: true) }
+        if step.stops { instance.info.requestStop(always: true) }
         for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
         if step.touches { inTask { await self.touch(instance, for: record, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: record) } }

@@ -120,6 +120,8 @@ final class CopyFlow: Sendable {
     func renewed(under epoch: Epoch) { post(.renewed(id, epoch)) }
     func hurry() { post(.hurried(id)) }
     func altered() { post(.altered(id)) }
+    func stopping() { post(.stopping(id)) }
+
     func suspended() { post(.suspended(id)) }
     func lostConflict() { post(.lostConflict(id)) }
 

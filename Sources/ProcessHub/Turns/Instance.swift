@@ -84,12 +84,13 @@ final class Instance: Sendable {
         state = Mutex(State(life: InstanceState(order, isConcurrent: kind.isConcurrent)))
     }
 
-    /// - Parameter process: `nil` makes it a husk.
-    func embody(_ process: (any DistributedActor)?, _ info: InstanceInfo) {
-        state.withLock { _ in
-            self.info = info
-            if let process { actor = process } else { husk = Husk() }
-        }
+    func embody(_ process: any DistributedActor, _ info: InstanceInfo) {
+        state.withLock { _ in (actor, self.info) = (process, info) }
+    }
+
+    func embody(_ husk: Husk, _ order: StartOrder) {
+        state.withLock { _ in (self.husk, info) = (husk, InstanceInfo()) }
+        info.belong(to: self, order, as: order.child, order.activation)
     }
 
     func read<Value: Sendable>(_ body: (borrowing InstanceState) -> Value) -> Value { state.withLock { body($0.life) } }

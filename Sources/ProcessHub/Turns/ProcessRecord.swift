@@ -19,8 +19,10 @@ protocol RecordKeeper: AnyObject, Sendable {
     func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool)
     /// Whether any member would start an heir now.
     var mayStartHeirs: Bool { get }
-    /// See ``AnnouncedStops``. It may be asked under a record's lock.
-    func isStopAnnounced(of child: ChildID) -> Bool
+    /// - Returns: why the heir may not have them all.
+    func deliver(_ parcels: [KeptCall], to heir: Clerk) async -> String?
+    /// Whether all stores answer, so that a state which cannot be read is damaged.
+    func reachesStores(of child: ChildID) async -> Bool
     /// The record of a process's heir; empty if it has none.
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState
     /// Gives a record the keys and receipts of its stopped predecessor.
@@ -31,8 +33,6 @@ protocol RecordKeeper: AnyObject, Sendable {
 /// Holds an instance's timers, keys, sends, events and journal under one lock, and has its hub do what they ask. It
 /// decides nothing. An instance gets one when it first needs it.
 final class ProcessRecord: Sendable {
-    typealias Reply = @Sendable (CopyLoss?) -> Void
-
     struct Work {
         let id: ProcessID
         /// `nil` once it has ended.
@@ -44,8 +44,6 @@ final class ProcessRecord: Sendable {
         var compacts = false
         /// The instance has ended, and none of its sends is left.
         var isDone = false
-        /// The replies that wait no longer, and why they fail.
-        fileprivate var replies: (all: [Reply], loss: CopyLoss?) = ([], nil)
     }
 
     struct State {
@@ -73,12 +71,6 @@ final class ProcessRecord: Sendable {
         fileprivate var isProceeding = false
         fileprivate var proceedsAgain = false
         fileprivate var lastWork = Instant.zero
-        /// They wait for the heir. The stop bounds them, because it ends the instance or is called off.
-        fileprivate var replies: [Reply] = []
-
-        fileprivate var holdsReplies: Bool {
-            agenda.holdsReplies(isStopAnnounced: home.map { $0.keeper.isStopAnnounced(of: $0.id.child) } ?? false)
-        }
 
         var agenda: Agenda {
             _read { yield writer.agenda }
@@ -97,7 +89,7 @@ final class ProcessRecord: Sendable {
     }
 
     let state: Mutex<State>
-    private let publishes: Bool
+    let publishes: Bool
 
     init(_ plan: RecordPlan, origin: Stamp, _ settings: AgendaSettings, leastJournalBytes: Int) {
         let writer = RecordWriter(
@@ -176,13 +168,15 @@ extension ProcessRecord {
         let (keeper, owes) = (instance.owner.records, sends == .goOn && state.withLock { $0.agenda.hasDebts })
         let isKept = owes && instance.role == .active && instance.copies?.hasState == true
         let heir = isKept && keeper?.mayStartHeirs == true ? keeper?.heir(of: instance.child) : nil
+        let wall = keeper?.wall ?? 0
         let (box, goesOn) = (sends == .inDoubt ? keeper?.deadLetters(for: instance.child) : nil, sends != .stay)
         let (home, letters) = state.withLock { state in
             (state.phase, state.instance, state.isClosed) = (.ended(isStopped: isStopped, goesOn: goesOn), nil, true)
             state.writer.forgetJournal()
             if let box { return (state.home, state.agenda.endInDoubt(keptBy: box)) }
+            // A stop that was not saved has left it no time for that.
+            if let heir, let parcels = state.agenda.takeParcels(for: heir, at: wall) { state.agenda.send(parcels.calls, to: heir) }
             if goesOn { state.agenda.orphan(isAlone: isStopped || instance.kind.handover == nil) }
-            if let heir { state.agenda.expectStop(heir: heir, at: Clock.elapsed()) }
             return (state.home, [])
         }
         for letter in letters { keeper?.log(givenUp: letter, of: instance.child, isRateLimited: false) }
@@ -212,16 +206,6 @@ extension ProcessRecord {
         proceed()
     }
 
-    /// Lets a reply go once no stop can erase a send that it acknowledges.
-    func whenSafe(_ reply: @escaping Reply) {
-        let waits = state.withLock { state in
-            guard state.holdsReplies else { return false }
-            state.replies.append(reply)
-            return true
-        }
-        if waits { proceed() } else { reply(nil) }
-    }
-
     /// Does what is due. One thread at a time does, so that events leave in order.
     func proceed() {
         var next = state.withLock { state -> (keeper: any RecordKeeper, instance: Instance?)? in
@@ -235,7 +219,6 @@ extension ProcessRecord {
             let wall = keeper.wall
             if let work = state.withLock({ Self.work(&$0, wall: wall, isInTurn: isInTurn) }) {
                 keeper.perform(work, for: self)
-                for reply in work.replies.all { reply(work.replies.loss) }
             }
             next = state.withLock { state in
                 (state.isProceeding, state.proceedsAgain) = (state.proceedsAgain, false)
@@ -253,12 +236,8 @@ extension ProcessRecord {
         case .open: acts = state.instance?.isEnding == false
         case .ended(let stopped, let goesOn): (acts, isStopped, work.isDone) = (goesOn, stopped, !goesOn)
         }
-        if acts { state.agenda.passOnDebts(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts { work.step = state.agenda.next(at: work.now, wall: wall, isInTurn: isInTurn) }
         if acts, state.instance == nil { work.isDone = state.agenda.isDone }
-        if !state.replies.isEmpty, case let isHeld = state.holdsReplies, work.isDone || (acts && !isHeld) {
-            work.replies = (exchange(&state.replies, with: []), isHeld ? .ended : nil)
-        }
         if work.step.touches || !work.step.timers.isEmpty || !work.step.sends.isEmpty { state.lastWork = work.now }
         if let wake = work.step.wake, state.wake.map({ $0 <= wake }) == true { work.step.wake = nil }
         Instant.lower(&state.wake, to: work.step.wake)
@@ -293,16 +272,6 @@ extension ProcessRecord {
             state.holds -= holds
             return state.holds == 0 ? state.released.take() : nil
         }?.open()
-    }
-}
-
-extension Instance {
-    /// Calls `reply` once the copies have all changes so far, and no stop can erase a send among them.
-    func whenSafe(_ copies: CopyFlow, by deadline: Instant?, _ reply: @escaping ProcessRecord.Reply) {
-        copies.afterHeld(by: deadline) { loss in
-            guard loss == nil, let record = self.info.record else { return reply(loss) }
-            record.whenSafe(reply)
-        }
     }
 }
 

@@ -41,7 +41,7 @@ struct RecordCampaignTests {
             #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
             await Task.yield()
         }
-        for mark in [.ownStop, .announcedStop, .inheritedMemory, .callBack] as [RecordMark] {
+        for mark in [.ownStop, .savedStop, .inheritedMemory, .callBack] as [RecordMark] {
             #expect(campaign.marks[.record(mark)] > 0, "\(mark)")
         }
     }
