@@ -55,6 +55,7 @@ package struct Handshake: Equatable, Sendable {
     package var ownIncarnation: Incarnation { identity.incarnation }
     /// The port advertised to the peer, or 0 if this node does not listen.
     package var ownPort: UInt16 { identity.port }
+    package var ownFeatures: Features { identity.features }
 
     /// Updates the incarnation before the dialer's hello is sent. The node may have renewed while the dial was pending.
     package mutating func become(_ incarnation: Incarnation) {

@@ -32,6 +32,8 @@ package enum LinkLoss: Hashable, Sendable {
     case late
     /// This node refused the peer.
     case refused(HandshakeRefusal.Reason)
+    /// The peer did not show that it runs one of the two releases before this one, or a later one.
+    case unsupportedRelease
     /// The peer refused this node.
     case refusedByPeer(HandshakeRefusal)
     /// This node does not trust the peer's certificate.
@@ -91,6 +93,8 @@ extension LinkLoss: CustomStringConvertible {
         case .evicted: "too many unfinished handshakes"
         case .late: "the handshake took too long"
         case .refused(let reason): "refused the peer: \(reason.words)"
+        case .unsupportedRelease:
+            "refused the peer: unless it is stalled, it runs a release before 1.0; upgrade it to 1.0 or 1.1 first"
         case .refusedByPeer(let refusal): "the peer refused: \(refusal.reason.words)"
         case .untrusted(let fault): "the peer is not trusted: \(fault)"
         case .untrustedByPeer(let fault): "the peer does not trust this node: \(fault)"
@@ -107,7 +111,7 @@ extension LinkLoss {
         switch self {
         case .refused(.nameTaken): .nameTaken
         case .refusedByPeer(let refusal) where refusal.reason == .nameTaken || refusal.reason == .ownName: .nameTaken
-        case .refused, .refusedByPeer: .refused
+        case .refused, .refusedByPeer, .unsupportedRelease: .refused
         case .untrusted, .untrustedByPeer, .notLoopback: .untrusted
         default: .connectionLost
         }
@@ -142,6 +146,7 @@ extension LinkLoss {
         case .evicted: "evicted"
         case .late: "late"
         case .refused: "refused"
+        case .unsupportedRelease: "unsupported-release"
         case .refusedByPeer: "refused-by-peer"
         case .untrusted: "untrusted"
         case .untrustedByPeer: "untrusted-by-peer"

@@ -41,13 +41,19 @@ extension LinkHandler {
         finishHandshake()
         lane = greeting.lane
         becomeFast()
-        if lane == .main { openMain(greeting) } else { openBulk(greeting) }
+        if needsReleaseCheck(greeting) {
+            beginReleaseCheck(greeting)
+        } else if lane == .main {
+            openMain(greeting)
+        } else {
+            openBulk(greeting)
+        }
         resume()
     }
 
     /// Pings the peer to check that it is alive.
     func challengePeer() {
-        guard phase == .up || phase == .answered else { return }
+        guard phase == .up || phase == .answered || phase == .checking else { return }
         challenge = ping()
     }
 
@@ -84,7 +90,7 @@ extension LinkHandler {
         if lane == .bulk { try? options?.setOption(.maxMessagesPerRead, value: 1) }
     }
 
-    private func openMain(_ greeting: Greeting) {
+    func openMain(_ greeting: Greeting) {
         guard let context else { return }
         let bound = NIOLoopBound(self, eventLoop: context.eventLoop)
         let loop = context.eventLoop

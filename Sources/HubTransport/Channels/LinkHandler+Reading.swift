@@ -67,7 +67,7 @@ extension LinkHandler {
         inbox = bytes
     }
 
-    private func frames(in memory: UnsafeRawBufferPointer) -> Int {
+    func frames(in memory: UnsafeRawBufferPointer) -> Int {
         var offset = 0
         do {
             while !isPaused {
@@ -110,9 +110,13 @@ extension LinkHandler {
         do {
             var reader = frame.reader
             switch (frame.type, phase) {
+            case (.ping, .checking): pong(frame)
+            case (.pong, .checking): ponged(frame)
+            case (.goodbye, .checking): end(.goodbye)
             case (.hello, .greeting): offered(try Hello(from: &reader))
             case (.refusal, _): refused(try RefusalEnvelope(from: &reader))
             case (.hello, _): end(.garbage("a second hello"), telling: .garbage)
+            case (_, .checking): holdForReleaseCheck(frame)
             case (_, .answered):
                 phase = .confirming
                 pause()
