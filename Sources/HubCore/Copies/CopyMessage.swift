@@ -2,9 +2,8 @@
 
 /// A message about states between members of a hub.
 package enum CopyMessage: Equatable, Sendable {
-    /// The sender keeps copies of these kinds. If `asks`, the receiver replies with its own. A release without fences
-    /// sends no roster.
-    indirect case keeps([ProcessKind], asks: Bool, roster: RosterNews? = nil)
+    /// The sender keeps copies of these kinds. If `asks`, the receiver replies with its own.
+    indirect case keeps([ProcessKind], asks: Bool, roster: RosterNews)
 
     // MARK: Replication
 
@@ -22,6 +21,8 @@ package enum CopyMessage: Equatable, Sendable {
     case dropped([ChildID])
     /// The sender holds copies of these children that came from an earlier host or have had no recent update.
     case holds([ChildID])
+    /// The sender has no copies of these children, or lacks what a snapshot builds on.
+    case lacks([ChildID])
 
     // MARK: Fences
 
@@ -29,12 +30,6 @@ package enum CopyMessage: Equatable, Sendable {
     case fence([FenceQuestion], roster: UInt64)
     case answers([FenceAnswer], serial: UInt64)
     case candidate(FenceCandidate, FoundCopy)
-    /// Asks a release without fences for its copies of these children.
-    case wanted([ChildID])
-    /// The reply to `wanted`.
-    case found(ChildID, FoundCopy)
-    /// The sender has no copies of these children. Sent in reply to `wanted`, or after dropping them as stopped.
-    case lacks([ChildID])
 
     // MARK: Forks
 

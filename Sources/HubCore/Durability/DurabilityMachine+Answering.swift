@@ -4,14 +4,11 @@
 struct Reading: Sendable {
     let peer: NodeName
     let questions: [(question: FenceQuestion, verdict: FenceAnswer.Verdict)]
-    let isEarlierRelease: Bool
     /// The promise that the directory must cover first; `nil` once the states are being read.
     var floor: Epoch?
 
     func only(_ isIncluded: (ChildID) -> Bool) -> Reading {
-        Reading(
-            peer: peer, questions: questions.filter { isIncluded($0.question.child) },
-            isEarlierRelease: isEarlierRelease)
+        Reading(peer: peer, questions: questions.filter { isIncluded($0.question.child) })
     }
 }
 
@@ -21,11 +18,11 @@ extension DurabilityMachine {
         if hasSameRoster(as: peer, digest) { read(questions, for: peer) }
     }
 
-    mutating func read(_ questions: [FenceQuestion], for peer: NodeName, isEarlierRelease: Bool = false) {
+    mutating func read(_ questions: [FenceQuestion], for peer: NodeName) {
         guard readings.count < Limits.readings || peer == node else { return }
         var judged: [(question: FenceQuestion, verdict: FenceAnswer.Verdict)] = []
         for question in questions { judged.append((question, promise(question))) }
-        var reading = Reading(peer: peer, questions: judged, isEarlierRelease: isEarlierRelease)
+        var reading = Reading(peer: peer, questions: judged)
         guard settings.store == .local else { return answer(reading, stored: [:]) }
 
         let number = nextNumber()
@@ -99,12 +96,10 @@ extension DurabilityMachine {
     mutating func readingIsLate(_ number: UInt64) {
         guard let reading = readings[number], reading.peer != node else { return }
         let waits = reading.questions.filter { $0.question.isRepeated }
-        fail(Reading(peer: reading.peer, questions: waits, isEarlierRelease: reading.isEarlierRelease), "slow")
+        fail(Reading(peer: reading.peer, questions: waits), "slow")
     }
 
     private mutating func fail(_ reading: Reading, _ why: String) {
-        // An earlier release would take any answer to mean that there is no state.
-        if reading.isEarlierRelease { return }
         guard reading.peer == node else {
             let answers = reading.questions.map { FenceAnswer(number: $0.question.number, .failed) }
             return sendAll(answers, to: reading.peer) { .answers($0, serial: 0) }
@@ -116,7 +111,6 @@ extension DurabilityMachine {
     }
 
     private mutating func answer(_ reading: Reading, stored: [ChildID: FoundCopy]) {
-        if reading.isEarlierRelease { return answerEarlierRelease(reading, stored: stored) }
         let (peer, serial) = (reading.peer, nextNumber())
         var answers: [FenceAnswer] = []
         for (question, verdict) in reading.questions {
@@ -139,19 +133,6 @@ extension DurabilityMachine {
             }
         }
         sendAll(answers, to: peer) { .answers($0, serial: serial) }
-    }
-
-    private mutating func answerEarlierRelease(_ reading: Reading, stored: [ChildID: FoundCopy]) {
-        var lacking: [ChildID] = []
-        for (question, _) in reading.questions {
-            let all = candidates(for: question, stored: stored[question.child])
-            if let newest = all.max(by: { $1.isNewer(than: $0) }) {
-                send(.found(question.child, newest), to: reading.peer)
-            } else {
-                lacking.append(question.child)
-            }
-        }
-        sendAll(lacking, to: reading.peer) { .lacks($0) }
     }
 
     /// This node's states of a child that the asking node may lack, including the last one of a running instance.

@@ -122,7 +122,7 @@ extension DurabilityMachine {
     /// Shows the child's host the states on this node that no fence may have seen.
     mutating func offerStrays(of child: ChildID) {
         let strays = vault.strays(of: child)
-        guard !strays.isEmpty, let host = listing(child)?.route?.node, !roster.isEarlierRelease(host) else { return }
+        guard !strays.isEmpty, let host = listing(child)?.route?.node else { return }
         for copy in strays {
             if host == node {
                 change(current[child]) { $0.judge(stray: copy, from: $0.node, &$1) }

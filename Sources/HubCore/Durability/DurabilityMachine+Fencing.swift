@@ -24,9 +24,7 @@ extension DurabilityMachine {
     }
 
     mutating func close(_ number: UInt64?) {
-        guard let number, let fence = fences.open.removeValue(forKey: number), !fences.wanted.isEmpty else { return }
-        fences.wanted[fence.child]?.removeAll { $0 == number }
-        if fences.wanted[fence.child] == [] { fences.wanted[fence.child] = nil }
+        if let number { _ = fences.open.removeValue(forKey: number) }
     }
 
     /// The nodes that may have states, including this one.
@@ -39,7 +37,7 @@ extension DurabilityMachine {
         (peer == node || members.arrived[peer].map { $0 <= reach.arrivals } ?? false) && !reach.missed.contains(peer)
     }
 
-    /// A member that has not introduced itself is left out. It may run a release that keeps nothing.
+    /// A member that has not introduced itself is left out. Its hub may keep no copies.
     func reachesAll(_ reach: Reach) -> Bool {
         audience.allSatisfy { isReached($0, reach) || ($0 != node && roster.reports[$0] == nil) }
     }
@@ -68,9 +66,6 @@ extension DurabilityMachine {
             question.isRepeated = fence.reach != nil
             question.reads = fence.reach.map { !isReached(peer, $0) } ?? true
             fences.unsent[peer, default: []].append(question)
-            if roster.isEarlierRelease(peer), fences.wanted[fence.child]?.contains(number) != true {
-                fences.wanted[fence.child, default: []].append(number)
-            }
         }
     }
 
@@ -103,11 +98,7 @@ extension DurabilityMachine {
         fences.unsent = [:]
         let digest = roster.digest
         for (peer, questions) in unsent.sorted(by: { $0.key < $1.key }) where peer != node {
-            if roster.isEarlierRelease(peer) {
-                sendAll(questions.map(\.child), to: peer) { .wanted($0) }
-            } else {
-                sendAll(questions, to: peer) { .fence($0, roster: digest) }
-            }
+            sendAll(questions, to: peer) { .fence($0, roster: digest) }
         }
         if let own = unsent[node] { read(own, for: node) }
     }
@@ -125,15 +116,6 @@ extension DurabilityMachine {
             if !$0.states.contains(candidate.index) { $0.states.append(candidate.index) }
         }
         judge(candidate.number)
-    }
-
-    /// Such a member promises nothing, but its answer counts.
-    mutating func heardFromEarlierRelease(_ copy: FoundCopy?, of child: ChildID, _ peer: NodeName) {
-        guard roster.isEarlierRelease(peer) else { return }
-        for number in fences.wanted[child] ?? [] {
-            if let copy { fences.open[number]?.add(copy, mayHaveLostLine: true) }
-            heard(FenceAnswer(number: number, .promised), 0, from: peer)
-        }
     }
 
     // MARK: A shared store

@@ -178,7 +178,7 @@ extension DurabilityMachine {
 
     /// The members that have not answered, and the keepers that are not members.
     private func silence(in fence: Fence) -> (members: Set<NodeName>, gaps: [(name: NodeName, gap: KeeperRoster.Gap)]) {
-        var members = Set(audience.filter { roster.isEarlierRelease($0) && !fence.answered.contains($0) })
+        var members: Set<NodeName> = []
         var gaps: [(name: NodeName, gap: KeeperRoster.Gap)] = []
         for keeper in roster.keepers {
             if let gap = roster.gaps[keeper.id], gap.way != nil {
@@ -186,9 +186,6 @@ extension DurabilityMachine {
             } else if !fence.answered.contains(keeper.name) {
                 members.insert(keeper.name)
             }
-        }
-        for (name, since) in self.members.lostEarlier where since.duration(to: now) < settings.formerMembersTime {
-            gaps.append((name, KeeperRoster.Gap(since: since, way: .silent)))
         }
         return (members, gaps)
     }
@@ -210,8 +207,7 @@ extension DurabilityMachine {
     func wantedCopies(of child: Child) -> Int {
         if settings.store == .shared { return 1 }
         let configured = child.kind == "" ? 1 : placement.copies(of: child)
-        let earlier = roster.reports.values.count { $0.id == nil } + members.lostEarlier.count
-        return max(1, min(max(configured, settings.store == .local ? 2 : 1), roster.mostCopies(besides: earlier)))
+        return max(1, min(max(configured, settings.store == .local ? 2 : 1), roster.mostCopies))
     }
 
     private static func list(_ nodes: Set<NodeName>) -> String {
@@ -224,7 +220,7 @@ extension DurabilityMachine {
 extension DurabilityMachine {
     private mutating func decide(_ number: UInt64, _ fence: Fence, silent: [NodeName]) {
         let child = fence.activating.child
-        let choice = StateChoice(among: fence.candidates, own: fence.own, chosen: fence.chosen?.copy)
+        let choice = StateChoice(among: fence.found, own: fence.own, chosen: fence.chosen?.copy)
         if case .lookup(let ticket) = fence.purpose {
             close(number)
             if choice.winner == nil { vault.dropStrays(of: child.id) }

@@ -51,7 +51,7 @@ extension DurabilityMachine {
     mutating func written(_ held: HeldState, _ answer: StoreAnswer) {
         guard unwritten.removeValue(forKey: held) != nil else { return }
         // The answer to a later fence may have been read before this write.
-        guard promises[held.child] <= held.epoch || roster.isEarlierRelease(held.host) else {
+        guard promises[held.child] <= held.epoch else {
             return send(.refused(held.child, held.epoch, promised: promises[held.child]), to: held.host)
         }
         let isStored = if case .done = answer { true } else { false }

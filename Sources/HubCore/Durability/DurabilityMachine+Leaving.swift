@@ -49,7 +49,7 @@ extension DurabilityMachine {
             // Such a host has the state, and dismisses this copy only when it sees the leave.
             let hasState = vault[child].map { $0.host == host && !$0.isOrphan } ?? false
             if hasState, view?[host]?.service != .draining, needsDrainingHolder(of: listed.kind) { return false }
-            return host != node && !roster.isEarlierRelease(host)
+            return host != node
         }
         // Unless its host has just been lost, no member may be able to run it.
         return members.lostAt.map { now < $0.advanced(by: settings.margin + Limits.copySearch) } ?? false

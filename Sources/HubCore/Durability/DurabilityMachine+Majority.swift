@@ -24,7 +24,7 @@ extension DurabilityMachine {
 
     /// `nil` if the member has not introduced itself.
     private func heldKinds(of member: Member) -> Set<ProcessKind>? {
-        member.traits.weight > 0 && !roster.isEarlierRelease(member.name) ? placement.keepers[member.name] : []
+        member.traits.weight > 0 ? placement.keepers[member.name] : []
     }
 
     /// Call this before the view is taken.

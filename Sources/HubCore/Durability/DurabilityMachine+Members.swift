@@ -12,8 +12,6 @@ struct Members: Equatable, Sendable {
     var lostAt: Instant?
     /// The last roster that a member asked with although it is not this node's, and when it was told so.
     var corrected: [NodeName: Correction] = [:]
-    /// When members of a release without fences were lost with their directories. They are on no roster.
-    var lostEarlier: [NodeName: Instant] = [:]
     /// What the members could hold that still count for the cluster's size, although they are lost.
     var lostKinds: [NodeName: Set<ProcessKind>] = [:]
     /// Until then, the keepers that a node outside the view has named may be on their way into it.
@@ -62,14 +60,7 @@ extension DurabilityMachine {
                 vault.noteLoss(of: member.name)
             }
             // One that restarts at once is never absent from a view.
-            if new.contains(member.name) { continue }
-            if isLost, settings.store == .local, roster.isEarlierRelease(member.name) {
-                members.lostEarlier[member.name] = now
-            }
-            roster.reports[member.name] = nil
-        }
-        members.lostEarlier = members.lostEarlier.filter { [now, settings] in
-            !new.contains($0.key) && $0.value.duration(to: now) < settings.formerMembersTime
+            if !new.contains(member.name) { roster.reports[member.name] = nil }
         }
         members.arrived = members.arrived.filter { new.contains($0.key) }
         members.corrected = members.corrected.filter { new.contains($0.key) }
@@ -115,19 +106,19 @@ extension DurabilityMachine {
         send(.keeps(settings.kinds.keys.sorted(), asks: asks, roster: news), to: peer)
     }
 
-    mutating func heard(_ kinds: Set<ProcessKind>, _ news: RosterNews?, from peer: NodeName, asks: Bool) {
+    mutating func heard(_ kinds: Set<ProcessKind>, _ news: RosterNews, from peer: NodeName, asks: Bool) {
         let before = roster.reports.updateValue(
-            KeeperRoster.Report(id: news?.own.id, replaced: news?.replaced ?? []), forKey: peer)
-        let isOther = before.map { $0.id != news?.own.id } ?? false
-        let isChanged = news.map { roster.merge(era: $0.era, keepers: $0.keepers, retired: $0.retired) } ?? false
-        heard(news?.writeCounts ?? [])
+            KeeperRoster.Report(id: news.own.id, replaced: news.replaced), forKey: peer)
+        let isOther = before.map { $0.id != news.own.id } ?? false
+        let isChanged = roster.merge(era: news.era, keepers: news.keepers, retired: news.retired)
+        heard(news.writeCounts)
         if isOther {
             arrived(peer)
             ensureRepair()
         }
         if isChanged, view?.contains(peer) != true { members.expectedUntil = now.advanced(by: Limits.newcomerPatience) }
         updateRoster(after: view, isChanged: isChanged)
-        if let news { roster.noteEvacuations(in: news) }
+        roster.noteEvacuations(in: news)
         if asks {
             if hasSleepers { send(.store(.hasSleepers), to: peer) }
             listAsides(to: peer)
@@ -175,8 +166,6 @@ extension DurabilityMachine {
         var gap = roster.gaps[keeper.id]
         let isOther = roster.id(of: keeper.name).map { $0 != keeper.id } ?? false
         if keeper == roster.own || (view.contains(keeper.name) && !isOther) {
-            // A member that runs an earlier release now never says that it is this keeper.
-            if roster.isEarlierRelease(keeper.name) { return gap ?? KeeperRoster.Gap(since: now) }
             guard view[keeper.name]?.service == .draining else { return nil }
             return gap.flatMap { $0.way == nil ? $0 : nil } ?? KeeperRoster.Gap(since: now)
         }
@@ -192,8 +181,7 @@ extension DurabilityMachine {
 
     mutating func tellRoster() {
         // One that has not introduced itself may have heard of this node all the same.
-        for member in view?.members ?? []
-        where roster.reports[member.name].map({ $0.id != nil }) ?? settings.sendsCopies {
+        for member in view?.members ?? [] where roster.reports[member.name] != nil || settings.sendsCopies {
             greet(member.name, asks: false)
         }
     }
@@ -258,7 +246,7 @@ extension DurabilityMachine {
     /// Takes the keepers off the roster that no member needs.
     private mutating func retire() {
         guard !roster.replaced.isEmpty, placement.hasQuorum, isMajority(placement.present.count) else { return }
-        let peers = placement.present.filter { $0 != node && !roster.isEarlierRelease($0) }
+        let peers = placement.present.filter { $0 != node }
         let others = peers.filter { peer in roster.keepers.contains { $0.name == peer } }
         if others.isEmpty, now < members.expectedUntil || placement.doubt(at: now) != nil { return }
         retire(
@@ -296,7 +284,7 @@ extension DurabilityMachine {
 
     /// Whether they may have had all copies of a state.
     private var mayLoseStates: Bool {
-        settings.store != .shared && Set(missingKeepers).count >= min(leastCopies, roster.mostCopies())
+        settings.store != .shared && Set(missingKeepers).count >= min(leastCopies, roster.mostCopies)
     }
 
     /// Whether they must not be given up yet.

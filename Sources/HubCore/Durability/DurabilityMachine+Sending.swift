@@ -160,11 +160,8 @@ extension DurabilityMachine {
         flow.failed.formIntersection(placement.present)
         // This node's own name stands for its store.
         let store = settings.store != .none && flow.policy.hasState ? [node] : []
-        let unfit =
-            flow.latest?.state.isRecord == true
-            ? flow.failed.union(placement.present.filter(roster.isEarlierRelease)) : flow.failed
         flow.source.choose(
-            (flow.isEnded ? [] : holders(of: flow.child, without: unfit)) + store,
+            (flow.isEnded ? [] : holders(of: flow.child, without: flow.failed)) + store,
             present: placement.present.union([node]), awaited: placement.awaited(at: now))
         guard flow.policy.hasState, let line = flow.line else { return }
         if !reachesAll(flow.reach) { repeatFence(&flow) }
@@ -293,17 +290,12 @@ extension DurabilityMachine {
         let spec = flow.child.idle == nil ? nil : flow.child
         flow.latest = FoundCopy(state: isNews ? state : last ?? state, number: number, child: spec)
         flow.latestAt = now
-        if state.isRecord != last?.isRecord ?? false, hasEarlierReleases { chooseHolders(&flow) }
     }
 
     mutating func label(_ state: inout HandedState, _ flow: inout Flow) {
         if flow.line?.unchangedSince != nil || flow.isLatestSafe, flow.differs(state) {
             flow.line?.unchangedSince = nil
             flow.isLatestSafe = false
-        }
-        // Such a member drops the line, and orders states by epoch alone.
-        if roster.reports.values.contains(where: { $0.id == nil }) {
-            flow.line?.name(StateLine.Mark(.zero, flow.epoch, turns: .max))
         }
         if !flow.policy.isSynchronous { flow.line?.confirmed = nil }
         state.line = flow.line
@@ -349,7 +341,7 @@ extension DurabilityMachine {
             flow.rechecks.saveReads(after: flow.turns)
             let ticket = StoreTicket.checkedState(flow.id, copy.epoch, number: copy.number)
             askStore(ticket, .saveState(flow.child.id, copy))
-        } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer]?.id != nil {
+        } else if hasSame, !flow.unstored.contains(peer), roster.reports[peer] != nil {
             send(.unchanged(flow.child.id, copy.epoch, number: copy.number), to: peer)
         } else {
             var copy = copy

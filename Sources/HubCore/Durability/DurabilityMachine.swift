@@ -178,12 +178,8 @@ package struct DurabilityMachine: Machine {
         case .fence(let questions, let digest): asked(questions, by: peer, roster: digest)
         case .answers(let answers, let serial): for answer in answers { heard(answer, serial, from: peer) }
         case .candidate(let candidate, let copy): heard(candidate, copy, from: peer)
-        case .wanted(let children):
-            read(children.map { FenceQuestion(number: 0, child: $0, epoch: .none) }, for: peer, isEarlierRelease: true)
-        case .found(let child, let copy): heardFromEarlierRelease(copy, of: child, peer)
         case .lacks(let children):
             for child in children {
-                heardFromEarlierRelease(nil, of: child, peer)
                 change(current[child]) { _, flow in
                     flow.source.linked(peer, isNew: true)
                     if !flow.journals.isEmpty { flow.journals[peer] = JournalPosition.none }
@@ -306,9 +302,6 @@ extension DurabilityMachine {
         guard let flow = flows[id], flow.policy.hasState else { return true }
         return isHeld(max(changed, flow.turns), flow) && !awaitsFailedHolder(flow)
     }
-
-    /// Whether a member knows nothing of strays, and so needs the state of a losing instance sent as a rival.
-    package var hasEarlierReleases: Bool { placement.present.contains(where: roster.isEarlierRelease) }
 
     var missingKeepers: [NodeName] { lostKeepers.map(\.name) }
 

@@ -40,8 +40,6 @@ struct Fence: Sendable {
     var fault: String?
     var partial: [Partial] = []
     var found: [FoundCopy] = []
-    /// The marks of those that came from a release that drops lines.
-    var unlined: Set<StateLine.Mark> = []
     /// A state that an operator restores.
     var chosen: Asides.Chosen?
     /// The highest epoch that was promised or saved.
@@ -83,16 +81,8 @@ struct Fence: Sendable {
             && now < began.advanced(by: Limits.copyRetry)
     }
 
-    /// What was found, but for states that have only lost the line which shows them to be earlier ones.
-    var candidates: [FoundCopy] {
-        if unlined.isEmpty { return found }
-        let lined = (found + (own.map { [$0] } ?? [])).filter { $0.state.line != nil }
-        return found.filter { copy in !unlined.contains(copy.mark) || !lined.contains { $0.mayFollow(copy) } }
-    }
-
-    mutating func add(_ copy: FoundCopy, mayHaveLostLine: Bool = false) {
+    mutating func add(_ copy: FoundCopy) {
         guard copy.hasState || copy.isErased else { return }
-        if mayHaveLostLine, copy.hasState { unlined.insert(copy.mark) }
         highest = max(highest, copy.epoch)
         // The instance's own snapshots say nothing new.
         if copy.epoch == epoch || found.contains(where: { $0.mark == copy.mark && $0.number == copy.number }) { return }
@@ -146,8 +136,6 @@ struct Fence: Sendable {
 /// The fences that this node has open.
 struct Fences: Sendable {
     var open = Slab<Fence>()
-    /// For answers from a release without fences, which name only the child.
-    var wanted: [ChildID: [UInt64]] = [:]
     /// Questions that leave with the next batch.
     var unsent: [NodeName: [FenceQuestion]] = [:]
     /// Fences to look at again because members changed.

@@ -21,8 +21,7 @@ struct KeeperRoster: Equatable, Sendable {
 
     /// What a member has told of itself.
     struct Report: Equatable, Sendable {
-        /// `nil` for a release without fences.
-        var id: UInt64?
+        var id: UInt64
         var replaced: [UInt64] = []
     }
 
@@ -62,16 +61,12 @@ struct KeeperRoster: Equatable, Sendable {
     }
 
     /// The most copies that a line may count on. Beyond a majority, two fences need not meet.
-    ///
-    /// - Parameter others: nodes that hold states and are on no roster.
-    func mostCopies(besides others: Int = 0) -> Int { (names + others) / 2 + 1 }
+    var mostCopies: Int { names / 2 + 1 }
 
     func id(of node: NodeName) -> UInt64? { node == own.name ? own.id : reports[node]?.id }
 
     /// Whether the node, as it runs now, is on the roster.
     func counts(_ node: NodeName) -> Bool { id(of: node).map { keepers.contains(Keeper(node, id: $0)) } ?? false }
-
-    func isEarlierRelease(_ node: NodeName) -> Bool { reports[node].map { $0.id == nil } ?? false }
 
     /// - Returns: whether the roster changed.
     @discardableResult

@@ -163,17 +163,12 @@ extension Hosting {
         sendOffer(place, &hub)
     }
 
-    mutating func accepted(
-        _ child: ChildID, _ epoch: Epoch, by peer: NodeName, _ target: (isMade: Bool, takesRecords: Bool),
-        _ hub: inout HubContext
-    ) {
-        let isMade = target.isMade
+    mutating func accepted(_ child: ChildID, _ epoch: Epoch, by peer: NodeName, isMade: Bool, _ hub: inout HubContext) {
         guard let place = leaving(child, under: epoch, to: peer, &hub) else {
             rivalAccepted(of: child, epoch, by: peer)
             if isMade { hub.step.send(.move(.declined(child, epoch)), to: peer) }  // the instance is not needed
             return
         }
-        if !target.takesRecords { _ = change(place) { $0.takesRecords = false } }
         let (isRunning, mustLeave) = (phase(place) == .active, hub.drain?.leaves ?? false)
         perform(
             change(place) { $0.accepted(isMade: isMade, isRunning: isRunning, mustLeave: mustLeave) }, place, &hub)
@@ -188,9 +183,6 @@ extension Hosting {
             show(place, &hub)
             hub.step.seal(SealOrder(instance: instance, retention: children[place]?.retention ?? Limits.retention))
         case .end: order(place, .superseded(Route(node: move.target, epoch: move.epoch)), &hub)
-        case .hand(let state) where state.isRecord && !move.takesRecords:
-            hub.step.tell(.moveFailed(instance.child, to: move.target, .earlierRelease))
-            declined(place, &hub)
         case .hand(let state):
             // Large states are sent one at a time, so their timeouts add up.
             let time = Duration.milliseconds(state.byteCount * 1_000 / Limits.stateBytesPerSecond)

@@ -84,8 +84,8 @@ extension HubMachine {
                 WaitingOffer(
                     child: child, epoch: epoch, makesFirst: makesFirst, ownsState: ownsState, source: peer,
                     incarnation: incarnation))
-        case .accepted(let child, let epoch, let isMade, let takesRecords):
-            hosting.accepted(child, epoch, by: peer, (isMade, takesRecords), &hub)
+        case .accepted(let child, let epoch, let isMade):
+            hosting.accepted(child, epoch, by: peer, isMade: isMade, &hub)
         case .declined(let child, let epoch): hosting.declined(child, epoch, by: peer, incarnation, &hub)
         case .state(let child, let epoch, let state) where state.isRival:
             hosting.received(rival: state, of: child, epoch, from: peer, &hub)

@@ -20,7 +20,7 @@ package struct MembershipMessage: Equatable, Sendable {
         package var standing: Standing
         /// A hash of the sender's member table.
         package var digest: UInt64
-        /// The sender's wall clock. Only some probe replies carry it, and older versions never send it.
+        /// The sender's wall clock. Only some probe replies carry it.
         package var wallMilliseconds: UInt64?
 
         package init(refutation: UInt64, standing: Standing, digest: UInt64) {

@@ -47,7 +47,7 @@ package struct HandedState: Hashable, Sendable {
         set { if newValue != due { extra.due = newValue } }
     }
 
-    /// The timers that an initializer has set at some time. A release without timers may drop them.
+    /// The timers that an initializer has set at some time.
     package var initialTimers: [String] {
         get { extras.first?.initialTimers ?? [] }
         set { if newValue != initialTimers { extra.initialTimers = newValue } }

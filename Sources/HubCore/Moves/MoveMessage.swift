@@ -8,7 +8,7 @@ package enum MoveMessage: Hashable, Sendable {
     /// `ownsState` says whether a rollback of its start erases its state; an earlier release does not tell.
     case offered(ChildID, Epoch, makesFirst: Bool, ownsState: Bool? = nil)
     /// The target is in service, knows the kind and has reserved capacity. `isMade`: the hidden instance is ready.
-    case accepted(ChildID, Epoch, isMade: Bool, takesRecords: Bool = true)
+    case accepted(ChildID, Epoch, isMade: Bool)
     /// Either side rejects or aborts the move. This epoch never runs.
     case declined(ChildID, Epoch)
     /// The state for the hidden instance, from the sealed one.

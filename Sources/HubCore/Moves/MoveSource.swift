@@ -15,8 +15,6 @@ package struct MoveSource: Hashable, Sendable {
     package private(set) var kept: HandedState?
     /// Whether this is not the first commit of the kept state.
     package private(set) var isRepeated = false
-    /// `false` if the target runs a release without records.
-    package var takesRecords = true
     /// The first offer said that the child's start owns its state, or one has since the target accepted.
     var hasToldOwnership = false
     /// When to resend the offer, time out the transfer, or remove this record.

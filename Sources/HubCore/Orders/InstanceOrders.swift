@@ -102,8 +102,6 @@ package enum SealFault: Error, Equatable, Sendable {
     case noState(String)
     /// The state exceeds the size limit. Carries its size in bytes.
     case tooLarge(Int)
-    /// The state is a record, and the target runs a release without records.
-    case earlierRelease
 }
 
 /// An order to stop an instance on this node.
@@ -148,7 +146,6 @@ extension SealFault {
         case .busy: "a call to it ran, or waited for replicas or the store, for too long"
         case .bodyRuns: "its run() did not end in time after it was cancelled"
         case .noState(let reason): "its state could not be captured: \(reason)"
-        case .earlierRelease: "it has timers, keys, sends, events or a journal, which the target's release lacks"
         case .tooLarge(let bytes): "its state has \(bytes) bytes, more than \(Limits.stateBytes)"
         }
     }

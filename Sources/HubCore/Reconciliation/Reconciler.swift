@@ -82,7 +82,7 @@ package enum Reconciler {
     }
 
     /// Resolves a conflict between active instances: the copy rule's survivor takes a new epoch, and the other ends at
-    /// once. Both publish their turn counts first, unless one runs a version that does not.
+    /// once. Both publish their turn counts first. The wait for a rival's count is bounded.
     private static func running(
         _ child: ChildFacts, _ epoch: Epoch, _ version: UInt64, _ met: Epoch
     ) -> ReconcileOrder {

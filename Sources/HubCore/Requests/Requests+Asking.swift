@@ -105,7 +105,7 @@ extension Requests {
         var unplaced: [Int] = []
         for place in open.waitingPlaces {
             let index = operation.index(chunk: chunk, place: place)
-            // An owner whose version predates declarations would start the stopped child.
+            // A declaration does not start a child that a user has stopped.
             if hub.isDeclaredInVain(operation.work, index) {
                 stopped.append(ItemAnswer(place: place, result: .decided(.failed(.unknown), stamp: .zero)))
                 continue

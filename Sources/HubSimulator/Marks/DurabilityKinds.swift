@@ -35,8 +35,8 @@ extension CopyMessage {
         case .store(.states): .states
         case .store(.missing): .missing
         case .store(.inquiry): nil
-        // No simulated node runs a release without fences, and no operator restores a state.
-        case .wanted, .found, .restore, .restored: nil
+        // No simulated operator restores a state.
+        case .restore, .restored: nil
         }
     }
 }

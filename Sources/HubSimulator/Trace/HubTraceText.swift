@@ -98,7 +98,7 @@ extension HubMessage {
         case .operation(.abandoned(let key)): "abandoned \(key.sequence & 0xFFFF)"
         case .move(.offered(let child, let epoch, let makesFirst, _)):
             "offered \(child) \(epoch)\(makesFirst ? ", to be made first" : "")"
-        case .move(.accepted(let child, let epoch, let isMade, _)):
+        case .move(.accepted(let child, let epoch, let isMade)):
             "accepted \(child) \(epoch)\(isMade ? ", made" : "")"
         case .move(.state(let child, let epoch, let state)): "state of \(child) \(epoch), version \(state.version)"
         case .move(.declined(let child, let epoch)): "declined \(child) \(epoch)"
@@ -115,7 +115,7 @@ extension HubMessage {
         case .stranded(let isStranded): "stranded \(isStranded)"
         case .saving(let report): "saving: \(report)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
-        case .copy(.state(let child, let copy)), .copy(.found(let child, let copy)):
+        case .copy(.state(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
         case .copy(let message): "\(message)"
         case .record(let message): "\(message)"

@@ -14,14 +14,13 @@ extension CopyMessage {
                 writer.u8(asks ? 1 : 0)
                 try writer.rowCount(kinds.count)
                 try writer.names(kinds)
-                guard let roster else { return }
                 var field = ByteWriter()
                 try field.roster(roster)
                 if !roster.evacuated.isEmpty || !roster.writeCounts.isEmpty { try field.ids(roster.evacuated) }
                 if !roster.writeCounts.isEmpty { try field.writeCounts(roster.writeCounts) }
                 writer.extensionField(Self.extraField, field.bytes)
             case .state(let child, let copy):
-                // A release without journals must not take changes for a whole state.
+                // Changes to a journal have a tag of their own.
                 try writer.child(child, copy.state.continues == nil ? 1 : 21)
                 writer.varint(copy.number)
                 try copy.state.encode(into: &writer)
@@ -33,10 +32,6 @@ extension CopyMessage {
                 if !isStored { writer.extensionField(Self.extraField, []) }
             case .dropped(let children): try writer.children(children, 3)
             case .holds(let children): try writer.children(children, 4)
-            case .wanted(let children): try writer.children(children, 5)
-            case .found(let child, let copy):
-                try writer.child(child, 6)
-                try writer.copy(copy)
             case .lacks(let children): try writer.children(children, 7)
             case .store(let message):
                 writer.u8(8)
@@ -48,7 +43,7 @@ extension CopyMessage {
         }
     }
 
-    /// The messages that a release without fences skips.
+    /// The messages of fences and forks.
     private func encodeFencing(into writer: inout ByteWriter) throws(WireFault) {
         switch self {
         case .refused(let child, let epoch, let promised):
@@ -97,7 +92,7 @@ extension CopyMessage {
         case .wrote(let count):
             writer.u8(22)
             writer.writeCount(count)
-        case .keeps, .state, .held, .dropped, .holds, .wanted, .found, .lacks, .store: break
+        case .keeps, .state, .held, .dropped, .holds, .lacks, .store: break
         }
     }
 
@@ -108,12 +103,10 @@ extension CopyMessage {
         case 0:
             let asks = try fields.u8() & 1 != 0
             let kinds: [ProcessKind] = try fields.names(try fields.rowCount())
-            var field = try fields.extensionField(Self.extraField)
-            var roster = try field?.roster()
-            if var rest = field, !rest.isAtEnd {
-                roster?.evacuated = try rest.ids()
-                if !rest.isAtEnd { roster?.writeCounts = try rest.writeCounts() }
-            }
+            guard var field = try fields.extensionField(Self.extraField) else { return nil }
+            var roster = try field.roster()
+            if !field.isAtEnd { roster.evacuated = try field.ids() }
+            if !field.isAtEnd { roster.writeCounts = try field.writeCounts() }
             self = .keeps(kinds, asks: asks, roster: roster)
         case 1, 21:
             let child: ChildID = try fields.name()
@@ -127,8 +120,7 @@ extension CopyMessage {
                 isStored: try !fields.takesExtensionField(Self.extraField))
         case 3: self = .dropped(try fields.names(try fields.rowCount()))
         case 4: self = .holds(try fields.names(try fields.rowCount()))
-        case 5: self = .wanted(try fields.names(try fields.rowCount()))
-        case 6: self = .found(try fields.name(), try fields.copy())
+        // The tags 5 and 6 are retired.
         case 7: self = .lacks(try fields.names(try fields.rowCount()))
         case 8:
             guard let message = try StoreMessage(from: &fields) else { return nil }

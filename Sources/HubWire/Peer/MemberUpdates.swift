@@ -123,8 +123,6 @@ extension ByteReader {
         }
         statement.traits = try fields.traits()
         statement.hubs = try fields.hubs()
-        // Some unreleased versions send this list outside an extension field.
-        if flags & 16 != 0 { statement.endingHubs = try fields.hubs() }
         if var field = try fields.extensionField(Self.endingHubsField) { statement.endingHubs = try field.hubs() }
         try fields.skipExtensionFields()
         return statement

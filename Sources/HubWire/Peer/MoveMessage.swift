@@ -10,10 +10,10 @@ extension MoveMessage {
                 try writer.move(0, child, epoch)
                 if makesFirst { writer.extensionField(Self.hiddenField, []) }
                 if let ownsState { writer.extensionField(Self.ownsStateField, [ownsState ? 1 : 0]) }
-            case .accepted(let child, let epoch, let isMade, let takesRecords):
+            case .accepted(let child, let epoch, let isMade):
                 try writer.move(1, child, epoch)
                 if isMade { writer.extensionField(Self.hiddenField, []) }
-                if takesRecords { writer.extensionField(Self.recordsField, []) }
+                writer.extensionField(Self.recordsField, [])
             case .declined(let child, let epoch): try writer.move(2, child, epoch)
             case .state(let child, let epoch, let state):
                 try writer.move(3, child, epoch)
@@ -34,18 +34,16 @@ extension MoveMessage {
             var field = try fields.extensionField(Self.ownsStateField)
             let owns = try field?.u8()
             self = .offered(child, epoch, makesFirst: makesFirst, ownsState: owns.map { $0 != 0 })
-        case 1:
-            self = .accepted(
-                child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField),
-                takesRecords: try fields.takesExtensionField(Self.recordsField))
+        case 1: self = .accepted(child, epoch, isMade: try fields.takesExtensionField(Self.hiddenField))
         case 2: self = .declined(child, epoch)
         default: self = .state(child, epoch, try HandedState(from: &fields))
         }
         try fields.skipExtensionFields()
     }
 
-    /// Marks a move whose new instance is created in advance; nodes without that feature skip the field.
+    /// Marks a move whose new instance is created in advance.
     private static let hiddenField: UInt64 = 16
+    /// Without this field, nodes of 1.0 and 1.1 hand no record to the sender.
     private static let recordsField: UInt64 = 17
     private static let ownsStateField: UInt64 = 18
 }

@@ -64,7 +64,7 @@ extension OperationMessage {
     }
 }
 
-// The call chain is an extension field, which older versions skip.
+// The call chain is an extension field.
 extension OperationRequest {
     private static var chainField: UInt64 { 17 }
 
@@ -209,7 +209,7 @@ extension OperationRequest {
         self.isGuess = isGuess
     }
 
-    /// Sent in place of the existing-child policy; older versions read it as `refuse`.
+    /// Sent in place of the existing-child policy.
     private static var declared: UInt8 { 2 }
     /// Only for a node whose summary says that it takes guesses.
     private static var guess: UInt8 { 3 }
@@ -249,7 +249,6 @@ extension ChangeItem {
     func encode(into writer: inout ByteWriter) throws(WireFault) {
         try writer.name(child)
         writer.stamp(known)
-        // Older versions ignore the restart bit.
         writer.u8((metadata == nil ? 0 : 1) | (tags == nil ? 0 : 2) | (isRestart ? 4 : 0))
         if let metadata { try writer.metadata(metadata) }
         if let tags { try writer.tags(tags) }

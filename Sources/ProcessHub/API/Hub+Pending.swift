@@ -33,7 +33,7 @@ extension Hub {
     /// for.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess``, or ``HubError/Code/deadlineExceeded`` if it has no
-    ///   instance or its host does not answer, as a node of a release without timers does not.
+    ///   instance or its host does not answer.
     public func pending(of id: ChildID, deadline: Duration = .seconds(2)) async throws -> PendingActions {
         try id.validate()
         let end = Clock.elapsed().advanced(by: deadline)

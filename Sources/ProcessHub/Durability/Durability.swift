@@ -293,8 +293,6 @@ extension Durability: CopyKeeper {
         return nil
     }
 
-    var hasEarlierReleases: Bool { settings.sendsCopies && driver.look { $0.hasEarlierReleases } }
-
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains) {
         guard let flow = instance.copies else { return }
         flow.end(remains.releasesReplies ? nil : .ended)

@@ -50,9 +50,7 @@ extension Instances {
 
     private func takeRivalState(of instance: Instance, with gate: GateCopy) async -> Result<HandedState, SealFault> {
         // A state with copies reaches the survivor through its fence.
-        guard let handover = instance.kind.handover,
-            instance.copies?.hasState != true || instance.owner.copies?.hasEarlierReleases == true
-        else { return .failure(.busy) }
+        guard let handover = instance.kind.handover, instance.copies?.hasState != true else { return .failure(.busy) }
         instance.info.record?.state.withLock { $0.writer.forgetJournal() }
         return await run(.merging, of: instance) {
             let state = try await handover.take(instance.actor, calls.stateCodec).taken(with: gate)

@@ -27,7 +27,7 @@ enum Inquiry: Codable, Sendable {
     case keep(NodeSample, Sampler.Source)
 }
 
-/// A node's open questions to its members. They travel as messages of a machine that earlier releases drop.
+/// A node's open questions to its members. They travel as messages of a machine of their own.
 final class Inquiries: Sendable {
     static let machine: UInt8 = 2
 
@@ -89,7 +89,7 @@ extension Node {
         }
         guard let (sort, value) = reply else {
             if !Task.isCancelled { inquiries.silent.withLock { _ = $0.insert(member) } }
-            let why = "\(member) does not answer: it is stalled, or runs a release that must be asked itself"
+            let why = "\(member) does not answer: it may be stalled"
             throw HubError(.deadlineExceeded, why, outcome: .unknown)
         }
         if sort == .answer { return value }

@@ -33,8 +33,6 @@ protocol CopyKeeper: AnyObject, Sendable {
 
     /// See ``DurabilityMachine/followsStop(_:)``. It waits for the first fence, and is `nil` if the task is cancelled.
     func followsStop(_ flow: CopyFlow) async -> Bool?
-    /// Whether a member may need the state of a losing instance sent as a rival.
-    var hasEarlierReleases: Bool { get }
 
     func ended(_ instance: Instance, _ remains: InstanceEnd.Remains)
 }

@@ -76,7 +76,7 @@ struct MoveWorld: Hashable {
         let rank =
             switch message {
             case .offered(_, let epoch, _, _): epoch.stamp.time * 8
-            case .accepted(_, let epoch, let isMade, _): epoch.stamp.time * 8 + (isMade ? 1 : 2)
+            case .accepted(_, let epoch, let isMade): epoch.stamp.time * 8 + (isMade ? 1 : 2)
             case .state(_, let epoch, _): epoch.stamp.time * 8 + 3
             case .declined(_, let epoch): epoch.stamp.time * 8 + 4 + UInt64(to)
             }
@@ -271,7 +271,7 @@ extension MoveWorld {
         switch letter.message {
         case .offered(_, let epoch, _, _):
             if let answer = answer(to: epoch, from: letter.from, at: node) { send(answer, from: node, to: peer) }
-        case .accepted(_, let epoch, let isMade, _):
+        case .accepted(_, let epoch, let isMade):
             if child?.leaving?.epoch == epoch {
                 tell(node) { $0.accepted(isMade: isMade, isRunning: child?.phase == .active, mustLeave: false) }
             } else if isMade {

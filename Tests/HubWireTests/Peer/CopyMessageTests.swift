@@ -27,11 +27,10 @@ import Testing
     }
 
     private static let messages: [CopyMessage] = [
-        .keeps(["K"], asks: true), .state("c", copy(hasLine: false)), .held("c", epoch(5), number: 8),
-        .dropped(["c"]), .holds(["c"]), .wanted(["c"]), .found("c", copy(hasLine: false)), .lacks(["c"]),
+        .state("c", copy(hasLine: false)), .held("c", epoch(5), number: 8),
+        .dropped(["c"]), .holds(["c"]), .lacks(["c"]),
         .store(.hasSleepers), .store(.offer(request: 1, [StoredState(child: "c", version: [1])])),
         .store(.states(request: 1, [2])), .store(.missing(request: 1, ["c"])),
-        // A release without fences skips the rest, or the part that it does not know.
         .keeps(["K"], asks: false, roster: roster), .state("c", copy(hasLine: true)),
         .held("c", epoch(5), number: 8, isStored: false), .refused("c", epoch(5), promised: epoch(6)),
         .fence([question], roster: 77),
@@ -45,13 +44,10 @@ import Testing
     ]
 
     private static let bytes: [String] = [
-        "0907070001010300014b",
         "30072e01016308290101000000000000000500000000000000090100000000000000040000000000000009060000000107",
         "170715020163010000000000000005000000000000000908",
         "080706030103000163",
         "080706040103000163",
-        "080706050103000163",
-        "31072f0601630800290101000000000000000500000000000000090100000000000000040000000000000009060000000107",
         "080706070103000163",
         "0407020800",
         "0d070b0801010103000163010100",

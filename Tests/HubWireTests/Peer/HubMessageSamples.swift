@@ -181,11 +181,11 @@ enum HubMessageSamples {
         ),
         ("an abandoned operation", .operation(.abandoned(origin))),
         ("an offer", .move(.offered("c-1", epoch, makesFirst: false))),
-        ("an acceptance", .move(.accepted("c-1", epoch, isMade: false, takesRecords: false))),
+        ("an acceptance", .move(.accepted("c-1", epoch, isMade: false))),
         ("a refusal", .move(.declined("c-1", epoch))),
         ("a delta that nobody waits for", registry(.delta(Delta(number: 1, isPatient: true)))),
         ("an offer to be made first", .move(.offered("c-1", epoch, makesFirst: true))),
-        ("a hidden instance waits", .move(.accepted("c-1", epoch, isMade: true, takesRecords: false))),
+        ("a hidden instance waits", .move(.accepted("c-1", epoch, isMade: true))),
         (
             "a state",
             .move(

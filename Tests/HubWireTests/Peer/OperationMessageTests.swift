@@ -107,9 +107,8 @@ struct OperationMessageTests {
             TrapNews(
                 release: Release(7),
                 traps: [Trap(of: "x", "k", in: TrapSite(.saving, "m(_:)"), on: ("n", Release(8)), at: stamp)])),
-        .copy(.keeps(["k"], asks: true)),
         .copy(.held("a", Epoch(Stamp(time: 7, incarnation: Incarnation(rawValue: 8))), number: 3)),
-        .copy(.dropped(["a"])), .copy(.holds(["a", "b"])), .copy(.wanted(["a"])), .copy(.lacks(["a"])),
+        .copy(.dropped(["a"])), .copy(.holds(["a", "b"])), .copy(.lacks(["a"])),
         .copy(.store(.hasSleepers)), .copy(.store(.offer(request: 1, [StoredState(child: "a", version: [1, 2])]))),
         .copy(.store(.states(request: 2, [7]))), .copy(.store(.missing(request: 3, ["a", "b"]))),
         .copy(.store(.inquiry(request: 4, [7]))),
