@@ -96,11 +96,6 @@ extension Registry {
         return patience
     }
 
-    /// The other members whose release answers ``HubMessage/sought(_:_:)``.
-    var searchedMembers: [NodeName] {
-        peers.indices.filter { peers[$0].isMember && peers[$0].answersSearches }.map { peers[$0].name }
-    }
-
     var hasExchangedWithAll: Bool { !isViewPartial && peers.allSatisfy { !$0.isMember || $0.isExchanged } }
 
     /// Whether an exchange with the member's current hub run has completed.

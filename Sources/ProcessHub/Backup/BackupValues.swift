@@ -74,12 +74,6 @@ public struct IncompleteBackup: Error, Hashable, Sendable, CustomStringConvertib
 }
 
 extension HubError {
-    init(cannotRemoveWith node: String) {
-        self.init(
-            .invalidConfiguration, "a restore cannot remove other processes while \(node) runs an earlier release",
-            outcome: .notExecuted)
-    }
-
     init(existing child: ChildID, in hub: HubID) {
         self.init(
             .alreadyStarted, "\(child) exists in hub \(hub), and the restore may not overwrite it",

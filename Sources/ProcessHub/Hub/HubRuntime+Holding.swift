@@ -27,11 +27,6 @@ extension HubRuntime {
         }
     }
 
-    func warn(of earlier: [NodeName], _ text: Logger.Message) {
-        if earlier.isEmpty { return }
-        logger.warning(text, metadata: ["earlierRelease": "\(earlier.map(\.rawValue).joined(separator: ", "))"])
-    }
-
     func answer(lease: StoredState) throws -> StoredState {
         guard let step = DeliveryLeases.Step(rawValue: lease.child.rawValue),
             let backup = UInt64(String(decoding: lease.value, as: UTF8.self))
