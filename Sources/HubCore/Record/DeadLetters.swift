@@ -5,7 +5,7 @@ package struct DeadLetters: Codable, Sendable {
     package struct Letter: Codable, Sendable {
         package let id: String
         /// An encoded ``RecordChange/send(_:)``.
-        package let send: [UInt8]
+        package fileprivate(set) var send: [UInt8]
         package let time: WallTime
         package fileprivate(set) var isReported: Bool
         /// Rises with each letter.
@@ -50,11 +50,27 @@ package struct DeadLetters: Codable, Sendable {
         return dropped
     }
 
-    /// After a fork, the other side may have retried any letter, so each needs force.
+    /// Replaces the sends for which `erased` returns bytes. No ``Change`` does this, because earlier releases could not
+    /// read it: the state must be saved anew.
+    package mutating func erase(with erased: (Letter) -> [UInt8]?) {
+        for (index, letter) in letters.enumerated() {
+            // A program or a release that knows nothing of erasing then does not retry it without force.
+            if let send = erased(letter) { (letters[index].send, letters[index].isReported) = (send, true) }
+        }
+        // A state that is like the last is not saved, and the last may have been saved with replies that show letters.
+        lastNumber += 1
+    }
+
+    /// After a fork, the other side may have retried any letter, so each needs force. Of two forms of a letter, the
+    /// shorter stays, because it may be erased.
     package func merged(with other: DeadLetters) -> DeadLetters {
         var all = self
         all.apply(.added(other.letters))
-        for index in all.letters.indices { all.letters[index].isReported = true }
+        let theirs = Dictionary(other.letters.map { ($0.id, $0.send) }) { first, _ in first }
+        for (index, letter) in all.letters.enumerated() {
+            all.letters[index].isReported = true
+            if let send = theirs[letter.id], send.count < letter.send.count { all.letters[index].send = send }
+        }
         return all
     }
 

@@ -9,10 +9,20 @@ package struct JournalRun: Equatable, Sendable {
     package let tag: UInt64
     package var count: Int
 
+    /// How the names of all pieces of a child begin.
+    package static func start(of child: ChildID) -> String { StoredForm.short(child.rawValue) + "\t" }
+
+    /// The version below which a piece without a stored state is not needed.
+    ///
+    /// - Parameter now: wall-clock milliseconds since 1970.
+    package static func strayVersion(at now: UInt64) -> [UInt8] {
+        let time = now - min(now, UInt64(Limits.strayPieceAge.components.seconds) * 1000)
+        return Epoch(Stamp(time: time << 16, incarnation: Incarnation(rawValue: 0))).bytes
+    }
+
     /// A name that sorts before those of a child's pieces from this epoch on.
     package static func start(of child: ChildID, at epoch: Epoch) -> String {
-        StoredForm.short(child.rawValue) + "\t" + StoredForm.hex(epoch.stamp.time)
-            + StoredForm.hex(epoch.stamp.incarnation.rawValue)
+        start(of: child) + StoredForm.hex(epoch.stamp.time) + StoredForm.hex(epoch.stamp.incarnation.rawValue)
     }
 
     func prefix(of child: ChildID) -> String { Self.start(of: child, at: epoch) + StoredForm.hex(tag) }

@@ -11,6 +11,9 @@ public struct DeadLetter: Sendable, Identifiable {
     public let time: HubClock.Instant
     /// Whether a retry may count twice: its outcome is unknown, or a ``HookKey/sendFailed`` hook may have refunded it.
     public let needsForce: Bool
+    /// Whether its sender or receiver was erased (<doc:ErasingData>). It then has no arguments and no error, and cannot
+    /// be retried even by force. ``needsForce`` is `true`.
+    public let isErased: Bool
 
     /// The id of the send.
     public var id: String { failed.send.id }
@@ -44,7 +47,7 @@ extension Hub {
                     DeadLetter(
                         failed: FailedSend(send, from: ProcessID(hub: id, child: sender), runtime.calls.codec),
                         time: HubClock.Instant(since1970: .nanoseconds(letter.time)),
-                        needsForce: letter.needsForce(send.abandoned)))
+                        needsForce: letter.needsForce(send.abandoned), isErased: send.isErased))
             }
         }
         return all
@@ -56,12 +59,16 @@ extension Hub {
     ///   - id: the ``DeadLetter/id``.
     ///   - force: whether to retry one that ``DeadLetter/needsForce``.
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if it was retried or discarded already,
-    ///   ``HubError/Code/refused`` if it needs force, or what a call throws. Repeating it is safe.
+    ///   ``HubError/Code/refused`` if it needs force, ``HubError/Code/expired`` if it ``DeadLetter/isErased``, or what
+    ///   a call throws. Repeating it is safe.
     public func retry(deadLetter id: String, force: Bool = false) async throws {
         switch try await askBox("retry(_:force:)", id, force, as: DeadLetterBox.Retry.self) ?? .missing {
         case .sent: return
         case .missing: throw HubError(.unknownProcess, "there is no dead letter \(id)", outcome: .notExecuted)
         case .full: throw HubError(.overloaded, "too many retries are under way", outcome: .notExecuted)
+        case .erased:
+            let why = "dead letter \(id) lost its arguments when its sender or receiver was erased: discard it"
+            throw HubError(.expired, why, outcome: .notExecuted)
         case .needsForce:
             let why = "dead letter \(id) may have run, or a sendFailed hook may have refunded it: check, then force it"
             throw HubError(.refused, why, outcome: .notExecuted)

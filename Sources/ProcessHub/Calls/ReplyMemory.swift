@@ -47,6 +47,13 @@ final class ReplyMemory: Sendable {
         if isOver { shed() }
     }
 
+    /// Drops the replies that a snapshot of the instance would have. Their requests stay marked as executed.
+    func dropSavedReplies(of instance: Instance) {
+        let replies = instance.readGate { $0.copyOfFinishedTurns().replies }
+        let freed = replies.reduce(0) { $0 + instance.dropReply(to: $1.request) }
+        state.withLock { $0.bytes -= freed }
+    }
+
     private func forget(_ key: ExpiryRing.Key) {
         guard let instance = key.owner as? Instance else { return }
         let freed = instance.forget(key.request)

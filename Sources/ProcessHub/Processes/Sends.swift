@@ -102,7 +102,10 @@ public struct FailedSend: Sendable {
     }
 
     /// The arguments as they are encoded. The method that gave them their types may be gone.
-    package var plainArguments: any Encodable { PlainValue((try? ValueTree(decoding: arguments)) ?? .bytes(arguments)) }
+    package var plainArguments: any Encodable {
+        if arguments.isEmpty { return [Int]() }
+        return PlainValue((try? ValueTree(decoding: arguments)) ?? .bytes(arguments))
+    }
 
     /// Decodes the call's arguments: `let (amount, note) = try failed.arguments(Int.self, String.self)`.
     ///

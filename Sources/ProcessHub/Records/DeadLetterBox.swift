@@ -4,15 +4,16 @@ internal import Distributed
 internal import HubCore
 internal import HubWire
 internal import Logging
+internal import Synchronization
 
 /// The clerk that keeps a hub's dead letters. A retry is its own send, in the snapshot that lacks the letter.
 distributed actor DeadLetterBox: Replicated, Journaled {
-    enum Retry: String, Codable { case sent, missing, needsForce, full }
+    enum Retry: String, Codable { case sent, missing, needsForce, full, erased }
 
     static var kind: ProcessKind { .deadLetters }
     static var replication: CopyPace { .synchronous }
     static var reads: Set<MethodName> { ["page(after:limit:)"] }
-    static var idempotent: Set<MethodName> { ["page(after:limit:)", "discard(_:)"] }
+    static var idempotent: Set<MethodName> { ["page(after:limit:)", "discard(_:)", "erase(_:)"] }
 
     private var box = DeadLetters()
 
@@ -36,6 +37,7 @@ distributed actor DeadLetterBox: Replicated, Journaled {
         guard let letter = box.letters.first(where: { $0.id == name }), let send = letter.decoded else {
             return .missing
         }
+        guard !send.isErased else { return .erased }
         guard force || !letter.needsForce(send.abandoned) else { return .needsForce }
         do {
             try changeAgenda { agenda throws(HubError) in
@@ -52,6 +54,27 @@ distributed actor DeadLetterBox: Replicated, Journaled {
         guard box.letters.contains(where: { $0.id == name }) else { return false }
         try record(.removed(name))
         return true
+    }
+
+    /// Erases the letters from and to a process once no retry of one is under way. The record is written anew in any
+    /// case, because its journal also has the letters that were removed.
+    ///
+    /// - Returns: the sends that it waits for.
+    distributed func erase(_ child: String) -> [String] {
+        let (child, hub) = (ChildID(child), id.hub)
+        func concerns(_ send: KeptSend) -> Bool {
+            send.sender == child || (send.receiver.child == child && send.receiver.hub == hub)
+        }
+        // A retry that was given up returns to this clerk in a parcel.
+        let open = ownRecord.state.withLock { $0.agenda.state.allSends }.filter {
+            concerns($0) || $0.receiver.kind.isClerk
+        }
+        guard open.isEmpty else { return open.named }
+        box.erase { $0.decoded.flatMap { concerns($0) ? Parcel.bytes(of: .send($0.erased)) : nil } }
+        ownRecord.state.withLock { $0.writer.forgetJournal() }
+        // Pages of letters are among the replies that are saved with the state.
+        if let instance = id.info?.instance { actorSystem.calls.server.memory.dropSavedReplies(of: instance) }
+        return []
     }
 
     func apply(_ change: DeadLetters.Change) {

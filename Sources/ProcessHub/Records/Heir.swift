@@ -9,7 +9,7 @@ internal import Synchronization
 distributed actor Heir: Replicated {
     static var kind: ProcessKind { .heir }
     static var replication: CopyPace { .synchronous }
-    static var idempotent: Set<MethodName> { [Parcel.method] }
+    static var idempotent: Set<MethodName> { [Parcel.method, "erase(_:)"] }
     static var keyRetention: KeyRetention { KeyRetention(count: Limits.keys, digests: Limits.keys) }
 
     /// When it last inherited.
@@ -27,6 +27,18 @@ distributed actor Heir: Replicated {
         try id.info?.record?.change { try $0.agenda.take(parcel, at: wall) }
         since = wall
         try await review(at: nextReview ?? wall.later(by: Limits.heirReview))
+    }
+
+    /// Drops the answers of its process once all sends have ended, and has the record written anew.
+    ///
+    /// - Returns: the sends that it waits for.
+    distributed func erase(_ child: String) -> [String] {
+        ownRecord.change { state in
+            guard state.agenda.state.sendCount == 0 else { return state.agenda.state.allSends.named }
+            state.writer.forgetJournal()
+            state.agenda.eraseAnswers()
+            return []
+        }
     }
 
     distributed func review() async throws {

@@ -69,6 +69,26 @@ struct ForkTests {
         }
     }
 
+    @Test("erasing a process discards its states that were set aside, on every member")
+    func erasing() async throws {
+        let disk = Disk(isShared: false)
+        let earlier = try hub("a", disk)
+        try await running(earlier.node) {
+            let meter = try await earlier.start(SafeMeter.self, id: "m")
+            for _ in 0..<30 { _ = try await meter.add(1) }
+        }
+        let (old, new) = (try hub("a", disk), try hub("b", Disk(isShared: false)))
+        try await running(old.node, new.node) {
+            _ = try await new.start(SafeMeter.self, id: "m").add(100)
+            try await join(old, new)
+            try await eventually { old.statesSetAside().count == 1 && new.statesSetAside().count == 1 }
+            try await eventually { await count("m", in: new) == 30 }
+            try await new.erase("m")
+            #expect(new.statesSetAside().isEmpty)
+            try await eventually { old.statesSetAside().isEmpty }
+        }
+    }
+
     @Test(
         "a kind that resolves conflicts gets both states, asleep or awake",
         arguments: [nil, Duration.milliseconds(200)])
