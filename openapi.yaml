@@ -343,7 +343,7 @@ paths:
         default: {$ref: "#/components/responses/Fault"}
     delete:
       tags: [processes]
-      summary: Stops a process for good
+      summary: Stops a process and deletes its state
       operationId: stop
       responses:
         "200": {$ref: "#/components/responses/Change"}
@@ -503,6 +503,23 @@ paths:
         "200": {$ref: "#/components/responses/Change"}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/processes/{id}/erase:
+    parameters:
+      - {$ref: "#/components/parameters/id"}
+      - {$ref: "#/components/parameters/idInQuery"}
+      - {$ref: "#/components/parameters/hub"}
+    post:
+      tags: [processes]
+      summary: Stops a process and deletes its data, also what a stop leaves behind
+      operationId: erase
+      description: |
+        Needs the full-access token. It also succeeds for a process that has stopped or never existed, and is safe to
+        repeat. It waits up to 30 seconds for the process's sends to end, and then gets 504 with those that are open.
+        It gets 409 with the code `olderMembers` while a member runs a release that cannot erase, and with `severalHubs`
+        if the node has several hubs and neither `hub` nor the kind of an entity selects one.
+      responses:
+        "200": {$ref: "#/components/responses/Change"}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/processes/{id}/restart:
     parameters:
       - {$ref: "#/components/parameters/id"}
@@ -630,7 +647,9 @@ paths:
       tags: [state]
       summary: Replaces a dead letter by a new send
       operationId: retry
-      description: One that needs force gets 409 with the code `needsForce`. A repetition gets 404 with `unknownSend`.
+      description: |
+        One that needs force gets 409 with the code `needsForce`, and one that was erased 422 with `expired`. A repetition
+        gets 404 with `unknownSend`.
       requestBody:
         content:
           application/json:
@@ -1079,6 +1098,7 @@ components:
         time: {$ref: "#/components/schemas/Time"}
         outcome: {$ref: "#/components/schemas/Outcome"}
         needsForce: {type: boolean, description: "It may have run, or a `sendFailed` hook may have refunded it"}
+        isErased: {type: boolean, description: "Only there if its sender or receiver was erased, so that it cannot be retried"}
     StuckSend:
       type: object
       required: [hub, sender, isSenderStopped, send, seconds]

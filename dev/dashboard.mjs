@@ -91,9 +91,9 @@ const steps = {
     },
 
     async "it is stopped by the second press, not by the first"(browser) {
-        await tabTo(browser, "Stop");
+        await tabTo(browser, "Stop and delete");
         await press(browser, "Enter");
-        assert.equal(await browser.run(() => document.activeElement.textContent), "Stop it for good?");
+        assert.equal(await browser.run(() => document.activeElement.textContent), "Stop it and delete its state?");
         assert.equal((await ask("GET", `v1/processes?search=${plain}`)).total, 2);
         await press(browser, "Enter");
         await browser.until("its end", () => document.querySelector("#process-facts").textContent.includes("stopped"));

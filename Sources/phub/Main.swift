@@ -27,8 +27,9 @@ struct Phub: AsyncParsableCommand {
             CommandGroup(
                 name: "Processes",
                 subcommands: [
-                    ProcessesCommand.self, StartCommand.self, StopCommand.self, CallCommand.self, LookupCommand.self,
-                    WhyCommand.self, MoveCommand.self, RestartCommand.self, WatchCommand.self, KindsCommand.self,
+                    ProcessesCommand.self, StartCommand.self, StopCommand.self, EraseCommand.self, CallCommand.self,
+                    LookupCommand.self, WhyCommand.self, MoveCommand.self, RestartCommand.self, WatchCommand.self,
+                    KindsCommand.self,
                 ]),
             CommandGroup(
                 name: "State",

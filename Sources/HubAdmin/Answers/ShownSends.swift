@@ -10,10 +10,13 @@ package struct ShownDeadLetter: Codable, Sendable {
     package var time: String
     package var outcome: String
     package var needsForce: Bool
+    /// Left out unless it is `true`.
+    package var isErased: Bool?
 
     init(_ letter: DeadLetter) {
         (hub, sender) = (letter.failed.sender.hub.rawValue, letter.failed.sender.child.rawValue)
         (send, outcome, needsForce) = (.init(letter.failed.send), letter.failed.outcome.word, letter.needsForce)
+        isErased = letter.isErased ? true : nil
         time = ShownTime.text(letter.time.since1970.wholeNanoseconds / 1_000_000)
     }
 }

@@ -79,8 +79,9 @@ function stuckEntry({ hub, sender, isSenderStopped, send, seconds }) {
     return section;
 }
 
-function letterEntry({ hub, sender, send, time, outcome, needsForce }) {
-    const risk = outcome !== "notExecuted" ? "It may have run."
+function letterEntry({ hub, sender, send, time, outcome, needsForce, isErased }) {
+    const risk = isErased ? "Its arguments were erased, so it cannot be retried."
+        : outcome !== "notExecuted" ? "It may have run."
         : needsForce ? "It did not run, but may have been refunded or retried." : "It did not run.";
     const facts = `in hub ${hub}, given up at ${new Date(time).toLocaleString("en-GB")}. ${risk}`;
     const { section, part, path } = sendEntry(sender, send, facts, ".stuck");
@@ -88,6 +89,7 @@ function letterEntry({ hub, sender, send, time, outcome, needsForce }) {
         part("pre").hidden = false;
         show(part("pre"), path, { hub }, "arguments");
     };
+    part(".retry").hidden = part(".show").hidden = Boolean(isErased);
     if (needsForce) part(".retry").textContent = "Force a retry";
     const question = `${risk} Send it to ${send.to} again${needsForce ? ", although it may count twice" : ""}?`;
     part(".retry").onclick = () => change(question, "It is sent again.", "POST", `${path}/retry`, { hub }, { force: needsForce });

@@ -392,7 +392,7 @@ function tell(text, kind = "") {
 const deeds = {
     move: (key) => ["POST", processPath(key, "/move"), { to: $("target").value }, `${idOf(key)} moved to ${$("target").value}.`],
     restart: (key) => ["POST", processPath(key, "/restart"), {}, `${idOf(key)} is restarting.`],
-    stop: (key) => ["DELETE", processPath(key), null, `${idOf(key)} is stopped.`],
+    stop: (key) => ["DELETE", processPath(key), null, `${idOf(key)} is stopped, and any state of it is deleted.`],
     drain: (node) => ["POST", `${nodePath(node)}/drain`, {}, (answer) => answer.left
         ? `${plural(answer.moved, "process", "processes")} moved away from ${node}, ${answer.left} did not: ${answer.failed[0]?.why ?? ""}`
         : `${plural(answer.moved, "process", "processes")} moved away from ${node}. It takes nothing new.`],

@@ -55,6 +55,16 @@ struct KnownHubs: Sendable {
         return try await find(id, in: name).0
     }
 
+    /// Finds the hub of a child that may have stopped already. It never guesses among several.
+    func hub(erasing id: ChildID, in name: HubID?) async throws -> Hub {
+        let hubs = try named(name)
+        if hubs.count == 1 { return hubs[0] }
+        let possible = hubs.filter { $0.kind(ofEntity: id) != nil }
+        if possible.count == 1 { return possible[0] }
+        let names = (possible.isEmpty ? hubs : possible).map(\.id.rawValue).joined(separator: ", ")
+        throw AdminFault(.conflict, "severalHubs", "several hubs may have data of \(id): set ?hub= to one of \(names)")
+    }
+
     /// Finds the hub that runs a kind, falling back to a case-insensitive match of the kind's name.
     func hub(running name: String, named hub: HubID?) throws -> (Hub, ProcessKind) {
         let hubs = try named(hub)

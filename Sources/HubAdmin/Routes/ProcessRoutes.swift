@@ -30,6 +30,7 @@ struct ProcessRoutes: Sendable {
                 try await hubs.hub(of: $0.id(), in: $0.hub()).stop($0.id())
                 return .json(ChangeAnswer())
             },
+            .post("\(one)/erase", query: names) { try await erase($0) },
             .post("\(one)/call", query: names) { .json(try await NamedCall($0, among: hubs).answer()) }.scoped,
             .post("\(one)/move", query: names) { try await move($0) },
             .post("\(one)/restart", query: names) {
@@ -49,6 +50,16 @@ struct ProcessRoutes: Sendable {
         let child = try start.child(of: kind, in: hub)
         try await hub.start([child]).result.get()
         return .json(hubs.changed(child.id, in: hub), status: .created)
+    }
+
+    private func erase(_ request: AdminRequest) async throws -> Response {
+        _ = try await request.body(NoBody.self)
+        do {
+            try await hubs.hub(erasing: request.id(), in: request.hub()).erase(request.id())
+        } catch let error as HubError where error.code == .refused {
+            throw AdminFault(.conflict, "olderMembers", error.message, outcome: error.outcome)
+        }
+        return .json(ChangeAnswer())
     }
 
     private struct Move: AdminBody {

@@ -14,7 +14,7 @@ extension AsidesAnswer {
     private var letterLines: [String] {
         let rows: [[String]] = (deadLetters ?? []).map {
             [$0.send.id, $0.sender, $0.send.to, $0.send.method, $0.hub, $0.time, $0.outcome]
-                + [$0.needsForce ? "--force" : "safe", $0.send.lastError ?? ""]
+                + [$0.isErased == true ? "erased" : $0.needsForce ? "--force" : "safe", $0.send.lastError ?? ""]
         }
         var lines = table(["dead letter", "from", "to", "method", "hub", "given up", "outcome", "retry", "why"], rows)
         if hasMoreDeadLetters == true { lines.append("there are more dead letters: raise --limit") }

@@ -58,11 +58,55 @@ struct StartCommand: AsyncParsableCommand {
 /// Stops a process permanently.
 struct StopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "stop", abstract: "Stops a process until it is explicitly started again.")
+        commandName: "stop", abstract: "Stops a process and deletes its state.",
+        discussion: """
+            Its timers and events go too, and its sends are still delivered. If it is started again, or is an entity \
+            and gets a call, it begins empty. At a terminal, it asks first if the process has a state. To keep the \
+            state, see `phub move` and `phub restart`; to delete what a stop leaves behind, `phub erase`.
+            """)
 
     @OptionGroup var process: ProcessOptions
+    @OptionGroup var confirmation: Confirmation
 
-    func run() async throws { try await process.change(.DELETE, done: "is stopped") }
+    func run() async throws {
+        if confirmation.asks, await mayHaveState() {
+            try confirmation.ask("Stop \(process.id) and delete its state?")
+        }
+        // Scripts may match the shorter line.
+        let isRead = isatty(STDOUT_FILENO) == 1
+        try await process.change(.DELETE, done: isRead ? "is stopped, and any state of it is deleted" : "is stopped")
+    }
+
+    /// A state that cannot be read now would be deleted all the same.
+    func mayHaveState() async -> Bool {
+        do {
+            _ = try await process.ask(.GET, "state", within: .seconds(5))
+            return true
+        } catch {
+            return !["wrongKind", "unknownProcess"].contains((error as? AdminTarget.Fault)?.code)
+        }
+    }
+}
+
+/// Stops a process and deletes all its data.
+struct EraseCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "erase", abstract: "Stops a process and deletes its data, also what a stop leaves behind.",
+        discussion: """
+            Its state, journal, events, answers, states that were set aside and the arguments of its dead letters \
+            go. Its sends end first. Its id and the digests of its idempotency keys stay. It also works for a process \
+            that has stopped, and is safe to repeat. Earlier backups keep the data. At a terminal, it asks first.
+            """)
+
+    @OptionGroup var process: ProcessOptions
+    @OptionGroup var confirmation: Confirmation
+
+    func run() async throws {
+        if confirmation.asks { try confirmation.ask("Erase \(process.id) and all its data?") }
+        // Longer than the node waits, so that its error arrives.
+        let data = try await process.ask(.POST, "erase", within: .seconds(60))
+        try process.admin.tell(data) { (answer: ChangeAnswer) in answer.words(process.id, "is erased") }
+    }
 }
 
 /// Restarts a process immediately.

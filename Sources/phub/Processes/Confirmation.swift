@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import ArgumentParser
+internal import Foundation
+internal import ProcessHub
+
+/// Asks a person before a command deletes data.
+struct Confirmation: ParsableArguments {
+    @Flag(name: .shortAndLong, help: "Does not ask first.") var yes = false
+
+    /// A script that pipes or redirects any of the three streams is never asked.
+    var asks: Bool { !yes && [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO].allSatisfy { isatty($0) == 1 } }
+
+    /// - Throws: ``AdminTarget/Fault`` unless the answer is yes.
+    func ask(_ question: String, answer: () -> String? = { readLine() }) throws {
+        try? FileHandle.standardError.write(contentsOf: Data("\(question.escaped) This cannot be undone. [y/N] ".utf8))
+        guard ["y", "yes"].contains(answer()?.trimmingCharacters(in: .whitespaces).lowercased()) else {
+            throw AdminTarget.Fault(description: "nothing was changed; --yes skips the question", code: "declined")
+        }
+    }
+}
