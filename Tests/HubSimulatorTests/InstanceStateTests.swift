@@ -38,7 +38,7 @@ private struct Stage {
             case .reportStart: open.append([.startReported])
             case .startBody: open.append([.bodyEnded(failure: nil), .bodyEnded(failure: "threw")])
             case .postponeStop: open.append([.stopAsked(isPostponed: false), .stopAsked(isPostponed: true)])
-            case .begin(.takeState, let id), .begin(.takeRivalState, let id):
+            case .begin(.takeState, let id), .begin(.takeRivalState, let id), .begin(.takeStoppedState, let id):
                 open.append([.stateTaken(id, .success(Self.state)), .stateTaken(id, .failure(.noState("threw")))])
             case .begin(.label, let id): open.append([.stateLabelled(id, Self.state), .stateLabelled(id, nil)])
             case .begin(.awaitCopies, let id):
@@ -68,6 +68,7 @@ private struct Stage {
     mutating func step(_ number: UInt64, _ chance: inout SeededGenerator) {
         var (stop, rival) = (StopOrder(instance: id, shutdown: .seconds(5), cause: .superseded(nil)), Self.state)
         (stop.savesState, stop.leavesState, rival.isRival) = (chance.below(2) == 0, chance.below(2) == 0, true)
+        if !stop.savesState, !stop.leavesState { (stop.cause, stop.savesStop) = (.stopped, chance.below(2) == 0) }
         switch chance.below(16) {
         case 0..<6 where !open.isEmpty: post(chance.pick(open.remove(at: Int(chance.below(UInt64(open.count))))))
         case 6 where life.phase == .serving:
@@ -147,6 +148,24 @@ struct InstanceStateTests {
         stage.post(.changed)
         stage.settle()
         #expect(stage.reports.last == .ended(stage.id, .stopped) && stage.remains?.record?.sends == .stay)
+    }
+
+    @Test("a stop is finished only by the owner, with its mark saved and its debts passed on", arguments: 0...4)
+    func savedStop(failing: Int) {
+        var stage = Stage()
+        (stage.facts.copies, stage.facts.hasRecord, stage.facts.isOwned) = (.synchronous, true, failing != 3)
+        (stage.facts.hasBody, stage.facts.terminates) = (false, false)
+        stage.settle()
+        var stop = StopOrder(instance: stage.id, shutdown: .seconds(5), cause: .stopped)
+        stop.savesStop = true
+        stage.post(.stop(stop))
+        // The state is taken, it is saved, and the heir answers.
+        for step in 0...2 {
+            while let answers = stage.open.first, case .bodyEnded = answers[0] { stage.settle(steps: 1) }
+            if !stage.open.isEmpty { stage.post(stage.open.removeFirst()[step == failing ? 1 : 0]) }
+        }
+        #expect(stage.reports.last == .stopEnded(stage.id, .stopped, isFinished: failing == 4))
+        #expect(stage.remains?.record?.sends == (failing == 4 ? .goOn : .stay))
     }
 
     @Test("a stop lets unsaved replies and sends go only from the owner", arguments: [false, true], [false, true])

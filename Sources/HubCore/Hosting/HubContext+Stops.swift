@@ -13,7 +13,8 @@ extension HubContext {
         guard let saved = settings.savedKinds, !child.isClerk, restore.phase(of: child) != .closed,
             settings.sharesStore || !isPartitioned
         else { return false }
-        return slot.flatMap(registry.kind(of:)).map { saved.contains($0) || settings.kinds?.contains($0) != true } ?? true
+        return slot.flatMap(registry.kind(of:)).map { saved.contains($0) || settings.kinds?.contains($0) != true }
+            ?? true
     }
 
     /// Stops a child that no caller has asked to stop.

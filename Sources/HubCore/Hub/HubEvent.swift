@@ -101,7 +101,8 @@ extension HubEvent {
         case .notSealed(let instance, let why): self = .instanceNotSealed(instance, why)
         case .failed(let instance, let fault): self = .instanceFailed(instance, fault)
         case .ended(let instance, let reason): self = .instanceEnded(instance, reason)
-        case .stopEnded(let instance, let exit, let isFinished): self = .stopEnded(instance, exit, isFinished: isFinished)
+        case .stopEnded(let instance, let exit, let isFinished):
+            self = .stopEnded(instance, exit, isFinished: isFinished)
         case .outdated(let instance, let epoch): self = .authorityAnswered(.outdated([instance], by: epoch))
         case .slept(let instance): self = .instanceSlept(instance)
         }

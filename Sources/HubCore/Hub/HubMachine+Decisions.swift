@@ -185,7 +185,9 @@ extension HubMachine {
         _ request: OperationRequest, _ place: ItemPlace
     ) {
         if refusesStart(place) { return }
-        if let slot = found.slot, hub.stops[item.child.id] != nil { return park(.start([item], existing), of: request, at: slot) }
+        if let slot = found.slot, hub.stops[item.child.id] != nil {
+            return park(.start([item], existing), of: request, at: slot)
+        }
         if let slot = found.slot, !hub.registry.isListed(slot),
             !request.isGuess || hub.registry.kind(of: slot) != item.child.kind,
             !list(slot, for: .start([item], existing), of: request)

@@ -44,7 +44,8 @@ extension HubMachine {
             // A successor may have found the mark of this very stop.
             let sharesStore = hub.settings.sharesStore
             hub.stopDesiring(
-                of: slot, because: StopMachine.reason(for: .requested(request.operation), scope, sharesStore: sharesStore))
+                of: slot,
+                because: StopMachine.reason(for: .requested(request.operation), scope, sharesStore: sharesStore))
             return watchStop(slot, place)
         }
         // A sleeping child has a state to erase. Its record, if any, is that of its sleep or of an earlier stop.
@@ -188,7 +189,8 @@ extension HubMachine {
         case .waiting?, .given?, nil:
             let isHashOwner = hub.registry.exposure(of: slot).isGuess || hub.supervisor(of: slot) == hub.node
             facts.isDecidedHere =
-                hub.drain == nil && (host(of: slot).map { $0 == hub.node } ?? (isHashOwner || decider(ofStop: child) == hub.node))
+                hub.drain == nil
+                && (host(of: slot).map { $0 == hub.node } ?? (isHashOwner || decider(ofStop: child) == hub.node))
             let verdict = hub.shareVerdict(on: slot)
             facts.mayStart = hub.doubt(about: .takingOver) == nil && verdict != .unsettled && verdict != .foreign
         }

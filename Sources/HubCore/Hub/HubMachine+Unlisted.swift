@@ -37,7 +37,8 @@ extension HubMachine {
     mutating func needsSearch(_ found: Registry.Found) -> Bool {
         guard hub.settings.registry.isRecorded, !hub.candidates.places else { return true }
         guard let slot = found.slot, !hub.isRunning(found) else { return false }
-        return hosting.children.place(of: slot) != nil || (hub.registry.desired(of: slot) != nil && !hub.registry.hasLocalTombstone(slot))
+        return hosting.children.place(of: slot) != nil
+            || (hub.registry.desired(of: slot) != nil && !hub.registry.hasLocalTombstone(slot))
     }
 
     /// Puts a guess without an instance to sleep. Its askers look for the stored specification, and start that.

@@ -84,7 +84,8 @@ extension HubMachine {
             hub.registry.hasWork || (isBorn && (hub.registry.hasDirty || hub.intake.count > 0))
             || requests.runnable.count > 0
             || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
-            || hosting.canTakeMore || searches.hasWork || hub.stops.hasQueued || (hub.budget <= 0 && isBorn && listing.hasWork)
+            || hosting.canTakeMore || searches.hasWork || hub.stops.hasQueued
+            || (hub.budget <= 0 && isBorn && listing.hasWork)
             || (hub.budget <= 0 && (requests.unseen.count > 0 || hosting.canStart(&hub)))
         isContinued = hasMore || hub.budget < Limits.batchWork / 2
         return isContinued

@@ -123,7 +123,8 @@ package struct HubMachine: Machine, Equatable {
             if let epoch = options.sleepers.values.max() {
                 _ = hub.registry.observe(epoch.stamp, from: hub.node, at: hub.now, into: &hub.step.actions)
             }
-            let work = AskedOperation.Work.stop(children, asleep: Set(options.sleepers.keys), leavesKeys: options.leavesKeys)
+            let work = AskedOperation.Work.stop(
+                children, asleep: Set(options.sleepers.keys), leavesKeys: options.leavesKeys)
             requests.ask(id, work, deadline: options.deadline, chain: options.chain, &hub)
         case .changeAsked(let id, let child, let metadata, let tags, let deadline):
             let item = ChangeItem(child: child, known: .zero, metadata: metadata, tags: tags)

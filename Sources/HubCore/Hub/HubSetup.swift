@@ -77,7 +77,9 @@ package struct HubSetup: Sendable {
         (settings.minimumMembers, settings.reunion, settings.distance) = (minimumMembers, formerMembersTime, distance)
         settings.authority = hasAuthority ? .asked : .local
         settings.hasReplicas = !(redundancy is SingleInstance)
-        if settings.hasReplicas || store != .none { settings.savedKinds = Set(kinds.filter { policy(of: $1).hasState }.keys) }
+        if settings.hasReplicas || store != .none {
+            settings.savedKinds = Set(kinds.filter { policy(of: $1).hasState }.keys)
+        }
         settings.sharesStore = store == .shared
         (settings.registry.isRecorded, settings.registry.tombstoneLifetime) = (store != .none, stopRetention)
         if settings.sharesStore, !settings.hasReplicas, distribution is RendezvousHashing {

@@ -268,7 +268,8 @@ extension InstanceState {
             enter(from: start, &step)
             // The heir may have to start on this node.
             step.add(.report(.waits(id(step))))
-            return begin(InstanceEnd(finishing: .init(leavesKeys: start.leavesKeys, hasState: start.state != nil)), &step)
+            return begin(
+                InstanceEnd(finishing: .init(leavesKeys: start.leavesKeys, hasState: start.state != nil)), &step)
         }
         guard isHidden else { return serve(from: start, &step) }
         phase = .hidden
@@ -415,7 +416,9 @@ extension InstanceState {
     private mutating func taken(_ result: Result<HandedState, SealFault>, _ step: inout Step) {
         var state: HandedState
         do { state = try result.get() } catch { return abort(0, error, &step) }
-        guard state.byteCount <= Limits.stateBytes || end?.stop != nil else { return abort(0, .tooLarge(state.byteCount), &step) }
+        guard state.byteCount <= Limits.stateBytes || end?.stop != nil else {
+            return abort(0, .tooLarge(state.byteCount), &step)
+        }
         guard case .taking(let copy) = pauses[0].stage else {
             state.isRival = true
             step.add(.report(.sealed(id(step), state)))

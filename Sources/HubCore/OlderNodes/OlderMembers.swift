@@ -32,8 +32,12 @@ extension HubContext {
     mutating func olderHostOwesNothing(for child: ChildID, on host: NodeName) -> Bool {
         guard older.releases[host] == .version1Point1 else { return true }
         let number = SlotTable.hash(child.rawValue)
-        if let time = older.settled.removeValue(forKey: number), time.duration(to: now) < Limits.stopWanted { return true }
-        step.send(.record(.stopComing([child], request: number, stop: random.next(), within: Limits.stopWanted * 2)), to: host)
+        if let time = older.settled.removeValue(forKey: number), time.duration(to: now) < Limits.stopWanted {
+            return true
+        }
+        step.send(
+            .record(.stopComing([child], request: number, stop: random.next(), within: Limits.stopWanted * 2)), to: host
+        )
         return false
     }
 
@@ -48,7 +52,8 @@ extension HubMachine {
     /// An older member finds an heir, and an entity that it has readers of, only in the registry.
     mutating func needsListingForOlder(_ slot: Slot, _ kind: ProcessKind) -> Bool {
         guard hub.hasOlderMembers else { return false }
-        return kind == .heir || listing.follows.nodes(following: hub.registry.id(of: slot)).contains(where: hub.older.contains)
+        return kind == .heir
+            || listing.follows.nodes(following: hub.registry.id(of: slot)).contains(where: hub.older.contains)
     }
 
     /// Whether an older owner would write a child's tombstone without this node saving the stop first.

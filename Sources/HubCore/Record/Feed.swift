@@ -192,7 +192,11 @@ extension Feed {
         switch source {
         case _ where stoppedUntil != nil:
             follow.isForStopped = true
-            if case .stopped(let node)? = signal { actions.append(.follow(follow, on: node)) } else { actions.append(.followEverywhere(follow)) }
+            if case .stopped(let node)? = signal {
+                actions.append(.follow(follow, on: node))
+            } else {
+                actions.append(.followEverywhere(follow))
+            }
         case .host(let route, _): actions.append(.follow(follow, on: route.node))
         case .store: actions.append(.lookUp(request: asked))
         case .unknown, .noHost: return asked

@@ -9,7 +9,9 @@ extension Registry {
     func isAsleep(_ slot: Slot) -> Bool { stopReason(of: slot) == .sleep }
 
     /// Whether the child sleeps, or has stopped without being listed. The store then knows all that matters.
-    func hasLocalTombstone(_ slot: Slot) -> Bool { isAsleep(slot) || (!isListed(slot) && desired(of: slot) == .stopped) }
+    func hasLocalTombstone(_ slot: Slot) -> Bool {
+        isAsleep(slot) || (!isListed(slot) && desired(of: slot) == .stopped)
+    }
 
     mutating func laySleeper(_ slot: Slot, _ stamp: Stamp, at now: Instant) {
         let due = now.advanced(by: Limits.sleepKept)
@@ -21,7 +23,9 @@ extension Registry {
     mutating func forgetSleepers(budget: inout Int, at now: Instant) {
         while budget > 0, hasSleepersDue(at: now), let sleeper = sleepers.popFirst() {
             budget -= 1
-            guard hasLocalTombstone(Slot(sleeper.slot)), desiredEntries[sleeper.slot].stamp == sleeper.stamp else { continue }
+            guard hasLocalTombstone(Slot(sleeper.slot)), desiredEntries[sleeper.slot].stamp == sleeper.stamp else {
+                continue
+            }
             erase(Slot(sleeper.slot))
             free(Slot(sleeper.slot))
         }

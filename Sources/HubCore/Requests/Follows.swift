@@ -89,13 +89,18 @@ struct Follows: Equatable, Sendable {
             let (hash, host) = (SlotTable.hash(child.rawValue), own.host)
             own.heard = own.heard.filter { hub.view?.contains($0.key) == true }
             if own.host != host { hub.step.tell(.signalled(child, .host(own.host))) }
-            let owners = Set(hub.shares.holders(of: hash) + [share.owner(ofHash: hash), own.host?.node].compactMap(\.self))
+            let owners = Set(
+                hub.shares.holders(of: hash) + [share.owner(ofHash: hash), own.host?.node].compactMap(\.self))
             if isInDoubt { own.awaited = owners }
             followed[child] = own
             for owner in owners { messages[owner, default: []].append(child) }
         }
         for (owner, children) in messages.sorted(by: { $0.key < $1.key }) {
-            if owner == hub.node { heard(children, from: owner, &hub) } else { hub.step.send(.follows(children), to: owner) }
+            if owner == hub.node {
+                heard(children, from: owner, &hub)
+            } else {
+                hub.step.send(.follows(children), to: owner)
+            }
         }
         schedule(&hub)
     }
@@ -122,7 +127,8 @@ struct Follows: Equatable, Sendable {
     mutating func heard(_ children: [ChildID], from node: NodeName, _ hub: inout HubContext) {
         var signals: [WakeSignal] = []
         for child in children {
-            let signal = hub.registry.slot(of: child).flatMap { hub.signal(of: $0) } ?? WakeSignal(child, .asleep, .zero)
+            let signal =
+                hub.registry.slot(of: child).flatMap { hub.signal(of: $0) } ?? WakeSignal(child, .asleep, .zero)
             followers[child, default: Followers(last: signal)].nodes[node] = period
             if hub.older.contains(node) { _ = hub.list(child) } else { signals.append(signal) }
         }
@@ -141,7 +147,11 @@ struct Follows: Equatable, Sendable {
     private mutating func send(_ signals: [WakeSignal], to node: NodeName, _ hub: inout HubContext) {
         if signals.isEmpty { return }
         let stamp = hub.registry.mint(at: hub.now)
-        if node == hub.node { heard(signals, stamp, from: node, &hub) } else { hub.step.send(.signals(signals, stamp), to: node) }
+        if node == hub.node {
+            heard(signals, stamp, from: node, &hub)
+        } else {
+            hub.step.send(.signals(signals, stamp), to: node)
+        }
     }
 
     mutating func periodEnded(_ hub: inout HubContext) {

@@ -109,6 +109,7 @@ struct DesiredBook {
             // With short-lived tombstones, a horizon may cover a record that some nodes have not received.
             let isSafe = !hub.world.forgetsSoon || held.runNumbers.count == registries.count(where: \.isLiving)
             if held.isHighest, isSafe { record.running = Certain(version: held.version, runNumbers: held.runNumbers) }
+        case .stopped(_, holders: 0): break  // Only its host knew it.
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
             held.check(holders, hub, answer)

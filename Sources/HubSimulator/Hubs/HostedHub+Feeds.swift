@@ -169,7 +169,8 @@ extension HostedHub {
         case .events(let child, let slice): if !slice.isLast { send(.unfollow(child, feed: slice.feed), to: peer) }
         case .unfollow(let child, let feed):
             if let number = open[child] { instances[number]?.record?.publisher.unfollow(feed, of: peer) }
-        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .stopComing, .stopOver, .owing:
+        case .journalAsked, .journal, .pendingAsked, .pending, .giveUp, .stuckAsked, .stuck, .stopComing, .stopOver,
+            .owing:
             complain(.wire, "a question that no simulated node asks")
         }
     }

@@ -101,7 +101,9 @@ extension HostedHub {
             tell(.stopping(number))
         case .copyLast(let state): tell(.took(number, state, changed: changed, isLast: true))
         case .begin(.label(let state), let id): ask(.label(number, id)) { .sealed(number, $0, state) }
-        case .begin(.awaitCopies, let id): ask(.copies(id)) { .replyWaits(number, $0, changed: changed) }
+        case .begin(.awaitCopies, let id):
+            if instance.life.end?.savesStop == true { noteSave(of: number) }
+            ask(.copies(id)) { .replyWaits(number, $0, changed: changed) }
         case .begin(.recover(let start), let id):
             ask(.recovery(number, id)) { .recoveryAsked($0, start.activating(instance.order.child)) }
         case .begin(.terminate, let id): later(.instance(number, .done(id)), after: time(of: instance))

@@ -168,13 +168,17 @@ extension HostedHub {
         }
     }
 
+    /// Tells the ``StopBook`` when the copies have the instance's state.
+    func noteSave(of number: UInt64) {
+        guard let instance = instances[number], world.hasStops, !instance.id.child.isClerk else { return }
+        ask(.save(instance.state, of: instance.id.child)) {
+            .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
+        }
+    }
+
     func turnEnded(_ number: UInt64, _ commit: Agenda.Commit?) {
         guard let instance = instances[number], instance.record != nil else { return }
-        if world.hasStops, !instance.id.child.isClerk {
-            ask(.save(instance.state, of: instance.id.child)) {
-                .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
-            }
-        }
+        noteSave(of: number)
         if let commit {
             ask(.commit(number, commit)) { .replyWaits(number, $0, changed: instance.flow?.changed ?? 0) }
         }

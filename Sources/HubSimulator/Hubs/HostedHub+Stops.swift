@@ -32,7 +32,9 @@ extension HostedHub {
         guard let instance = instances[number] else { return .failure(.busy) }
         world.marks.reach(.record(instance.start.isStopped ? .stateOnlyStop : .savedStop))
         // The process hangs, or cannot give its state.
-        if !instance.start.isStopped, world.liveness == nil, chance.below(8) == 0 { return .failure(.noState("it threw")) }
+        if !instance.start.isStopped, world.liveness == nil, chance.below(8) == 0 {
+            return .failure(.noState("it threw"))
+        }
         change(agendaOf: number) { $0.freeze(for: heir(of: instance.id.child), leavesKeys: leavesKeys) }
         let state = instance.start.isStopped ? instance.start.state : instances[number]?.snapshot(at: now)
         return Result { () throws(SealFault) in

@@ -79,15 +79,16 @@ struct StopBook {
 
     /// - Returns: what has yet to happen to a send, or should not have happened.
     func fault(of call: Int, _ debt: OnceBook.Debt, then: Int?, in world: HubWorld) -> String? {
-        // A stop from outside answers the calls whose saves it makes needless, and lets their sends leave.
+        // Without a shared store, a tombstone may meet a second instance, and make its saves needless.
+        let unsaved = world.plan.conditions.hubs.store == .shared ? [] : Self.victims
         guard saved.contains(debt.increment) else {
-            return effects[call] == nil || Self.victims.contains(debt.maker) ? nil : "was executed, and never saved"
+            return effects[call] == nil || unsaved.contains(debt.maker) ? nil : "was executed, and never saved"
         }
         if deadLetters[call] == .notExecuted, effects[call] != nil { return "was executed, and is said not to be" }
         if let then, effects[then] == nil, !world.isMortal(debt.maker) { return "never calls back" }
         // Its receiver has refused it, and the call-back has said so.
         if world.idleCalls[call] != nil { return nil }
-        let isErased = Self.victims.contains(debt.receiver) && confirmed.contains(call) && world.calls.wasExecuted(call)
+        let isErased = unsaved.contains(debt.receiver) && confirmed.contains(call) && world.calls.wasExecuted(call)
         let isReported = deadLetters[call] != nil || (debt.isGivenUp && then.map(world.calls.wasExecuted) == true)
         return effects[call] != nil || isErased || isReported ? nil : "was saved, and neither delivered nor reported"
     }

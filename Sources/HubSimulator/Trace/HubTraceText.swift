@@ -17,7 +17,8 @@ extension HubEvent {
         case .clusterSizeReset: "nobody is missing"
         case .releaseSeen(let node, _): "the release of \(node)"
         case .restoreMarked: "a restore"
-        case .stopEnded(let instance, _, let isFinished): "stop \(isFinished ? "finished" : "unfinished"): \(instance.words)"
+        case .stopEnded(let instance, _, let isFinished):
+            "stop \(isFinished ? "finished" : "unfinished"): \(instance.words)"
         case .searchAsked(let number, let child): "search \(number) for \(child?.rawValue ?? "a majority")"
         case .recalled(let records, let members): "recalled \(records.desiredEntries.count) children, knew \(members)"
         case .timePassed: "time passed"

@@ -57,7 +57,7 @@ extension Hub {
     /// calling method returns. Its saved sends are still delivered: see <doc:ExactlyOnce>.
     ///
     /// - Throws: ``HubError``: ``HubError/Code/unknownProcess`` if no such child is desired,
-    ///   ``HubError/Code/deadlineExceeded``, and others.
+    ///   ``HubError/Code/notStored`` or ``HubError/Code/deadlineExceeded`` at the deadline, and others.
     public func stop(_ id: ChildID, options: StopOptions = StopOptions()) async throws(HubError) {
         _ = try await stop([id], options: options).result.get()
     }

@@ -38,6 +38,8 @@ public struct StopOperation: Sendable {
     /// - Throws: ``HubError`` if no child was tried at all (not executed): ``HubError/Code/noChildren``,
     ///   ``HubError/Code/nodeNotRunning`` if the node was not running by the deadline, ``HubError/Code/nodeStopped``.
     public var result: StopResult {
-        get async throws(HubError) { try await hub.outcome(of: record).stopped(replicas: replicas) }
+        get async throws(HubError) {
+            try await hub.outcome(of: record).stopped(replicas: replicas, hasState: hub.runtime.mayHaveState)
+        }
     }
 }

@@ -164,8 +164,9 @@ extension HubRuntime {
         options.chain = CallFrame.current.chain.filter { $0.incarnation != calls.incarnation }
         let needsMajority = storage?.isShared == true && !accepted.isEmpty
         let areListed = !accepted.contains(where: mayBeUnlisted)
-        let mayBeSaved = storage != nil || durability.settings.hasReplicas
-        if !mayBeSaved, areListed { return stop(accepted, options, as: record) }
+        if !needsMajority, areListed, !accepted.contains(where: mayHaveState) {
+            return stop(accepted, options, as: record)
+        }
         return prepare(record, within: options.deadline, leads: areListed, untilDone: true) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
             let unlisted = accepted.filter { !self.isKnown($0) }
@@ -178,6 +179,12 @@ extension HubRuntime {
             options.sleepers.merge(sleepers) { $1 }
             _ = self.stop(accepted, options, as: record)
         }
+    }
+
+    /// Whether replicas or a store may keep a state of the child.
+    func mayHaveState(_ child: ChildID) -> Bool {
+        guard let kind = calls.table[ProcessID(hub: id, child: child)]?.kind else { return storage != nil }
+        return (storage != nil || durability.settings.hasReplicas) && durability.settings.kinds[kind]?.hasState != false
     }
 
     private func stop(_ ids: [ChildID], _ options: StopOptions, as record: OperationRecord) -> OperationRecord {

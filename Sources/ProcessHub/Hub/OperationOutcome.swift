@@ -49,14 +49,19 @@ struct OperationOutcome: Sendable {
             isRolledBack: isRolledBack || !rolledBack.isEmpty, resolver: resolver)
     }
 
-    func stopped(replicas: [ChildID: [NodeName]] = [:]) -> StopResult {
+    /// - Parameter hasState: whether a child's stop had to be saved.
+    func stopped(replicas: [ChildID: [NodeName]] = [:], hasState: (ChildID) -> Bool = { _ in false }) -> StopResult {
         var stopped: [StopResult.Stopped] = []
         var errors: [ChildFailure] = []
         for (child, one) in children {
             switch one {
             case .done(.stopped(let hosts, let holders)):
                 let others = replicas[child]?.filter { !hosts.contains($0) } ?? []
-                stopped.append(.init(child: child, nodes: hosts + others, holders: holders))
+                stopped.append(.init(child: child, nodes: hosts + others, holders: max(1, holders)))
+            case .done(.failed(.deadlinePassed)) where hasState(child):
+                let why =
+                    "\(child): the deadline passed before its stop and what it owes were saved, so repeat the stop"
+                errors.append(ChildFailure(child, HubError(.notStored, why, outcome: .unknown)))
             case .done(let outcome): errors.append(outcome.failure(of: child))
             case .failed(let failure): errors.append(failure)
             }

@@ -39,6 +39,7 @@ extension Records {
     /// The members whose releases lack a feature.
     func members(without feature: Features) -> [NodeName] {
         let switchboard = calls.switchboard
-        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false } ?? []
+        return callbacks?.members().filter { switchboard?.connection(to: $0)?.features.contains(feature) == false }
+            ?? []
     }
 }

@@ -175,7 +175,9 @@ extension ProcessRecord {
             state.writer.forgetJournal()
             if let box { return (state.home, state.agenda.endInDoubt(keptBy: box)) }
             // A stop that was not saved has left it no time for that.
-            if let heir, let parcels = state.agenda.takeParcels(for: heir, at: wall) { state.agenda.send(parcels.calls, to: heir) }
+            if let heir, let parcels = state.agenda.takeParcels(for: heir, at: wall) {
+                state.agenda.send(parcels.calls, to: heir)
+            }
             if goesOn { state.agenda.orphan(isAlone: isStopped || instance.kind.handover == nil) }
             return (state.home, [])
         }

@@ -39,6 +39,8 @@ final class HubCluster {
         var notes: [HubNote] = []
         var stops: [StopOrder] = []
         var husks: Set<InstanceID> = []
+        /// The instances that are saving a stop. They end when the test says so.
+        var savingStops: [InstanceID] = []
         /// What outlives it.
         var disk = Disk()
         var drained: (moved: Int, failed: [ChildID])?
@@ -267,7 +269,8 @@ final class HubCluster {
         case .instancesStarted(let all):
             for instance in all where node.instances[instance] != .ending { node.instances[instance] = .running }
         case .instancesMade(let all): for instance in all { node.instances[instance] = .hidden }
-        case .instanceFailed(let instance, _), .instanceEnded(let instance, _), .instanceSlept(let instance):
+        case .instanceFailed(let instance, _), .instanceEnded(let instance, _), .instanceSlept(let instance),
+            .stopEnded(let instance, _, _):
             (node.instances[instance], node.counts[instance]) = (nil, nil)
         default: break
         }
@@ -320,7 +323,11 @@ final class HubCluster {
             }
         case .stopInstances(let orders):
             node.stops += orders
-            for order in orders {
+            for order in orders where order.savesStop && !node.savingStops.contains(order.instance) {
+                node.instances[order.instance] = .ending
+                node.savingStops.append(order.instance)
+            }
+            for order in orders where !node.savingStops.contains(order.instance) {
                 if order.leavesState { leaveState(order.instance, node) }
                 if node.husks.contains(order.instance) { leaveState(order.instance, node, isRival: false) }
                 end(order.instance, node)
@@ -456,6 +463,10 @@ final class HubCluster {
             }
             node.instances[instance] = .made
             if order.isHusk { node.husks.insert(instance) }
+            if order.finishesStop {
+                node.savingStops.append(instance)
+                continue
+            }
             if let state = order.state { node.counts[instance] = state.bytes.count }
             if order.isHidden {
                 switch order.child.kind.rawValue {

@@ -18,8 +18,8 @@ struct HubSetupTests {
     func unlisted() {
         var setup = recommended
         let hub = setup.settings().hub
-        #expect(hub.unlisted == ["cart"] && hub.handovers == ["cart"] && hub.kinds == ["cart", "plain"])
-        #expect(hub.hasHeirs && hub.sharesStore && hub.registry.isRecorded && hub.registry.hasShare)
+        #expect(hub.unlisted == ["cart", .heir] && hub.handovers == ["cart"] && hub.kinds == ["cart", "plain"])
+        #expect(hub.savedKinds == ["cart"] && hub.sharesStore && hub.registry.isRecorded && hub.registry.hasShare)
         setup.redundancy = .replicated(2)
         #expect(setup.settings().hub.unlisted.isEmpty)
         (setup.redundancy, setup.store) = (.single, .local)

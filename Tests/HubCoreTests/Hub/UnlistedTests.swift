@@ -63,14 +63,56 @@ struct UnlistedTests {
         #expect(cluster.runsOnceEverywhere([id]) && cluster["b"].stops.isEmpty)
     }
 
-    @Test("it is listed for a reader, also one that came long before, and another kind always is")
-    func listed() {
+    @Test("a reader hears of its wake, its sleep and its stop, and another kind is always listed")
+    func listed() throws {
         let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
         cluster.post(.followed(id, true), to: "a")
         cluster.run(.seconds(200))
         wake(id, from: "b", in: cluster)
         wake("worker", "ok", from: "a", in: cluster)
-        #expect(cluster.run { cluster.runsOnceEverywhere([id, "worker"]) })
+        #expect(cluster.run { cluster.runsOnceEverywhere(["worker"]) })
+        let first = try #require(cluster["b"].instances.keys.first { $0.child == id })
+        cluster.run(.milliseconds(20))
+        cluster.post(.instanceSlept(first), to: "b")
+        cluster.run(.milliseconds(20))
+        wake(id, from: "b", in: cluster)
+        cluster.run(.milliseconds(20))
+        let second = try #require(cluster["b"].instances.keys.first { $0.child == id })
+        cluster.post(.instanceEnded(second, .normal), to: "b")
+        cluster.run(.seconds(200))
+        let hosts = [first, second].map { Feed.Signal.host(Route(node: "b", epoch: $0.epoch)) }
+        #expect(
+            signals(on: "a", in: cluster).prefix(5) == [.host(nil), hosts[0], .host(nil), hosts[1], .stopped(on: "b")])
+        #expect(cluster["a"].rows[id] == nil)
+    }
+
+    @Test("it is listed for a reader on an older node, and so is its stop")
+    func olderReader() throws {
+        let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
+        cluster.post(.releaseSeen("a", .version1Point1), to: "b")
+        cluster.post(.followed(id, true), to: "a")
+        cluster.run(.seconds(1))
+        wake(id, from: "b", in: cluster)
+        #expect(cluster.run { cluster.runsOnceEverywhere([id]) })
+        cluster.post(.instanceEnded(try #require(cluster["b"].instances.keys.first), .normal), to: "b")
+        #expect(cluster.run { cluster["a"].erased[id] != nil })
+    }
+
+    @Test("its own stop takes no message, and leaves nothing on other nodes")
+    func ownStop() throws {
+        let (cluster, id) = (cluster(["a", "b", "c"]), id(["b", "a", "c"]))
+        wake(id, from: "b", in: cluster)
+        cluster.run(.milliseconds(20))
+        let before = cluster.sent
+        cluster.post(.stopEnded(try #require(cluster["b"].instances.keys.first), .normal, isFinished: true), to: "b")
+        cluster.run(.milliseconds(50))
+        #expect(cluster.sent == before && cluster["b"].erased[id] != nil)
+        cluster.run(.seconds(100))
+        #expect(cluster.live.allSatisfy { $0.machine.registry.peek(id) == nil })
+    }
+
+    private func signals(on node: NodeName, in cluster: HubCluster) -> [Feed.Signal] {
+        cluster[node].notes.compactMap { if case .signalled(_, let signal) = $0 { signal } else { nil } }
     }
 
     @Test("a member without the kind has no share, and its readers still reach the owner")
@@ -84,7 +126,10 @@ struct UnlistedTests {
         cluster.run(.seconds(2))
         #expect(cluster.hosts(of: id) == ["b"] && cluster["c"].rows[id] == nil)
         cluster.post(.followed(id, true), to: "c")
-        #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere([id]) })
+        cluster.run(.seconds(1))
+        #expect(
+            signals(on: "c", in: cluster)
+                == cluster["b"].instances.keys.map { .host(Route(node: "b", epoch: $0.epoch)) })
     }
 
     @Test("a wrong guess reaches no reader, and a start that has waited for it goes on")

@@ -96,7 +96,8 @@ struct OperationMessageTests {
                     ItemAnswer(place: UInt8($0.offset), result: .decided($0.element, stamp: stamp))
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
-        .follows(["a", "ü"]), .saving(.works), .saving(.steppedAside),
+        .follows(["a", "ü"]), .signals([WakeSignal("a", .awake, stamp), WakeSignal("ü", .stopped, .zero)], stamp),
+        .saving(.works), .saving(.steppedAside),
         .share(
             ShareNews(
                 Share([.init(name: "a"), .init(name: "b", weight: 0.3)]),

@@ -50,8 +50,8 @@ struct AgendaTests {
         #expect(library.verdict(on: .key("0", fingerprint: 1), at: 1) == nil)
     }
 
-    @Test("a record in doubt turns its acknowledged sends into dead letters", arguments: [false, true], [false, true])
-    func inDoubt(isSynchronous: Bool, expectsStop: Bool) throws {
+    @Test("a record in doubt turns its acknowledged sends into dead letters", arguments: [false, true])
+    func inDoubt(isSynchronous: Bool) throws {
         var agenda = writer().agenda
         agenda.settings.isSynchronous = isSynchronous
         _ = agenda.begin(since: nil)
@@ -62,11 +62,6 @@ struct AgendaTests {
         let attempts = agenda.next(at: .zero, wall: 1, isInTurn: false).sends
         try agenda.send(KeptCall("unsaved()", []), to: shop, start: nil)
         agenda.publish([1])
-        if expectsStop {
-            agenda.expectStop(
-                heir: Clerk(Child(id: ChildID("payer").heir, kind: .heir), of: "hub", for: "payer"), at: .zero)
-            agenda.passOnDebts(at: .zero, wall: 1, isInTurn: false)
-        }
 
         let box = Clerk(Child(id: .deadLetters, kind: .deadLetters), of: "hub", for: "payer")
         let letters = agenda.endInDoubt(keptBy: box)
@@ -164,7 +159,7 @@ struct AgendaTests {
         let clerk = Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s")
         stopped.send(Parcel(keys: nil).calls(with: [.send(first)]), to: clerk)
         var parcel = Parcel(keys: nil)
-        parcel.bytes = stopped.state.debts(of: "s", at: 1).flatMap(Parcel.bytes(of:))
+        parcel.bytes = (stopped.takeDebts(for: clerk, at: 1)?.1 ?? []).flatMap(Parcel.bytes(of:))
         try heir.take(parcel, at: 1)
         #expect(heir.state.allSends.map(\.id.number) == [0, 1])
     }
@@ -175,13 +170,15 @@ struct AgendaTests {
         try agenda.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
         _ = agenda.postponesStop(heir: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
         if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isHeld: true, at: .zero) }
-        agenda.passOnDebts(at: .zero, wall: 1, isInTurn: false)
         // The receiver stops too, so the attempt gets no answer.
         let step = agenda.next(at: .zero, wall: 1, isInTurn: false)
         let second = Instant.zero.advanced(by: .seconds(1))
         #expect(step.sends.contains { $0.receiver.kind == "k" } && step.wake == second)
-        agenda.passOnDebts(at: second, wall: 1, isInTurn: false)
-        #expect(Set(agenda.state.allSends.map(\.receiver.kind)) == [.heir])
+        #expect(!step.stops && agenda.next(at: second, wall: 1, isInTurn: false).stops)
+        // The saved state has the send, so the heir gets it even if its answer comes now.
+        agenda.freeze(for: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
+        agenda.delivered(try #require(step.sends.first), .committed, at: second, wall: 1)
+        #expect(agenda.takeDebts(at: 1)?.1.count == 1 && agenda.state.sendCount == 0)
     }
 
     @Test("dead letters are bounded, and the oldest go first")

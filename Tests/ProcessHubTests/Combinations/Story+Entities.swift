@@ -2,6 +2,8 @@
 
 import Distributed
 import ProcessHub
+import TestSupport
+import Testing
 
 distributed actor StoryEntity: Entity {
     var state = 0
@@ -10,6 +12,11 @@ distributed actor StoryEntity: Entity {
         state += number
         if number < 0 { throw Story.Fault(description: "negative") }
         return state
+    }
+
+    distributed func pay(_ other: StoryEntity) async throws {
+        state += 1
+        try await send(to: other) { try await $0.add(1) }
     }
 }
 
@@ -37,5 +44,19 @@ extension Story {
         let count = try await hub[StoryEntity.self, "e"].add(0)
         let kept = settings.store != .noStore || settings.instances > 1 ? 3 : 0
         try demand(count == kept, "the entity counts \(count), not \(kept)")
+        try await stopEntities()
+    }
+
+    /// An entity is stopped while it owes a send, and another is erased after a call with a key.
+    private func stopEntities() async throws {
+        let (payer, shop) = (hub[StoryEntity.self, "payer"], hub[StoryEntity.self, "shop"])
+        try await payer.pay(shop)
+        try await hub.stop(payer.id.child)
+        try await eventually { try await shop.add(0) == 1 }
+        try demand(try await payer.add(0) == 0, "the stopped entity has its state")
+        _ = try await withIdempotencyKey("k") { try await shop.add(1) }
+        try await hub.erase(StoryEntity.self, "shop")
+        try demand(try await shop.add(0) == 0, "the erased entity has its state")
+        for entity in [payer, shop] { try await hub.stop(entity.id.child) }
     }
 }

@@ -22,6 +22,7 @@ struct StoppedSenderTests {
         distributed var total: Int { coins.reduce(0, +) }
         distributed func open() { coins.append(0) }
         distributed func fail() { fails = true }
+        distributed func spoil() { coins = [-1] }
         distributed func quit() { context.stop() }
         distributed func opened(_: SendAnswer<Void>) throws { try add(5) }
 
@@ -33,6 +34,12 @@ struct StoppedSenderTests {
         distributed func pay(thenStops: Bool = false) async throws {
             try await send(to: context.hub.process("shop", as: Trader.self)) { try await $0.add(10) }
             if thenStops { try await context.hub.stop(id.child) }
+        }
+
+        /// It ignores its cancellation.
+        distributed func payAndHang() async throws {
+            try await pay()
+            try await Task { try await Task.sleep(for: .seconds(30)) }.value
         }
 
         distributed func ask() async throws {
@@ -51,7 +58,10 @@ struct StoppedSenderTests {
         }
 
         func prepareHandoverState() -> [Int] { coins }
-        func alterHandoverState(_ received: [Int]) { coins = received }
+        func alterHandoverState(_ received: [Int]) throws {
+            if received == [-1] { throw Shut() }
+            coins = received
+        }
     }
 
     private func withShop(
@@ -80,34 +90,55 @@ struct StoppedSenderTests {
         #expect(try await trader("shop", cluster).total == 10)
     }
 
-    @Test("a method that is still running at the stop answers once the heir has its send")
+    @Test("a method that is still running at the stop answers once its send is saved")
     func running() async throws {
         try await withShop { cluster in
             try await trader("payer", cluster).pay(thenStops: true)
-            #expect(try await cluster.hub.runtime.handler.records.estate(of: "payer", by: nil).sendCount == 1)
+            try await expectPaidAfterPowerCut(cluster)
+            try await eventually { try await cluster.hub.stored().map(\.id) == ["shop"] }
+        }
+    }
+
+    @Test("a successor finishes a stop whose node has crashed", arguments: [TestStore.shared, .perNode])
+    func successor(store: TestStore) async throws {
+        try await withShop(store) { cluster in
+            try await trader("payer", cluster).pay()
+            for node in cluster.nodes { try cluster.hub(on: node).node.cordon() }
+            try await eventually {
+                cluster.nodes.allSatisfy { (try? cluster.hub(on: $0))?.runtime.handler.records.mayStartHeirs == false }
+            }
+            let error = await #expect(throws: HubError.self) {
+                try await cluster.hub.stop("payer", options: .init(deadline: .seconds(1)))
+            }
+            #expect(error?.outcome == .unknown && cluster.hub.lookup("payer") != nil)
+            try await expectPaidAfterPowerCut(cluster)
+            try await eventually { try await cluster.hub.stored().map(\.id) == ["shop"] }
+        }
+    }
+
+    @Test("a process that hangs is stopped from its saved state")
+    func hung() async throws {
+        try await withShop { cluster in
+            var child = Child(Trader.self, id: "payer")
+            child.shutdown = .milliseconds(100)
+            _ = try await cluster.hub.start([child]).result
+            let payer = try cluster.hub.process(child.id, as: Trader.self)
+            try await payer.pay()
+            try await payer.cast { try await $0.payAndHang() }
+            try await eventually { try await cluster.hub.pending(of: "payer").sends.count == 2 }
+            try await cluster.hub.stop("payer")
             try await expectPaidAfterPowerCut(cluster)
         }
     }
 
-    @Test("so does an instance that wakes or arrives after the look at its debts", arguments: [true, false])
-    func raced(wakes: Bool) async throws {
+    @Test("a state that no longer decodes still gives its sends to the heir")
+    func undecodable() async throws {
         try await withShop { cluster in
-            let (payer, hub) = (try trader("payer", cluster), cluster.hub)
-            try await payer.open()
-            if wakes { try await cluster.advance(by: .seconds(100)) }
-            let end = Clock.elapsed().advanced(by: .seconds(60))
-            try await hub.runtime.secureDebts(of: ["payer"], before: .init(end: end, lapses: end))
-            if !wakes, case let host = try cluster.host(of: "payer") {
-                try await hub.move("payer", to: #require(cluster.nodes.first { $0 != host }))
-            }
-            let records = hub.runtime.handler.records
-            let call = Task {
-                try await payer.pay()
-                return try await records.estate(of: "payer", by: nil).sendCount
-            }
-            try await eventually { (try? await records.savedRecord(of: "payer", within: .seconds(5)).sendCount) == 1 }
-            try await hub.runtime.stop(["payer"], StopOptions()).outcome().check()
-            #expect(try await call.value == 1)
+            let payer = try await cluster.hub.start(Trader.self, id: "payer")
+            try await payer.pay()
+            try await payer.spoil()
+            try await cluster.restartAll(crashing: true)
+            try await cluster.hub.stop("payer")
             try await expectPaidAfterPowerCut(cluster)
         }
     }
@@ -143,32 +174,13 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a stop erases nothing while all nodes are cordoned")
-    func cordoned() async throws {
-        try await withShop { cluster in
-            try await trader("payer", cluster).pay()
-            for node in cluster.nodes { try cluster.hub(on: node).node.cordon() }
-            try await eventually {
-                cluster.nodes.allSatisfy { (try? cluster.hub(on: $0))?.runtime.handler.records.mayStartHeirs == false }
-            }
-            await #expect(throws: HubError.self) {
-                try await cluster.hub.stop("payer", options: .init(deadline: .seconds(1)))
-            }
-            #expect(cluster.hub.lookup("payer") != nil)
-            try await expectPaidAfterPowerCut(cluster)
-        }
-    }
-
     @Test("a state that is out of reach does not count as owing nothing")
     func outage() async throws {
         try await withShop { cluster in
             try await trader("payer", cluster).open()
             try await cluster.advance(by: .seconds(100))
             try await cluster.setStore(.unavailable)
-            let end = Clock.elapsed().advanced(by: .seconds(10))
-            let error = await #expect(throws: HubError.self) {
-                try await cluster.hub.runtime.secureDebts(of: ["payer"], before: .init(end: end, lapses: end))
-            }
+            let error = await #expect(throws: HubError.self) { try await cluster.hub.stop("payer") }
             #expect(error?.code == .notStored)
             try await cluster.setStore(.working)
         }

@@ -37,7 +37,7 @@ extension Hub {
             switch report {
             case .started: promise.fulfill(nil)
             case .failed(_, let fault): promise.fulfill(fault)
-            case .ended, .slept, .confirmed, .waits, .letGo, .made, .took, .sealed, .notSealed, .outdated: break
+            default: break
             }
         }
         node.instances.start([order], for: owner)

@@ -51,6 +51,29 @@ struct UnlistedEntityTests {
         }
     }
 
+    @Test(
+        "a stop reaches a reader elsewhere, and lists neither it nor its heir", arguments: ["own", "awake", "asleep"])
+    func stop(how: String) async throws {
+        let log = Logbook()
+        try await withTestCluster(nodes: 3, store: .shared) {
+            $0.processes = [Jar.self]
+            $0.hooks = [.on(.deactivated, id: "log") { if $0.child == "Jar:a" { log.add("ended") } }]
+        } body: { cluster in
+            try await withIdempotencyKey("k") { try await cluster.jar("a").perform([.add(1)]) }
+            let hub = try stranger(to: "Jar:a", in: cluster)
+            var events = hub[Jar.self, "a"].events().makeAsyncIterator()
+            try await hub[Jar.self, "a"].perform([.add(2)])
+            #expect(try await events.next()?.value == 2 && hub.children().isEmpty)
+            if how == "asleep" { try await cluster.advance(by: .seconds(600)) }
+            if how == "own" { try await hub[Jar.self, "a"].perform([.stop]) } else { try await hub.stop("Jar:a") }
+            if how != "own" { #expect(try await hub.stored().isEmpty) }
+            #expect(try await events.next() == nil)
+            try await withIdempotencyKey("k") { try await hub[Jar.self, "a"].perform([.add(1)]) }
+            #expect(try await hub[Jar.self, "a"].sum == (how == "own" ? 0 : 1))
+            #expect(hub.children().isEmpty && log.lines == ["ended"])
+        }
+    }
+
     @Test("a wake fails with notStored if only its owner cannot read the store")
     func storeAway() async throws {
         try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Jar.self] }) { cluster in
