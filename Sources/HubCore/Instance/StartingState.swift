@@ -18,7 +18,7 @@ package struct StartingState: Sendable {
     package var isStopped = false
     var leavesKeys = false
 
-    package static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
+    static let outranked = "its state was saved under a later epoch, by a node whose clock was ahead"
 
     package init(_ order: StartOrder) {
         (state, own, epoch, activation) = (order.state, order.state, order.epoch, order.activation)

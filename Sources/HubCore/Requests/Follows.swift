@@ -1,25 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// What a node knows of a child that the registry may not show, for a node with readers of it.
-package struct WakeSignal: Equatable, Sendable {
-    package enum State: UInt8, Sendable {
-        /// The sender runs it unlisted. The stamp is that of its epoch.
-        case awake
-        /// The sender does not. The stamp is that of its last sleep, if the sender remembers one.
-        case asleep
-        /// It has stopped on the sender, unlisted, at this stamp.
-        case stopped
-    }
-
-    package let child: ChildID
-    package let state: State
-    package let stamp: Stamp
-
-    package init(_ child: ChildID, _ state: State, _ stamp: Stamp) {
-        (self.child, self.state, self.stamp) = (child, state, stamp)
-    }
-}
-
 /// Tells readers where unlisted children run. A node with readers *follows* a child at its owner. The owner answers with
 /// a signal, and sends another whenever the child wakes, sleeps or stops. A signal says how things stand, so the next
 /// one makes up for one that was lost.

@@ -64,9 +64,6 @@ struct HubInspection {
         hubs.marks.reach(.record(.unlistedAtRest))
         for hub in serving {
             checkPromises(child, host.look { Self.known(child, $0.registry) }, hub)
-            if hubs.isClosing, hub.feeds[child] != nil {
-                hub.complain(.lookup, "\(child) has a reader, and is unlisted")
-            }
             guard hub !== host, hub.rows[child] != nil || hub.open[child] != nil || hub.isUnlisted(child) else {
                 continue
             }

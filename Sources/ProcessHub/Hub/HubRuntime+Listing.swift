@@ -106,6 +106,19 @@ extension HubRuntime {
         }
     }
 
+    /// Whether the stores return a state that cannot be decoded. A store that fails is no sign of that.
+    func isDamaged(_ child: ChildID) async -> Bool {
+        guard let storage else { return false }
+        if storage.isShared { return (try? await storage.load([child], known: [:]))?.faults[child] != nil }
+        // Twice, because an outage may end between a lookup and the question to the stores.
+        for _ in 1...2 {
+            guard case .unreachable = await durability.find({ .lookupAsked($0, child) }),
+                (try? await checkKeepers()) != nil, (try? await heads(of: [child])) != nil
+            else { return false }
+        }
+        return true
+    }
+
     /// What all stores have of these processes, without the states' bytes.
     func heads(of ids: [ChildID]) async throws(HubError) -> [ChildID: StoredCopies] {
         var states: [StoredState] = []

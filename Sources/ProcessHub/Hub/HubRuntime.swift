@@ -135,10 +135,7 @@ final class HubRuntime: NodeComponent {
                 }, durability: handler.durability,
                 isInformed: { handler.isInformed.load(ordering: .relaxed) },
                 exemptFromBackup: { [weak self] in await self?.exemptFromBackup($0) },
-                reachesStores: { [weak self] child in
-                    guard let self, (try? await checkKeepers()) != nil else { return false }
-                    return (try? await heads(of: [child])) != nil
-                }))
+                isDamaged: { [weak self] in await self?.isDamaged($0) == true }))
     }
 }
 

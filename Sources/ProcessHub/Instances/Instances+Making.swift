@@ -189,18 +189,11 @@ extension Instances {
 
     /// Makes a husk for a stop. A damaged state must not keep a process from being stopped.
     private func makeToStop(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
-        var (start, standby, why) = (StartingState(order) as StartingState?, nil as Instance?, "")
-        // Twice, because an outage may end between a read and the question to the stores.
-        for _ in 1...2 {
-            guard let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) else {
-                return makeHusk(instance, order, from: start)
-            }
-            guard fault != StartFault(.startFailed, StartingState.outranked),
-                await instance.owner.records?.reachesStores(of: instance.child) == true
-            else { return .startFailed(fault) }
-            why = "\(fault)"
+        var (start, standby) = (StartingState(order) as StartingState?, nil as Instance?)
+        if let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) {
+            guard await instance.owner.records?.isDamaged(instance.child) == true else { return .startFailed(fault) }
+            logDroppedState(of: instance, "\(fault)")
         }
-        logDroppedState(of: instance, why)
         return makeHusk(instance, order, from: start)
     }
 

@@ -15,7 +15,7 @@ extension Records {
 
     var mayStartHeirs: Bool { callbacks?.takesChildren() == true }
 
-    func reachesStores(of child: ChildID) async -> Bool { await callbacks?.reachesStores(child) == true }
+    func isDamaged(_ child: ChildID) async -> Bool { await callbacks?.isDamaged(child) == true }
 
     func deadLetters(for child: ChildID) -> Clerk {
         var start = Child(DeadLetterBox.self, id: .deadLetters, NoArguments())

@@ -25,8 +25,7 @@ final class Records: Sendable {
         let isInformed: @Sendable () -> Bool
         /// Lets a process deliver to its heir during a backup.
         let exemptFromBackup: @Sendable (ChildID) async -> Void
-        /// Whether all stores answer for a process.
-        let reachesStores: @Sendable (ChildID) async -> Bool
+        let isDamaged: @Sendable (ChildID) async -> Bool
     }
 
     struct State {

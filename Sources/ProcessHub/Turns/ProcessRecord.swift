@@ -21,8 +21,8 @@ protocol RecordKeeper: AnyObject, Sendable {
     var mayStartHeirs: Bool { get }
     /// - Returns: why the heir may not have them all.
     func deliver(_ parcels: [KeptCall], to heir: Clerk) async -> String?
-    /// Whether all stores answer, so that a state which cannot be read is damaged.
-    func reachesStores(of child: ChildID) async -> Bool
+    /// Whether the stores return a state that cannot be decoded.
+    func isDamaged(_ child: ChildID) async -> Bool
     /// The record of a process's heir; empty if it has none.
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState
     /// Gives a record the keys and receipts of its stopped predecessor.

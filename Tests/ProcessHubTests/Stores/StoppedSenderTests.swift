@@ -3,6 +3,7 @@
 import Distributed
 import HubCore
 import HubTesting
+import Synchronization
 import TestSupport
 import Testing
 
@@ -99,18 +100,25 @@ struct StoppedSenderTests {
         }
     }
 
-    @Test("a successor finishes a stop whose node has crashed", arguments: [TestStore.shared, .perNode])
-    func successor(store: TestStore) async throws {
-        try await withShop(store) { cluster in
+    @Test("a successor finishes a stop whose node has crashed")
+    func successor() async throws {
+        let store = HangingStore()
+        store.only.withLock { $0 = { $0.key.child == ChildID("payer").heir } }
+        try await withTestCluster {
+            ($0.processes, $0.store) = ([Trader.self], store)
+        } body: { cluster in
+            try await cluster.hub.start(Trader.self, id: "shop")
             try await trader("payer", cluster).pay()
-            for node in cluster.nodes { try cluster.hub(on: node).node.cordon() }
-            try await eventually {
-                cluster.nodes.allSatisfy { (try? cluster.hub(on: $0))?.runtime.handler.records.mayStartHeirs == false }
-            }
+            let host = try cluster.host(of: "payer")
+            store.hangs.store(true, ordering: .relaxed)
             let error = await #expect(throws: HubError.self) {
                 try await cluster.hub.stop("payer", options: .init(deadline: .seconds(1)))
             }
-            #expect(error?.outcome == .unknown && cluster.hub.lookup("payer") != nil)
+            #expect(error?.outcome == .unknown)
+            // The heir starts only after the mark is saved.
+            try await eventually { store.asked.load(ordering: .relaxed) > 0 }
+            try await cluster.crash(host)
+            store.hangs.store(false, ordering: .relaxed)
             try await expectPaidAfterPowerCut(cluster)
             try await eventually { try await cluster.hub.stored().map(\.id) == ["shop"] }
         }

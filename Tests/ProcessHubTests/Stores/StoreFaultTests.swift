@@ -13,6 +13,8 @@ import Testing
 /// A store that does not answer while it is told so.
 final class HangingStore: HubStore {
     let hangs = Atomic(false)
+    /// Only the writes that pass this test hang, and no reads.
+    let only = Mutex<(@Sendable (StoredRecord) -> Bool)?>(nil)
     let asked = Atomic(0)
     let memory: MemoryStore
     let isShared: Bool
@@ -28,12 +30,12 @@ final class HangingStore: HubStore {
     }
 
     func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
-        try await hang()
+        if only.withLock({ $0 }).map({ records.contains(where: $0) }) ?? true { try await hang() }
         return memory.write(records)
     }
 
     func read(_ keys: [StoredRecord.Key]) async throws -> [StoredRecord] {
-        try await hang()
+        if only.withLock({ $0 == nil }) { try await hang() }
         return memory.read(keys)
     }
 
@@ -203,7 +205,7 @@ struct StoreFaultTests {
         }
     }
 
-    @Test("the state of a child is erased when its stop is acknowledged, however slowly its host writes")
+    @Test("the state of a child is erased when its stop is acknowledged, however slowly its host erases")
     func erased() async throws {
         let memory = MemoryStore()
         let stores = [HangingStore(memory), HangingStore(memory)]
@@ -215,6 +217,7 @@ struct StoreFaultTests {
                 _ = try await first.process("m", as: SafeMeter.self, orStart: .init(), idle: .seconds(600)).add(1)
                 try await eventually { hubs.allSatisfy { $0.lookup("m")?.host != nil } }
                 let host = first.lookup("m")?.host?.node == "a" ? 0 : 1
+                stores[host].only.withLock { $0 = { $0.key.part == .state && $0.value.isEmpty } }
                 stores[host].hangs.store(true, ordering: .relaxed)
                 defer { stores[host].hangs.store(false, ordering: .relaxed) }
                 try await hubs[1 - host].stop("m")

@@ -82,7 +82,14 @@ struct StoreUpkeepTests {
             for id in ["a", "b"] as [ChildID] { try await cluster.hub.start(Alarm.self, id: id).add(bytes: 1) }
             let found = try await storage.storedHeads(of: ["a", "bad", "b"])
             #expect(found.copies.count == 2 && found.unread == ["bad"])
-            for id in ["a", "bad"] as [ChildID] { try await cluster.hub.stop(id) }
+            try await cluster.hub.stop("a")
+            // The record may have sends, so it is not given up.
+            let open = await #expect(throws: HubError.self) {
+                try await cluster.hub.stop("bad", options: .init(deadline: .seconds(1)))
+            }
+            #expect(open?.code == .notStored)
+            store.refuses.withLock { $0 = false }
+            try await cluster.hub.stop("bad")
             try await eventually { storage.writer.unwritten(.state("bad")) == nil }
         }
     }
@@ -98,7 +105,9 @@ struct StoreUpkeepTests {
             try await eventually { try await count(StoredForm.pieces(of:), in: runtime) == 1 }
             try await cluster.hub.stop("a")
             try await eventually {
-                for member in [runtime, cluster.hub.runtime] { _ = try await member.tidyIndex() }
+                for member in [runtime, cluster.hub.runtime] {
+                    _ = (try await member.sweepIndex(), try await member.tidyIndex())
+                }
                 return try await count(StoredForm.hints(of:), in: runtime) + count(StoredForm.pieces(of:), in: runtime)
                     == 0
             }
