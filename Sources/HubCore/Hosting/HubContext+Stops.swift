@@ -8,11 +8,9 @@ extension HubContext {
 
     /// Whether a stop is saved with the child's state. A sleeper, or a kind that this node does not know, may have one.
     ///
-    /// A restore discards what a process owes. A side without quorum can save only to a shared store.
+    /// A restore discards what a process owes.
     func savesStop(of child: ChildID, _ slot: Slot?) -> Bool {
-        guard let saved = settings.savedKinds, !child.isClerk, restore.phase(of: child) != .closed,
-            settings.sharesStore || !isPartitioned
-        else { return false }
+        guard let saved = settings.savedKinds, !child.isClerk, restore.phase(of: child) != .closed else { return false }
         return slot.flatMap(registry.kind(of:)).map { saved.contains($0) || settings.kinds?.contains($0) != true }
             ?? true
     }

@@ -140,6 +140,7 @@ extension HubMachine {
 extension HubMachine {
     private mutating func saveStop(of child: ChildID, _ request: OperationRequest, _ place: ItemPlace) {
         let isNew = !hub.stops.isAsked(child, by: request.operation)
+        if isNew, !request.work.isUndo, hub.isPartitioned { return }  // The requester retries until its deadline.
         // The request may have lain in a paused node. Only a caller that still waits makes a new one.
         if isNew, !request.work.isUndo, case let present = hub.registry.mint(at: hub.now),
             present.isLate(for: request.stamp, by: Limits.stopWanted * 2 * max(1, hub.settings.distance))

@@ -60,8 +60,8 @@ extension Registry {
     mutating func outlasts(
         _ entry: DesiredChild, _ slot: Slot, at now: Instant, into actions: inout [RegistryAction]
     ) -> Bool {
-        // A sleep is that of another instance.
-        if entry.stopReason == .sleep { return true }
+        // A sleep is that of another instance. It replaces only an older tombstone, which would let in a late entry.
+        if entry.stopReason == .sleep { return !hasLocalTombstone(slot) || entry.version <= version(of: slot) }
         if hasLocalTombstone(slot) || entry.version > version(of: slot) { return false }
         if exposure(of: slot).isGuess {
             // No exchange completes while a guess stands against a peer's entry, and a guess that has not begun may

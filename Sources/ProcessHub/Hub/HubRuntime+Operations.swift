@@ -169,6 +169,9 @@ extension HubRuntime {
         }
         return prepare(record, within: options.deadline, leads: areListed, untilDone: true) { [accepted, options] in
             try await self.untilDeclared(accepted, atMost: options.deadline / 2)
+            if self.isPartitioned, let child = accepted.first(where: self.mayHaveState) {
+                throw HubError(refused: .partitioned, "\(child)", outcome: .notExecuted)
+            }
             let unlisted = accepted.filter { !self.isKnown($0) }
             let sleepers = try await self.epochsOfSleepers(among: unlisted, within: options.deadline / 4)
             if needsMajority { try await self.confirmMajorityForStop() }

@@ -124,6 +124,40 @@ struct StoppedSenderTests {
         }
     }
 
+    @Test("a side without quorum refuses a stop, because it could not save it")
+    func withoutQuorum() async throws {
+        try await withTestCluster(nodes: 4, store: .perNode) {
+            ($0.processes, $0.partition) = ([Trader.self], .majority)
+        } body: { cluster in
+            try await cluster.hub.start(Trader.self, id: "shop")
+            try await trader("payer", cluster).pay()
+            let host = try cluster.host(of: "payer")
+            try await cluster.partition([host])
+            let error = await #expect(throws: HubError.self) { try await cluster.hub(on: host).stop("payer") }
+            #expect(error?.code == .partitioned && error?.outcome == .notExecuted)
+            try await cluster.heal()
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
+    @Test("a store that reads but does not write makes a stop wait, and drops nothing")
+    func unwritable() async throws {
+        let store = HangingStore()
+        store.only.withLock { $0 = { $0.key.child == "payer" } }
+        try await withTestCluster {
+            ($0.processes, $0.store) = ([Trader.self], store)
+        } body: { cluster in
+            try await cluster.hub.start(Trader.self, id: "shop")
+            try await cluster.hub.start(Trader.self, id: "payer").pay()
+            store.hangs.store(true, ordering: .relaxed)
+            await #expect(throws: HubError.self) {
+                try await cluster.hub.stop("payer", options: .init(deadline: .seconds(12)))
+            }
+            store.hangs.store(false, ordering: .relaxed)
+            try await expectPaidAfterPowerCut(cluster)
+        }
+    }
+
     @Test("a process that hangs is stopped from its saved state")
     func hung() async throws {
         try await withShop { cluster in

@@ -42,6 +42,10 @@ final class HangingStore: HubStore {
     func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
         memory.children(of: hub, after: last, limit: limit)
     }
+
+    func states(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        memory.states(of: hub, after: last, limit: limit)
+    }
 }
 
 /// A meter that cannot always be made. Its answers wait for the store, though its replicas are not waited for by default.
