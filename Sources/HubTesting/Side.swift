@@ -59,9 +59,9 @@ struct Side {
         guard let first = hubs.first else { return nil }
         if hubs.contains(where: { $0.isPartitioned != first.isPartitioned }) { return "the nodes differ on the quorum" }
         if first.isPartitioned { return nil }
-        let children = first.childrenAndClerks.sorted { $0.id < $1.id }
+        let children = first.childrenAndSystemProcesses.sorted { $0.id < $1.id }
         let hosts = Self.hosts(of: children)
-        if let other = hubs.dropFirst().first(where: { Self.hosts(of: $0.childrenAndClerks) != hosts }) {
+        if let other = hubs.dropFirst().first(where: { Self.hosts(of: $0.childrenAndSystemProcesses) != hosts }) {
             return "nodes \(first.node.name) and \(other.node.name) list different processes or hosts"
         }
         return children.firstValue { child in unfinishedWork(of: child).map { "\(child.id) \($0)" } }

@@ -30,11 +30,11 @@ struct Histogram: Hashable, Sendable {
 
     var total: Int64 { counts.reduce(0, +) }
 
-    /// The duration at quantile `share`, or `nil` if the histogram is empty.
-    func percentile(_ share: Double) -> Duration? {
+    /// The duration at quantile `fraction`, or `nil` if the histogram is empty.
+    func percentile(_ fraction: Double) -> Duration? {
         let total = total
         guard total > 0 else { return nil }
-        var left = Int64((Double(total) * share).rounded(.up))
+        var left = Int64((Double(total) * fraction).rounded(.up))
         for (bucket, count) in counts.enumerated() {
             left -= count
             if left <= 0 { return .nanoseconds(Int64(Self.floor(of: bucket))) }

@@ -42,7 +42,7 @@ private struct Stage {
                 open.append([.stateTaken(id, .success(Self.state)), .stateTaken(id, .failure(.noState("threw")))])
             case .begin(.label, let id): open.append([.stateLabelled(id, Self.state), .stateLabelled(id, nil)])
             case .begin(.awaitCopies, let id):
-                open.append([true, false].map { .stateHeld(id, $0, callersWait: .seconds(1)) })
+                open.append([true, false].map { .stateCopied(id, $0, callersWait: .seconds(1)) })
             case .begin(.recover, let id):
                 open.append([.found(nil), .unreachable("away"), .retry(above: Self.epoch)].map { .recovered(id, $0) })
             case .begin(_, let id): open.append([.done(id), .done(id, failure: "threw")])
@@ -87,7 +87,7 @@ private struct Stage {
                     .lost(.trapped, "trap"), .replaced(.stopped),
                 ]))
         default:
-            facts.isHeld = chance.below(8) == 0
+            facts.isBanned = chance.below(8) == 0
             post(
                 chance.pick([
                     .seal(SealOrder(instance: id, retention: .seconds(5))), .unseal, .suspend, .resume, .quorumLost,
@@ -195,10 +195,10 @@ struct InstanceStateTests {
     @Test("a body that is due while it is barred starts afterwards, and one that has returned stays so")
     func lateBody() {
         var stage = Stage()
-        stage.facts.isHeld = true
+        stage.facts.isBanned = true
         stage.settle()
         #expect(stage.life.body == .due)
-        stage.facts.isHeld = false
+        stage.facts.isBanned = false
         stage.post(.changed)
         #expect(stage.life.body == .runs)
         stage.settle()

@@ -22,7 +22,7 @@ struct ReleaseCheckTests {
         dials: Bool, peer recorder: Recorder, features: Features = [], patience: Duration = .seconds(60)
     ) async throws -> (node: TestNode, peer: TestNode) {
         let node = try await TestNode.start("new") {
-            $0.identity.features = [.clerks]
+            $0.identity.features = [.systemProcesses]
             $0.limits.handshakeTime = patience
         }
         let peer = try await TestNode.start("old", recorder: recorder) { $0.identity.features = features }
@@ -69,7 +69,7 @@ struct ReleaseCheckTests {
 
     @Test("a node of 1.1 is admitted by its hello", arguments: [true, false])
     func hasFeatures(dials: Bool) async throws {
-        let (node, peer) = try await pair(dials: dials, peer: Recorder(), features: [.clerks, .batchedCopies])
+        let (node, peer) = try await pair(dials: dials, peer: Recorder(), features: [.systemProcesses, .batchedCopies])
         _ = try await node.connection(to: "old")
         #expect(peer.recorder.now.frameCount == 0)
         for one in [node, peer] { await one.stop() }

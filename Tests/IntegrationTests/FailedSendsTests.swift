@@ -64,13 +64,13 @@ struct FailedSendsTests {
                 let (status, text) = try await cluster.send(.GET, "/v1/\(path)", token: reader)
                 #expect(status == 200 && !text.contains("$hub") && !text.contains("secret"), "\(path): \(text)")
             }
-            let (letter, clerk) = ("set-aside/\(ids[0])", "processes/%24hub.dead-letters")
+            let (letter, target) = ("set-aside/\(ids[0])", "processes/%24hub.dead-letters")
             for (method, path, body, token, status) in [
                 (.GET, letter, nil, reader, 403), (.POST, "\(letter)/retry", nil, reader, 403),
                 (.POST, "\(letter)/retry", #"{"force": 1}"#, nil, 400), (.GET, "set-aside?limit=0", nil, nil, 400),
                 (.POST, "\(letter)/give-up", nil, nil, 404), (.POST, "\(letter)/keep", nil, nil, 404),
-                (.DELETE, clerk, nil, nil, 403), (.GET, "processes/-/state?id=%24hub.heir:ann", nil, nil, 403),
-                (.POST, "\(clerk)/call", #"{"method": "discard", "arguments": ["x"]}"#, nil, 403),
+                (.DELETE, target, nil, nil, 403), (.GET, "processes/-/state?id=%24hub.heir:ann", nil, nil, 403),
+                (.POST, "\(target)/call", #"{"method": "discard", "arguments": ["x"]}"#, nil, 403),
                 (.POST, "processes", #"{"id": "$hub.heir:x", "kind": "desk"}"#, nil, 400),
                 (.POST, "processes", #"{"id": "$hub.heir:x", "kind": "$hub.Heir"}"#, nil, 400),
             ] as [(HTTPMethod, String, String?, String?, Int)] {

@@ -39,7 +39,7 @@ package struct ShownStuckSend: Codable, Sendable {
 extension ShownStuckSend {
     init(_ stuck: StuckSend, in hub: HubID) {
         let (isRetry, id) = (stuck.sender == .deadLetters, stuck.sender.rawValue.utf8)
-        let isHeir = stuck.sender.isClerk && !isRetry
+        let isHeir = stuck.sender.isSystem && !isRetry
         let sender = String(decoding: id.dropFirst(isHeir ? ChildID("").heir.rawValue.utf8.count : 0), as: UTF8.self)
         self.init(
             hub: hub.rawValue, sender: isRetry ? nil : sender, isSenderStopped: isHeir, send: .init(stuck.send),

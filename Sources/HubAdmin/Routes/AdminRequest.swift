@@ -59,7 +59,7 @@ struct AdminRequest: Sendable {
             id = given
         }
         try ChildID(id).validate()
-        guard !ChildID(id).isClerk else {
+        guard !ChildID(id).isSystem else {
             let why = "the library runs \(id) for stopped processes or dead letters; see `phub set-aside`"
             throw AdminFault(.forbidden, "libraryProcess", why)
         }

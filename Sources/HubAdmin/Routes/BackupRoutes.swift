@@ -62,10 +62,10 @@ struct BackupRoutes: Sendable {
         [
             .post("/v1/backup/hold", query: ["hub"]) { request in
                 let (hub, body) = (try hub(of: request), try await request.body(Hold.self))
-                guard let step = HoldStep(rawValue: body.step) else {
+                guard let step = PauseStep(rawValue: body.step) else {
                     throw AdminFault.bad("\"step\" must be one of begin, renew, end")
                 }
-                let earlier = try await hub.backupSite.holdDeliveries(step, of: hub.id, for: Self.run(body.backup))
+                let earlier = try await hub.backupSite.pauseDeliveries(step, of: hub.id, for: Self.run(body.backup))
                 return .json(HoldAnswer(earlier: earlier.map(\.rawValue)))
             },
             .post("/v1/backup/close", query: ["hub"]) { request in

@@ -76,7 +76,7 @@ struct NamedStart: Sendable {
         let decoder = JSONDecoder.admin
         decoder.userInfo[.actorSystemKey] = node.actorSystem
         let arguments = try arguments(P.Arguments.self, decoder)
-        if let arguments { try expectNoStranger(beside: arguments) }
+        if let arguments { try refuseUnknownKeys(beside: arguments) }
         return Child(
             type, id: ChildID(body.id), try arguments ?? decoder.decode(P.Arguments.self, from: Data("{}".utf8)),
             metadata: try metadata(), tags: Set(body.tags ?? []))
@@ -89,7 +89,7 @@ struct NamedStart: Sendable {
     }
 
     /// Rejects keys that the argument type does not have, so that a typo is not silently ignored.
-    private func expectNoStranger(beside typed: some Encodable) throws {
+    private func refuseUnknownKeys(beside typed: some Encodable) throws {
         let decoder = JSONDecoder.admin
         guard let given = try? arguments([String: JSONValue].self, decoder),
             let read = try? JSONEncoder.admin.encode(typed),

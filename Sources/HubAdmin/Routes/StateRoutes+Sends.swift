@@ -80,12 +80,13 @@ extension StateRoutes {
 }
 
 extension [Hub] {
-    /// The longest first. Sends to clerks cannot be given up; a clerk that takes none shows as failing.
+    /// The longest first. Sends to system processes cannot be given up; a system process that takes none shows as
+    /// failing.
     func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> [(Hub, StuckSend)] {
         await withTaskGroup(of: [(Hub, StuckSend)].self) { group in
             for hub in self { group.addTask { await hub.stuckSends(atLeast: .seconds(seconds)).map { (hub, $0) } } }
             var all: [(Hub, StuckSend)] = []
-            for await found in group { all += found.filter { !$1.send.receiver.child.isClerk } }
+            for await found in group { all += found.filter { !$1.send.receiver.child.isSystem } }
             return all.sorted { $0.1.time > $1.1.time }
         }
     }

@@ -82,7 +82,7 @@ extension StartFault {
     package init(_ code: HubError.Code, _ reason: String) { self = .initializerThrew("\(code): \(reason)") }
 
     /// No failure of the process: whoever asked for it looks for its stored specification, and asks again.
-    package static let wrongGuess = StartFault(.startFailed, "its stored specification is needed")
+    package static let wrongSpeculation = StartFault(.startFailed, "its stored specification is needed")
 
     /// The code and the reason, if the start failed because of a trap.
     package var trap: (code: HubError.Code, reason: String)? {

@@ -21,7 +21,7 @@ extension HubContext {
 
     /// Whether the store's tombstone is all that other nodes need of an unlisted child's stop.
     private func endsUnlisted(_ id: ChildID, _ slot: Slot) -> Bool {
-        guard let kind = registry.kind(of: slot), kind != .standIn || id.isClerk else { return false }
+        guard let kind = registry.kind(of: slot), kind != .standIn || id.isSystem else { return false }
         return settings.unlisted.contains(kind) && !hasOlderMembers && !settings.declared.contains(id)
     }
 

@@ -22,7 +22,7 @@ extension HubContext {
             kind, metadata: registry.metadata(of: slot), tags: registry.tags(of: slot), hosts: hosts
         )
         var failures = hosts.isEmpty ? failures(of: slot) : 0
-        if !traps.holds.isEmpty { failures = max(failures, traps.holds.children[id]?.count ?? 0) }
+        if !traps.bans.isEmpty { failures = max(failures, traps.bans.children[id]?.count ?? 0) }
         var row = ReadRow(child: id, content: content, isComing: isComing, failures: failures)
         row.isUnlisted = !registry.isListed(slot)
         step.publish(row)

@@ -91,8 +91,8 @@ package struct CopyPlacement: Sendable {
 
     /// The desired number of instances, including the host's.
     package func copies(of child: Child) -> Int {
-        // A strategy that goes by kinds knows no clerks.
-        max(strategy.copies(of: child, in: candidates), child.kind.isClerk && !(strategy is SingleInstance) ? 2 : 0)
+        // A strategy that goes by kinds knows no system processes.
+        max(strategy.copies(of: child, in: candidates), child.kind.isSystem && !(strategy is SingleInstance) ? 2 : 0)
     }
 
     /// The nodes other than `host` that should hold a copy of a child. Its recorded nodes come first, in their order.
@@ -143,7 +143,7 @@ package struct CopyPlacement: Sendable {
         able.members = members.filter { $0.name == host || keeps($0.name, child.kind, at: now) }
         guard others > 0, !able.members.isEmpty else { return [] }
         let copies = min(others, able.members.count) + 1
-        var named = child.kind.isClerk ? [] : distribution.owners(of: [child.id], copies: copies, in: able).first ?? []
+        var named = child.kind.isSystem ? [] : distribution.owners(of: [child.id], copies: copies, in: able).first ?? []
         if named.count < copies {
             let all = RendezvousHashing().owners(of: [child.id], copies: able.members.count, in: able)[0]
             named += all.filter { !named.contains($0) }

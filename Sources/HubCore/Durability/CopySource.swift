@@ -34,7 +34,7 @@ package struct CopySource: Equatable, Sendable {
         let node: NodeName
         /// An unwanted holder is kept until all wanted holders have a copy.
         var isWanted = true
-        var held: Taken?
+        var acknowledged: Taken?
         var sent: Taken?
         var sentAt = Instant.zero
     }
@@ -75,25 +75,27 @@ package struct CopySource: Equatable, Sendable {
     package var wanted: [NodeName] { holders.filter(\.isWanted).map(\.node) }
 
     /// The wanted holders that have not acknowledged the last snapshot.
-    var lagging: [NodeName] { holders.filter { $0.isWanted && $0.held?.number != taken?.number }.map(\.node) }
+    var lagging: [NodeName] { holders.filter { $0.isWanted && $0.acknowledged?.number != taken?.number }.map(\.node) }
 
     /// Whether every wanted holder has acknowledged this snapshot.
-    package func holds(_ number: UInt64) -> Bool { holders.allSatisfy { !$0.isWanted || $0.held?.number == number } }
+    package func hasAcknowledged(_ number: UInt64) -> Bool {
+        holders.allSatisfy { !$0.isWanted || $0.acknowledged?.number == number }
+    }
 
-    package func holds(_ number: UInt64, on node: NodeName) -> Bool {
-        holders.contains { $0.node == node && $0.held?.number == number }
+    package func hasAcknowledged(_ number: UInt64, on node: NodeName) -> Bool {
+        holders.contains { $0.node == node && $0.acknowledged?.number == number }
     }
 
     /// Whether the node has acknowledged this snapshot or a later one.
-    package func holds(from number: UInt64, on node: NodeName) -> Bool {
-        holders.contains { $0.node == node && $0.held.map { $0.number >= number } ?? false }
+    package func hasAcknowledged(from number: UInt64, on node: NodeName) -> Bool {
+        holders.contains { $0.node == node && $0.acknowledged.map { $0.number >= number } ?? false }
     }
 
     /// Whether every wanted holder has acknowledged at least this version.
-    package func isHeld(_ version: UInt64) -> Bool { heldVersion.map { $0 >= version } ?? false }
+    package func isCopied(_ version: UInt64) -> Bool { copiedVersion.map { $0 >= version } ?? false }
 
     /// The highest version that every wanted holder has acknowledged; `nil` if one has no copy.
-    var heldVersion: UInt64? { least { $0.version } }
+    var copiedVersion: UInt64? { least { $0.version } }
 
     /// The fewest turns of the states that the wanted holders keep; `nil` if one has no copy.
     var keptVersion: UInt64? { least { $0.kept } }
@@ -101,8 +103,8 @@ package struct CopySource: Equatable, Sendable {
     private func least(_ turns: (Taken) -> UInt64) -> UInt64? {
         var least = UInt64.max
         for place in holders.indices where holders[place].isWanted {
-            guard let held = holders[place].held else { return nil }
-            least = min(least, turns(held))
+            guard let acknowledged = holders[place].acknowledged else { return nil }
+            least = min(least, turns(acknowledged))
         }
         return least
     }
@@ -169,11 +171,11 @@ extension CopySource {
     mutating func stopAwaitingCall() { callAwaitedUntil = Instant(nanoseconds: .min) }
 
     /// Records an acknowledgement. Its number may be higher than scheduled, because the newest state is always sent.
-    package mutating func held(_ number: UInt64, by node: NodeName) {
+    package mutating func acknowledged(_ number: UInt64, by node: NodeName) {
         guard let place = holders.firstIndex(where: { $0.node == node }), let sent = holders[place].sent,
             sent.number <= number
         else { return }
-        holders[place].held = sent
+        holders[place].acknowledged = sent
         holders[place].sent = nil
     }
 
@@ -186,7 +188,7 @@ extension CopySource {
     package mutating func linked(_ node: NodeName, isNew: Bool) {
         guard let place = holders.firstIndex(where: { $0.node == node }) else { return }
         holders[place].sent = nil
-        if isNew { holders[place].held = nil }
+        if isNew { holders[place].acknowledged = nil }
     }
 
     /// Shortens the wait for an acknowledgement that will not come.
@@ -202,7 +204,7 @@ extension CopySource {
     package mutating func renewed() {
         taken = nil
         stopAwaitingCall()
-        for place in holders.indices { (holders[place].held, holders[place].sent) = (nil, nil) }
+        for place in holders.indices { (holders[place].acknowledged, holders[place].sent) = (nil, nil) }
     }
 
     // MARK: Actions
@@ -210,11 +212,11 @@ extension CopySource {
     /// - Parameter isRestless: whether the state can change without calls.
     package mutating func next(isRestless: Bool = false, at now: Instant) -> Step {
         var step = Step()
-        let held = holders.lazy.filter(\.isWanted).map { $0.held?.version ?? 0 }.min() ?? version
-        if held > max(confirmed, unanswered) { confirmed = held }
+        let acknowledged = holders.lazy.filter(\.isWanted).map { $0.acknowledged?.version ?? 0 }.min() ?? version
+        if acknowledged > max(confirmed, unanswered) { confirmed = acknowledged }
         guard !holders.isEmpty else { return step }
         if !isTaking { take(&step, isRestless, at: now) }
-        if holders.allSatisfy({ !$0.isWanted || $0.held != nil }), holders.contains(where: { !$0.isWanted }) {
+        if holders.allSatisfy({ !$0.isWanted || $0.acknowledged != nil }), holders.contains(where: { !$0.isWanted }) {
             step.dismissed = holders.filter { !$0.isWanted }.map(\.node)
             holders.removeAll { !$0.isWanted }
         }
@@ -239,8 +241,8 @@ extension CopySource {
     }
 
     private mutating func send(_ taken: Taken, _ step: inout Step, at now: Instant) {
-        for place in holders.indices where holders[place].held?.number != taken.number {
-            guard holders[place].isWanted || holders[place].held != nil else { continue }
+        for place in holders.indices where holders[place].acknowledged?.number != taken.number {
+            guard holders[place].isWanted || holders[place].acknowledged != nil else { continue }
             let due = holders[place].sentAt.advanced(by: Limits.copyResend)
             if holders[place].sent != nil, now < due {
                 Instant.lower(&step.wake, to: due)

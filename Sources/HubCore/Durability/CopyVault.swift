@@ -152,7 +152,7 @@ extension CopyVault {
         addStray(kept.copy, of: child)
     }
 
-    mutating func dropStray(of child: ChildID, at mark: StateLine.Mark) {
+    mutating func dropStray(of child: ChildID, at mark: Lineage.Mark) {
         set(strays(of: child).filter { $0.mark != mark }, of: child)
     }
 

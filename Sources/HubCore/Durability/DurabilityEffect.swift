@@ -40,7 +40,7 @@ package enum DurabilityEffect: Sendable {
     // MARK: Answers
 
     indirect case recovered(Ticket, Recovery)
-    /// The state to move, with its line; `nil` if it must stay because it may be outdated.
+    /// The state to move, with its lineage; `nil` if it must stay because it may be outdated.
     case labelled(Ticket, HandedState?)
     /// The standby whose actor goes on, if any.
     case promoted(Ticket, InstanceID?)
@@ -83,7 +83,7 @@ package enum Recovery: Sendable {
 /// What a fence leaves for the instance that it was made for.
 package struct Fenced: Equatable, Sendable {
     var origin: FoundCopy?
-    var line: StateLine
+    var lineage: Lineage
     var reach: Reach
     var restoring: Restoring?
 }
@@ -131,7 +131,7 @@ package enum StoreRequest: Sendable {
     case saveState(ChildID, FoundCopy)
     case erase(ChildID, at: Stamp)
     /// → `states`, including those that wait to be written. The journal of a state that `known` covers is not read.
-    case loadStates([ChildID], known: [ChildID: StateLine.Mark] = [:])
+    case loadStates([ChildID], known: [ChildID: Lineage.Mark] = [:])
     /// Records in a shared store that lower epochs may acknowledge nothing. One that expires is a tombstone.
     case saveFence(ChildID, Epoch, expires: Bool)
     /// → `fence`

@@ -69,7 +69,7 @@ extension DurabilityMachine {
         readings[number]?.floor = nil
         let questions = readings[number]?.questions.map(\.question).filter(\.reads) ?? []
         guard !questions.isEmpty else { return finishReading(number, .states([:])) }
-        var known: [ChildID: StateLine.Mark] = [:]
+        var known: [ChildID: Lineage.Mark] = [:]
         // Two questions about one child may know different states.
         if questions.contains(where: { $0.known != nil }) {
             let marks = Dictionary(questions.map { ($0.child, $0.known) }) { $0 == $1 ? $0 : nil }

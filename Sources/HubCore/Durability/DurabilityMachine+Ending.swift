@@ -12,7 +12,7 @@ extension DurabilityMachine {
         }
     }
 
-    /// Gives a moving state its line.
+    /// Gives a moving state its lineage.
     mutating func endSealing(_ flow: inout Flow) {
         guard let sealing = flow.sealing.take() else { return }
         var state = sealing.state
@@ -34,8 +34,8 @@ extension DurabilityMachine {
     /// Labels a state that no fence vouches for, so that it replaces nothing but what it was made from.
     private func apart(_ state: HandedState, _ flow: inout Flow) -> HandedState {
         var state = state
-        state.line = flow.branched(copies: 1, era: .zero)
-        if flow.differs(state) { state.line?.unchangedSince = nil }
+        state.lineage = flow.branched(copies: 1, era: .zero)
+        if flow.differs(state) { state.lineage?.unchangedSince = nil }
         return state
     }
 
@@ -56,7 +56,7 @@ extension DurabilityMachine {
             takeHanded(&flow)
             // The last state may not be queued yet if the store is still writing an earlier one.
             if let latest = flow.latest, latest.epoch == flow.epoch, settings.store != .none,
-                !flow.source.holds(latest.number, on: node)
+                !flow.source.hasAcknowledged(latest.number, on: node)
             {
                 save(latest, flow)
             }
@@ -72,8 +72,8 @@ extension DurabilityMachine {
     /// Makes a moved state the last one, because its target may stop before it saves, as when all nodes leave.
     private mutating func takeHanded(_ flow: inout Flow) {
         guard let handed = flow.handed, handed.gate.epoch == flow.epoch else { return }
-        // The target does not cover a line that began since, so the state would look like a fork there.
-        flow.line = handed.line
+        // The target does not cover a lineage that began since, so the state would look like a fork there.
+        flow.lineage = handed.lineage
         took(handed, changed: handed.gate.version, isLast: true, &flow)
     }
 
@@ -84,7 +84,7 @@ extension DurabilityMachine {
         case .fencing, .confirming: return flow.last != nil
         case .serving:
             guard let latest = flow.latest, latest.epoch == flow.epoch else { return false }
-            return !flow.source.holds(latest.number, on: node)
+            return !flow.source.hasAcknowledged(latest.number, on: node)
         case .outranked, .outdated: return false
         }
     }
@@ -142,7 +142,7 @@ extension DurabilityMachine {
             if flow.standing == .serving { outdate(&flow) }
             return
         }
-        guard flow.isLatestSafe || flow.source.isHeld(0) else { return }
+        guard flow.isLatestSafe || flow.source.isCopied(0) else { return }
         if peer == node { vault.dropStray(of: flow.child.id, at: stray.mark) }
         send(.covered(flow.child.id, stray.mark), to: peer)
     }

@@ -190,7 +190,7 @@ extension DurabilityMachine {
 
     /// Answers the operator once the holders have the restored state.
     mutating func confirmRestore(_ flow: inout Flow) {
-        guard let request = flow.restoring, !flow.isRestored, flow.source.isHeld(0) else { return }
+        guard let request = flow.restoring, !flow.isRestored, flow.source.isCopied(0) else { return }
         flow.isRestored = true
         if request.peer == node { endRestore(request.number, nil) }
         send(.restored(request: request.number), to: request.peer)

@@ -236,7 +236,8 @@ extension DurabilityMachine {
             audience.filter { peer in
                 !fence.answered.contains(peer) && !(fence.reach.map { isReached(peer, $0) } ?? false)
             })
-        var fenced = Fenced(origin: choice.winner, line: line(after: choice, fence, silent: silent.count), reach: reach)
+        var fenced = Fenced(
+            origin: choice.winner, lineage: lineage(after: choice, fence, silent: silent.count), reach: reach)
         fenced.restoring = fence.chosen?.request
 
         if let id = fence.flow {
@@ -255,7 +256,7 @@ extension DurabilityMachine {
             number, isOwn && fence.own != nil ? .keepOwn(fenced) : .run(choice.winner, isUnbroken: isUnbroken, fenced))
     }
 
-    private mutating func line(after choice: StateChoice, _ fence: Fence, silent: Int) -> StateLine {
+    private mutating func lineage(after choice: StateChoice, _ fence: Fence, silent: Int) -> Lineage {
         if roster.era == .zero {
             roster.beginEra(at: now)
             tellRoster()
@@ -263,9 +264,10 @@ extension DurabilityMachine {
         }
         let child = fence.activating.child
         let holders = holders(of: child, without: fence.failed.subtracting([node]))
-        let id = StateLine.ID(fence.epoch.stamp, number: 0, copies: copies(of: child, on: holders))
-        // A shared store holds the only line that is acknowledged, whatever the members do.
-        return choice.line(id, under: fence.epoch, era: settings.store == .shared ? .zero : roster.era, silent: silent)
+        let id = Lineage.ID(fence.epoch.stamp, number: 0, copies: copies(of: child, on: holders))
+        // A shared store holds the only lineage that is acknowledged, whatever the members do.
+        return choice.lineage(
+            id, under: fence.epoch, era: settings.store == .shared ? .zero : roster.era, silent: silent)
     }
 
     mutating func finish(_ number: UInt64, _ recovery: Recovery) {

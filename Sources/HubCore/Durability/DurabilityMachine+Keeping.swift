@@ -13,13 +13,13 @@ extension DurabilityMachine {
             return keep(whole, of: child, from: host)
         }
         let listed = listing(child)
-        // A state with a line replaces what is here only because this node's answer to its fence showed that.
-        if copy.state.line != nil, promises[child] != copy.epoch {
+        // A state with a lineage replaces what is here only because this node's answer to its fence showed that.
+        if copy.state.lineage != nil, promises[child] != copy.epoch {
             return send(.refused(child, copy.epoch, promised: promises[child]), to: host)
         }
         guard vault.receive(copy, of: child, from: host, route: listed?.route, at: now) else {
             let later = max(vault[child]?.epoch ?? .none, listed?.route?.epoch ?? .none)
-            if copy.state.line != nil, later > copy.epoch {
+            if copy.state.lineage != nil, later > copy.epoch {
                 send(.refused(child, copy.epoch, promised: later), to: host)
             }
             return

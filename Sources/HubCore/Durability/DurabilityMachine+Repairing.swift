@@ -17,7 +17,7 @@ struct Repair: Sendable {
         var last: ChildID?
         var page: [StoredState] = []
         /// What is left to offer of the page, and to send of the share that was offered.
-        var shares: [(peer: NodeName, states: [StoredState])] = []
+        var portions: [(peer: NodeName, states: [StoredState])] = []
         var batches: [[StoredState]] = []
         var step = Step.reading
         var request: UInt64 = 0
@@ -70,7 +70,7 @@ extension DurabilityMachine {
     /// Whether a state lacks a copy because a member's directory was slow or has failed.
     private func lacksStoredCopy(_ flow: Flow) -> Bool {
         settings.store == .local && !(flow.failed.isEmpty && flow.unstored.isEmpty)
-            && flow.line.map { $0.id.copies < wantedCopies(of: flow.child) } == true
+            && flow.lineage.map { $0.id.copies < wantedCopies(of: flow.child) } == true
     }
 
     /// Whether that member may still answer. An idle process waits a little for it, because a repair takes much longer.
@@ -93,7 +93,7 @@ extension DurabilityMachine {
     mutating func rewrite(_ child: ChildID) {
         var copy = replica(of: child)?.copy
         if let flow = current[child].flatMap({ flows[$0] }), let latest = flow.latest, latest.epoch == flow.epoch,
-            flow.source.holds(latest.number, on: node)
+            flow.source.hasAcknowledged(latest.number, on: node)
         {
             copy = latest
         }
@@ -156,7 +156,7 @@ extension DurabilityMachine {
         let states = page.filter(isWorthCopying)
         repair.pass?.last = last.child
         repair.pass?.page = states
-        share()
+        apportion()
     }
 
     /// Skips old tombstones, which stores would otherwise exchange forever.
@@ -166,14 +166,14 @@ extension DurabilityMachine {
         return .milliseconds(wall - min(wall, stop.stamp.time >> 16)) < Limits.stopCopied
     }
 
-    private mutating func share() {
+    private mutating func apportion() {
         guard let pass = repair.pass else { return }
         guard homes(besides: []).hasPeers else {
             return endPass(because: pass.needsPeers ? "no other member stores states" : nil)
         }
         let homes = homes(besides: pass.excluded)
         guard homes.hasPeers else { return endPass(because: "no member stored them") }
-        repair.pass?.shares = homes.shares(of: pass.page.map(\.child), copies: 2).sorted { $0.key < $1.key }.map {
+        repair.pass?.portions = homes.portions(of: pass.page.map(\.child), copies: 2).sorted { $0.key < $1.key }.map {
             ($0.key, $0.value.map { pass.page[$0] })
         }
         offerNext()
@@ -181,11 +181,11 @@ extension DurabilityMachine {
 
     private mutating func exclude(_ peer: NodeName) {
         repair.pass?.excluded.insert(peer)
-        share()
+        apportion()
     }
 
     private mutating func offerNext() {
-        guard let (peer, states) = repair.pass?.shares.popLast() else { return readPage() }
+        guard let (peer, states) = repair.pass?.portions.popLast() else { return readPage() }
         let request = wait(.offering(peer, states), for: Limits.copyResend)
         send(
             .store(.offer(request: request, states.map { StoredState(child: $0.child, version: $0.version) })), to: peer
@@ -267,7 +267,8 @@ extension DurabilityMachine {
         guard repair.pass?.ticket == nil, view?[node]?.service != .draining else { return }
         switch (ticket, answer) {
         case (.offered(let states, let peer, let request), .versions(let versions)):
-            // An earlier state is wanted too, unless it is of the same instance: only its line shows whether it forks.
+            // An earlier state is wanted too, unless it is of the same instance: only its lineage shows whether it
+            // forks.
             let missing = states.filter { state in
                 guard let own = versions[state.child] else { return true }
                 return own.prefix(16) != state.version.prefix(16) || own.lexicographicallyPrecedes(state.version)

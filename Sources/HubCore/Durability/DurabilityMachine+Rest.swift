@@ -9,8 +9,8 @@ extension DurabilityMachine {
     }
 
     /// Whether the copies have the instance's last snapshot, which `run()` may have changed without a turn.
-    package func holdsLastSnapshot(of id: FlowID) -> Bool {
+    package func hasCopiedLastSnapshot(of id: FlowID) -> Bool {
         guard let flow = flows[id], let latest = flow.latest else { return true }
-        return flow.source.holds(latest.number)
+        return flow.source.hasAcknowledged(latest.number)
     }
 }

@@ -21,7 +21,7 @@ extension DurabilityMachine {
         let activating = instance.activating
         var flow = Flow(instance, settings.kinds[activating.child.kind] ?? CopyPolicy(), at: now)
         flow.latest = instance.fenced?.origin ?? activating.own.map { FoundCopy(state: $0, number: 0) }
-        flow.line = flow.latest?.state.line
+        flow.lineage = flow.latest?.state.lineage
         if let start = flow.latest?.state, start.isJournal { flow.journals[node] = start.position }
         flow.isLatestSafe = activating.own == nil || flow.policy.isSynchronous
         flow.restoring = instance.fenced?.restoring
@@ -52,7 +52,7 @@ extension DurabilityMachine {
         flow.source.renewed()
         guard flow.policy.hasState, flow.standing != .outdated else { return }
         close(flow.fence)
-        (flow.standing, flow.wasInDoubt, flow.fencesLate, flow.lines) = (.fencing, true, true, 0)
+        (flow.standing, flow.wasInDoubt, flow.fencesLate, flow.lineages) = (.fencing, true, true, 0)
         let activating = Activating(flow.child, under: epoch)
         flow.fence = open(Fence(.first(flow.id), activating, own: flow.latest, at: now))
     }
@@ -78,12 +78,12 @@ extension DurabilityMachine {
         for peer in flow.source.nodes where !isReached(peer, flow.reach) { flow.source.linked(peer, isNew: true) }
         (flow.standing, flow.reach, flow.wasInDoubt) = (.serving, fenced.reach, false)
         if !isRepeated {
-            flow.line = fenced.line
-            if !flow.isLatestSafe, fenced.line.id != flow.latest?.mark.line { flow.line?.unchangedSince = nil }
-            let isEmpty = flow.line?.unchangedSince == .nothing
+            flow.lineage = fenced.lineage
+            if !flow.isLatestSafe, fenced.lineage.id != flow.latest?.mark.lineage { flow.lineage?.unchangedSince = nil }
+            let isEmpty = flow.lineage?.unchangedSince == .nothing
             if isEmpty || flow.fencesLate { effects.append(.fenced(flow.instance, isEmpty: isEmpty)) }
-        } else if isGuess, let line = flow.line {
-            branch(&flow, copies: Int(line.id.copies))
+        } else if isGuess, let lineage = flow.lineage {
+            branch(&flow, copies: Int(lineage.id.copies))
         }
         // A process that wakes is about to be called, so one snapshot does for both. Even an unchanged state is saved:
         // that keeps out a late write of the previous instance.
@@ -133,7 +133,7 @@ extension DurabilityMachine {
         return nodes + placement.draining(lacking, for: child, without: unfit.union(nodes), at: now)
     }
 
-    /// How many copies a line can count on with these holders beside the host.
+    /// How many copies a lineage can count on with these holders beside the host.
     func copies(of child: Child, on holders: [NodeName]) -> Int {
         if settings.store == .shared { return 1 }
         // One that has not introduced itself is waited for, so it counts.
@@ -163,7 +163,7 @@ extension DurabilityMachine {
         flow.source.choose(
             (flow.isEnded ? [] : holders(of: flow.child, without: flow.failed)) + store,
             present: placement.present.union([node]), awaited: placement.awaited(at: now))
-        guard flow.policy.hasState, let line = flow.line else { return }
+        guard flow.policy.hasState, let lineage = flow.lineage else { return }
         if !reachesAll(flow.reach) { repeatFence(&flow) }
         if flow.isEnded { return }
 
@@ -171,11 +171,11 @@ extension DurabilityMachine {
         let copies = copies(of: flow.child, on: flow.source.wanted.filter { $0 != node && !flow.unstored.contains($0) })
         let isGuess = copies < wantedCopies(of: flow.child) && (!missingKeepers.isEmpty || !flow.unstored.isEmpty)
         let isTooFew = flow.source.wanted.count { $0 != node } + 1 < requiredCopies(of: flow.child)
-        flow.isShort = isTooFew || (isGuess && settings.neverGuesses) || (copies < line.id.copies && !trustsQuorum)
+        flow.isShort = isTooFew || (isGuess && settings.neverGuesses) || (copies < lineage.id.copies && !trustsQuorum)
         // A successor would take unanswered turns in another era for a fork. Nodes that start together each begin one.
-        let isOfOtherEra = settings.store != .shared && line.era != roster.era
+        let isOfOtherEra = settings.store != .shared && lineage.era != roster.era
         let joinsEra = isOfOtherEra && flow.fence == nil && trustsQuorum
-        if copies != line.id.copies || joinsEra, !flow.isShort { branch(&flow, copies: copies) }
+        if copies != lineage.id.copies || joinsEra, !flow.isShort { branch(&flow, copies: copies) }
     }
 
     /// Whether this side has quorum, and has heard from the keepers that returned to it.
@@ -184,7 +184,7 @@ extension DurabilityMachine {
     }
 
     private mutating func branch(_ flow: inout Flow, copies: Int) {
-        flow.line = flow.branched(copies: copies, era: settings.store == .shared ? .zero : roster.era)
+        flow.lineage = flow.branched(copies: copies, era: settings.store == .shared ? .zero : roster.era)
         flow.source.renewed()
         // An instance that is moving or ending gives no more snapshots.
         guard flow.latest?.epoch == flow.epoch, flow.turns >= flow.source.version else { return }
@@ -193,7 +193,7 @@ extension DurabilityMachine {
 
     /// Whether the flow has all its copies on current members.
     func isSettled(_ flow: Flow) -> Bool {
-        flow.standing == .serving && !flow.isShort && flow.source.isHeld(0)
+        flow.standing == .serving && !flow.isShort && flow.source.isCopied(0)
             && flow.source.wanted.allSatisfy { $0 == node || placement.present.contains($0) }
     }
 
@@ -203,7 +203,7 @@ extension DurabilityMachine {
         if !isStored, settings.neverGuesses {
             flow.source.resend(to: peer, at: now)
         } else {
-            flow.source.held(number, by: peer)
+            flow.source.acknowledged(number, by: peer)
         }
         guard isStored == flow.unstored.contains(peer) else { return }
         if isStored { flow.unstored.remove(peer) } else { flow.unstored.insert(peer) }
@@ -223,7 +223,7 @@ extension DurabilityMachine {
             flow.rechecks.saveReads(after: flow.turns)
             askStore(.ownState(flow.id, flow.epoch, number: number), .loadFence(flow.child.id))
         case .fence(let epoch) where epoch > flow.epoch: outrank(&flow, by: epoch)
-        case .done, .fence: flow.source.held(number, by: node)
+        case .done, .fence: flow.source.acknowledged(number, by: node)
         case .refused:
             failReplies(&flow, .notStored("the store has the state of a later activation"))
             flow.reach.missed.insert(node)
@@ -240,20 +240,20 @@ extension DurabilityMachine {
 // MARK: - Snapshots and replies
 
 extension DurabilityMachine {
-    func isHeld(_ turns: UInt64, _ flow: Flow) -> Bool {
-        flow.standing == .serving && !flow.isShort && flow.source.isHeld(turns)
+    func isCopied(_ turns: UInt64, _ flow: Flow) -> Bool {
+        flow.standing == .serving && !flow.isShort && flow.source.isCopied(turns)
     }
 
-    mutating func hold(_ ticket: Ticket, of id: FlowID, changed: UInt64) {
-        var isHeld = false
+    mutating func deferReply(_ ticket: Ticket, of id: FlowID, changed: UInt64) {
+        var waits = false
         // The turn's snapshot is under way, or has been asked for.
         change(id) { _, flow in
-            isHeld = !flow.isEnded
+            waits = !flow.isEnded
             let turns = max(changed, flow.source.version)
             if turns == flow.source.version { flow.source.stopAwaitingCall() }
-            if isHeld { flow.replies.append((ticket, turns, flow.rechecks.number(forReplyAfter: turns))) }
+            if waits { flow.replies.append((ticket, turns, flow.rechecks.number(forReplyAfter: turns))) }
         }
-        if !isHeld { effects.append(.release(id, [ticket], .ended)) }
+        if !waits { effects.append(.release(id, [ticket], .ended)) }
         guard storeHealth.isAway else { return }
         change(id) { if !$1.replies.isEmpty { $0.failReplies(&$1, .notStored(Self.storeAway)) } }
     }
@@ -277,11 +277,11 @@ extension DurabilityMachine {
         if flow.policy.hasState { label(&state, &flow) }
         flow.handed = nil
         let last = flow.latest?.state
-        var lastLine = last?.line
-        lastLine?.confirmed = state.line?.confirmed
+        var lastLineage = last?.lineage
+        lastLineage?.confirmed = state.lineage?.confirmed
         // The last snapshot also saves the replies that callers may still ask for.
         let isNews =
-            last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.line != lastLine
+            last.map(state.hasSameContent) != true || flow.epoch != last?.gate.epoch || state.lineage != lastLineage
             || (isLast && state.gate.version != last?.gate.version)
         // Earlier snapshots stop counting as held, because `run()` changes the state without a turn.
         if isLast, flow.policy.isRestless || flow.isStopping { flow.source.renewed() }
@@ -294,12 +294,12 @@ extension DurabilityMachine {
     }
 
     mutating func label(_ state: inout HandedState, _ flow: inout Flow) {
-        if flow.line?.unchangedSince != nil || flow.isLatestSafe, flow.differs(state) {
-            flow.line?.unchangedSince = nil
+        if flow.lineage?.unchangedSince != nil || flow.isLatestSafe, flow.differs(state) {
+            flow.lineage?.unchangedSince = nil
             flow.isLatestSafe = false
         }
-        if !flow.policy.isSynchronous { flow.line?.confirmed = nil }
-        state.line = flow.line
+        if !flow.policy.isSynchronous { flow.lineage?.confirmed = nil }
+        state.lineage = flow.lineage
     }
 
     /// Takes, sends and releases what is due.
@@ -335,7 +335,7 @@ extension DurabilityMachine {
     }
 
     private mutating func copy(_ copy: FoundCopy, to peer: NodeName, _ flow: inout Flow) {
-        let hasSame = flow.policy.hasState && flow.source.holds(from: flow.same.since, on: peer)
+        let hasSame = flow.policy.hasState && flow.source.hasAcknowledged(from: flow.same.since, on: peer)
         if peer == node {
             if hasSame || copy.state.isImplied { return stored(copy.number, .done, &flow) }
             guard settings.storeReadsInWrites, recordsFences, flow.policy.isSynchronous else { return save(copy, flow) }
@@ -366,13 +366,13 @@ extension DurabilityMachine {
         confirmRestore(&flow)
         flow.acknowledged = max(flow.acknowledged, flow.source.confirmed)
         flow.noteConfirmed()
-        if flow.source.holds(flow.latest?.number ?? 0), let latest = flow.latest, latest.epoch == flow.epoch {
+        if flow.source.hasAcknowledged(flow.latest?.number ?? 0), let latest = flow.latest, latest.epoch == flow.epoch {
             flow.isLatestSafe = true
             if !flow.isEnded { vault.dropAll(of: flow.child.id, coveredBy: latest) }
         }
         guard !flow.replies.isEmpty else { return }
         recheck(&flow)
-        guard let held = flow.source.heldVersion, case let passed = flow.rechecks.passed else { return }
+        guard let held = flow.source.copiedVersion, case let passed = flow.rechecks.passed else { return }
         let ready = flow.replies.compactMap { $0.turns <= held && $0.recheck <= passed ? $0.ticket : nil }
         if ready.isEmpty { return }
         flow.replies.removeAll { $0.turns <= held && $0.recheck <= passed }

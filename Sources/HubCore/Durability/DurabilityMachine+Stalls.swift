@@ -5,14 +5,14 @@
 extension DurabilityMachine {
     /// Sets a timer if the flow has turns to commit. A busy flow has one timer at a time.
     mutating func watchCommit(_ flow: inout Flow) {
-        guard !flow.isWatched, flow.policy.hasState, !isHeld(flow.source.version, flow) else { return }
+        guard !flow.isWatched, flow.policy.hasState, !isCopied(flow.source.version, flow) else { return }
         flow.isWatched = true
         let since = now.advanced(by: flow.policy.interval)
         due.add(.commit(flow.id, turns: flow.source.version, since: since), at: now.advanced(by: Limits.stallCheck))
     }
 
     mutating func checkCommit(of turns: UInt64, since: Instant, _ flow: inout Flow) {
-        guard !isHeld(turns, flow) else { return (flow.isWatched, stalled[flow.id]) = (false, nil) }
+        guard !isCopied(turns, flow) else { return (flow.isWatched, stalled[flow.id]) = (false, nil) }
         if since.duration(to: now) >= Limits.stall { stalled[flow.id] = since }
         due.add(.commit(flow.id, turns: turns, since: since), at: max(now, since).advanced(by: Limits.stallCheck))
     }

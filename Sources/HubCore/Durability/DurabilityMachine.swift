@@ -10,8 +10,8 @@
 /// 2. The state that covers all others goes on. States that fork from it are merged or set aside (``StateChoice``).
 /// 3. A synchronous reply waits until the holders have its turn under this epoch (``Flow``).
 ///
-/// A line whose states have *w* copies continues only if fewer than *w* keepers were silent. Otherwise the host waits,
-/// and then *guesses*: it begins a new line, so that what it missed shows as a fork and is not overwritten.
+/// A lineage whose states have *w* copies continues only if fewer than *w* keepers were silent. Otherwise the host
+/// waits, and then *guesses*: it begins a new lineage, so that what it missed shows as a fork and is not overwritten.
 package struct DurabilityMachine: Machine {
     let node: NodeName
     package let settings: DurabilitySettings
@@ -140,7 +140,7 @@ package struct DurabilityMachine: Machine {
         case .hasNoBody(let id): flows[id]?.policy.isRestless = false
         case .hurried(let id): change(id) { $1.source.hurry() }
         case .altered(let id): change(id) { $1.source.renewed() }
-        case .replyWaits(let id, let ticket, let turns): hold(ticket, of: id, changed: turns)
+        case .replyWaits(let id, let ticket, let turns): deferReply(ticket, of: id, changed: turns)
         case .stopping(let id): change(id) { _, flow in (flow.isStopping, flow.policy.isSynchronous) = (true, true) }
         case .suspended(let id): change(id) { $0.failReplies(&$1, .partitioned) }
         case .lostConflict(let id): change(id) { if $1.policy.hasState { $0.outdate(&$1) } }
@@ -294,14 +294,14 @@ extension DurabilityMachine {
 
     /// Whether an earlier process of the instance's id may have been stopped; `nil` until its first fence is decided.
     package func followsStop(_ id: FlowID) -> Bool? {
-        guard let earlier = flows[id]?.line?.earlier else { return flows[id]?.standing == .outdated ? true : nil }
-        return earlier.count >= Limits.earlierLines || earlier.contains { $0.line == .stop }
+        guard let earlier = flows[id]?.lineage?.earlier else { return flows[id]?.standing == .outdated ? true : nil }
+        return earlier.count >= Limits.earlierLineages || earlier.contains { $0.lineage == .stop }
     }
 
     /// Whether the instance may sleep, because its copies have every change.
     package func isSaved(_ id: FlowID, changed: UInt64) -> Bool {
         guard let flow = flows[id], flow.policy.hasState else { return true }
-        return isHeld(max(changed, flow.turns), flow) && !awaitsFailedHolder(flow)
+        return isCopied(max(changed, flow.turns), flow) && !awaitsFailedHolder(flow)
     }
 
     var missingKeepers: [NodeName] { lostKeepers.map(\.name) }

@@ -58,7 +58,7 @@ package struct DurabilitySettings: Sendable {
     package var sendsCopies: Bool { hasReplicas || store == .local }
 
     package func role(of child: ChildID, on node: NodeName, host: NodeName, among others: [NodeName]) -> Role {
-        node == host || (!child.isClerk && redundancy.active(of: child, among: [host] + others).contains(node))
+        node == host || (!child.isSystem && redundancy.active(of: child, among: [host] + others).contains(node))
             ? .active : .passive
     }
 }

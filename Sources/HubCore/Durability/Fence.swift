@@ -27,7 +27,7 @@ struct Fence: Sendable {
     /// The state that the host has.
     var own: FoundCopy?
     /// When the members that failed were asked again, and the latest state that had been found.
-    var retry: (began: Instant, known: StateLine.Mark)?
+    var retry: (began: Instant, known: Lineage.Mark)?
     /// For a repeated fence, what the earlier ones reached.
     var reach: Reach?
     /// The members that were asked. This node's name stands for its own memory and store.

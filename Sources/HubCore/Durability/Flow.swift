@@ -32,9 +32,9 @@ struct Flow: Sendable {
     /// It began or was renewed before its fence.
     var fencesLate: Bool
 
-    /// The line of its next snapshot. Until the first fence is decided, that of the state it began with.
-    var line: StateLine?
-    var lines: UInt32 = 0
+    /// The lineage of its next snapshot. Until the first fence is decided, that of the state it began with.
+    var lineage: Lineage?
+    var lineages: UInt32 = 0
     /// The last snapshot, or the state that it began with.
     var latest: FoundCopy?
     var latestAt: Instant
@@ -101,11 +101,11 @@ struct Flow: Sendable {
         return state
     }
 
-    /// Stands for all states that the instance has written in its line, or may write.
+    /// Stands for all states that the instance has written in its lineage, or may write.
     var everything: FoundCopy? {
-        guard let line else { return nil }
+        guard let lineage else { return nil }
         var state = HandedState(bytes: [], gate: GateCopy(epoch: epoch, version: .max, since: epoch))
-        state.line = line
+        state.lineage = lineage
         return FoundCopy(state: state, number: 0)
     }
 
@@ -126,23 +126,23 @@ struct Flow: Sendable {
 
     /// Tells the next snapshot what all holders have. Without holders, every turn is answered at once.
     mutating func noteConfirmed() {
-        guard let id = line?.id, let turns = source.keptVersion else { return }
-        line?.confirmed = StateLine.Mark(id, epoch, turns: turns)
+        guard let id = lineage?.id, let turns = source.keptVersion else { return }
+        lineage?.confirmed = Lineage.Mark(id, epoch, turns: turns)
     }
 
-    /// A new line that takes over from everything that the instance has written.
+    /// A new lineage that takes over from everything that the instance has written.
     ///
     /// What follows can then be replaced only by a state that was made from it.
-    mutating func branched(copies: Int, era: Stamp) -> StateLine {
-        lines += 1
-        var new = StateLine(StateLine.ID(epoch.stamp, number: lines, copies: copies), era: era)
-        (new.earlier, new.confirmed) = (line?.earlier ?? [], policy.isSynchronous ? line?.confirmed : nil)
+    mutating func branched(copies: Int, era: Stamp) -> Lineage {
+        lineages += 1
+        var new = Lineage(Lineage.ID(epoch.stamp, number: lineages, copies: copies), era: era)
+        (new.earlier, new.confirmed) = (lineage?.earlier ?? [], policy.isSynchronous ? lineage?.confirmed : nil)
         // Until its first snapshot, an instance that has merged states knows only the one that won.
-        let isAsLatest = isLatestSafe && latest.map { $0.epoch == epoch || $0.mark.line == line?.id } ?? true
-        new.unchangedSince = line?.unchangedSince ?? (isAsLatest ? latest?.mark ?? .nothing : nil)
+        let isAsLatest = isLatestSafe && latest.map { $0.epoch == epoch || $0.mark.lineage == lineage?.id } ?? true
+        new.unchangedSince = lineage?.unchangedSince ?? (isAsLatest ? latest?.mark ?? .nothing : nil)
         if let latest { new.name(latest.mark) }
-        // Before its fence, the instance has no right to cover what others wrote in that line.
-        if let line, standing == .serving { new.name(StateLine.Mark(line.id, epoch, turns: .max)) }
+        // Before its fence, the instance has no right to cover what others wrote in that lineage.
+        if let lineage, standing == .serving { new.name(Lineage.Mark(lineage.id, epoch, turns: .max)) }
         return new
     }
 }

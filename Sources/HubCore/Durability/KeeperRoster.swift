@@ -26,7 +26,7 @@ struct KeeperRoster: Equatable, Sendable {
     }
 
     var own: Keeper
-    /// Changes when members give up on keepers whose states they could not replace. No line continues into another
+    /// Changes when members give up on keepers whose states they could not replace. No lineage continues into another
     /// era, so those states are seen as forks if they return. Zero until the first fence.
     private(set) var era = Stamp.zero
     /// Sorted.
@@ -60,7 +60,7 @@ struct KeeperRoster: Equatable, Sendable {
         for (id, gap) in gaps where gap.isEvacuated { gaps[id]?.mayHaveRun = true }
     }
 
-    /// The most copies that a line may count on. Beyond a majority, two fences need not meet.
+    /// The most copies that a lineage may count on. Beyond a majority, two fences need not meet.
     var mostCopies: Int { names / 2 + 1 }
 
     func id(of node: NodeName) -> UInt64? { node == own.name ? own.id : reports[node]?.id }

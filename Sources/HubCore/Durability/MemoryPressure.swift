@@ -2,17 +2,17 @@
 
 /// Decides what a node does about the memory that it uses.
 package struct MemoryPressure: Equatable, Sendable {
-    private let share: Double
+    private let fraction: Double
     private let threshold: Double
 
     /// - Parameter threshold: the share of the limit above which entities sleep early.
     package init(used: UInt64, of limit: UInt64, threshold: Double) {
-        share = Double(used) / Double(max(1, limit))
+        fraction = Double(used) / Double(max(1, limit))
         self.threshold = threshold
     }
 
-    package var isHigh: Bool { share >= threshold }
-    package var refusesWakes: Bool { share >= Limits.fullMemory }
+    package var isHigh: Bool { fraction >= threshold }
+    package var refusesWakes: Bool { fraction >= Limits.fullMemory }
 
     /// How many entities should sleep now. Resident memory falls late, so they go in batches.
     package func surplus(among awake: Int, _ window: SleepWindow) -> Int {
@@ -20,7 +20,7 @@ package struct MemoryPressure: Equatable, Sendable {
     }
 
     /// When to measure again.
-    package var pause: Duration { share < threshold / 2 ? Limits.memoryLook * 10 : Limits.memoryLook }
+    package var pause: Duration { fraction < threshold / 2 ? Limits.memoryLook * 10 : Limits.memoryLook }
 }
 
 /// How many entities may be falling asleep early at a time.

@@ -3,12 +3,12 @@
 // The rule that decides which state a process starts from. A host fences and reads (see ``Fence``), and then chooses
 // among what it found.
 
-extension StateLine.Mark {
+extension Lineage.Mark {
     /// Whether everything that was acknowledged up to `other` is part of the state at this mark.
     ///
-    /// A stop covers all lines.
+    /// A stop covers all lineages.
     package func covers(_ other: Self) -> Bool {
-        (line == other.line || line == .stop) && (epoch, turns) >= (other.epoch, other.turns)
+        (lineage == other.lineage || lineage == .stop) && (epoch, turns) >= (other.epoch, other.turns)
     }
 
     /// Whether a damaged state is certainly no later than this one. It then counts as absent, and the next save
@@ -20,45 +20,46 @@ extension StateLine.Mark {
     }
 }
 
-extension StateLine {
-    /// Makes the line cover a mark. The least useful mark is forgotten beyond ``Limits/earlierLines``.
+extension Lineage {
+    /// Makes the lineage cover a mark. The least useful mark is forgotten beyond ``Limits/earlierLineages``.
     mutating func name(_ mark: Mark) {
-        let known = earlier.first { $0.line == mark.line && $0.covers(mark) }
-        earlier.removeAll { $0.line == mark.line }
+        let known = earlier.first { $0.lineage == mark.lineage && $0.covers(mark) }
+        earlier.removeAll { $0.lineage == mark.lineage }
         earlier.insert(known ?? mark, at: 0)
-        // An instance whose holders keep failing begins many lines. They must not displace those of earlier instances.
-        let own = earlier.indices.filter { earlier[$0].line.stamp == mark.line.stamp }
-        if own.count > Limits.earlierLinesOfInstance, let oldest = own.last { earlier.remove(at: oldest) }
-        if earlier.count > Limits.earlierLines { earlier.removeLast() }
+        // An instance whose holders keep failing begins many lineages. They must not displace those of earlier
+        // instances.
+        let own = earlier.indices.filter { earlier[$0].lineage.stamp == mark.lineage.stamp }
+        if own.count > Limits.earlierLineagesOfInstance, let oldest = own.last { earlier.remove(at: oldest) }
+        if earlier.count > Limits.earlierLineages { earlier.removeLast() }
     }
 }
 
 extension FoundCopy {
-    package var mark: StateLine.Mark {
+    package var mark: Lineage.Mark {
         isErased
-            ? StateLine.Mark(.stop, epoch, turns: .max) : StateLine.Mark(state.line?.id ?? .zero, epoch, turns: turns)
+            ? Lineage.Mark(.stop, epoch, turns: .max) : Lineage.Mark(state.lineage?.id ?? .zero, epoch, turns: turns)
     }
 
     /// Whether this state may replace another.
     package func covers(_ other: FoundCopy) -> Bool {
         if other.isErased { return epoch >= other.epoch }
         if covers(other.mark) { return true }
-        // A release without lines drops the line of a state that it goes on from.
-        if hasState, state.line == nil, mayFollow(other) { return true }
-        return hasState && other.state.line?.unchangedSince.map(covers) ?? false
+        // A release without lineages drops the lineage of a state that it goes on from.
+        if hasState, state.lineage == nil, mayFollow(other) { return true }
+        return hasState && other.state.lineage?.unchangedSince.map(covers) ?? false
     }
 
     /// Whether this state is later, and went on from all that the other's holders had confirmed. The other's further
     /// turns may never have been answered, so they must not outweigh this state's.
     func succeeds(_ other: FoundCopy) -> Bool {
-        epoch > other.epoch && other.state.line?.confirmed.map(covers) ?? false
+        epoch > other.epoch && other.state.lineage?.confirmed.map(covers) ?? false
     }
 
-    /// All that can be told without lines: it is not earlier, and has had no fewer turns.
+    /// All that can be told without lineages: it is not earlier, and has had no fewer turns.
     func mayFollow(_ other: FoundCopy) -> Bool { epoch >= other.epoch && turns >= other.turns }
 
-    private func covers(_ other: StateLine.Mark) -> Bool {
-        other == .nothing || mark.covers(other) || state.line?.earlier.contains { $0.covers(other) } ?? false
+    private func covers(_ other: Lineage.Mark) -> Bool {
+        other == .nothing || mark.covers(other) || state.lineage?.earlier.contains { $0.covers(other) } ?? false
     }
 }
 
@@ -69,7 +70,7 @@ package struct StateChoice: Equatable, Sendable {
     /// States that the winner does not cover. They must be merged or set aside before anything replaces them.
     package private(set) var losers: [FoundCopy] = []
     /// Everything that was found, which the next state must cover.
-    private let found: [StateLine.Mark]
+    private let found: [Lineage.Mark]
 
     /// - Parameters:
     ///   - own: the state that the host has in memory, which is preferred to an equal one.
@@ -94,31 +95,31 @@ package struct StateChoice: Equatable, Sendable {
         losers = heads.filter { $0.mark != winner?.mark }
     }
 
-    /// The line that an instance writes after it has taken the winner.
+    /// The lineage that an instance writes after it has taken the winner.
     ///
     /// - Parameters:
-    ///   - id: the id to use if a new line begins.
+    ///   - id: the id to use if a new lineage begins.
     ///   - silent: how many keepers did not answer the fence.
-    package func line(_ id: StateLine.ID, under epoch: Epoch, era: Stamp, silent: Int) -> StateLine {
-        var line = StateLine(id, era: era, unchangedSince: .nothing)
+    package func lineage(_ id: Lineage.ID, under epoch: Epoch, era: Stamp, silent: Int) -> Lineage {
+        var lineage = Lineage(id, era: era, unchangedSince: .nothing)
         if let winner {
-            let last = winner.state.line
-            line.earlier = last?.earlier ?? []
-            line.unchangedSince = losers.isEmpty ? last?.unchangedSince ?? winner.mark : nil
-            // Then no silent keeper has an acknowledged state of that line that is later than the winner.
+            let last = winner.state.lineage
+            lineage.earlier = last?.earlier ?? []
+            lineage.unchangedSince = losers.isEmpty ? last?.unchangedSince ?? winner.mark : nil
+            // Then no silent keeper has an acknowledged state of that lineage that is later than the winner.
             if let last, last.era == era, silent < last.id.copies {
                 if last.id.copies == id.copies, losers.isEmpty {
-                    line = last
+                    lineage = last
                 } else {
-                    line.name(StateLine.Mark(last.id, epoch, turns: 0))
+                    lineage.name(Lineage.Mark(last.id, epoch, turns: 0))
                 }
             }
         } else if silent < id.copies {
             // An earlier first state that was never acknowledged must not look like a fork.
-            line.id = StateLine.ID(era, number: 0, copies: Int(id.copies))
+            lineage.id = Lineage.ID(era, number: 0, copies: Int(id.copies))
         }
-        line.confirmed = winner?.mark
-        for mark in found.reversed() where mark.line != line.id { line.name(mark) }
-        return line
+        lineage.confirmed = winner?.mark
+        for mark in found.reversed() where mark.lineage != lineage.id { lineage.name(mark) }
+        return lineage
     }
 }

@@ -15,13 +15,13 @@ package struct StoreHomes: Sendable {
     /// For each other member, the indices of the children that it should hold.
     ///
     /// Hashing names the nodes that a running child is saved on by default, so most states are in place already.
-    package func shares(of children: [ChildID], copies: Int) -> [NodeName: [Int]] {
+    package func portions(of children: [ChildID], copies: Int) -> [NodeName: [Int]] {
         guard hasPeers else { return [:] }
-        var shares: [NodeName: [Int]] = [:]
+        var portions: [NodeName: [Int]] = [:]
         let homes = RendezvousHashing().owners(of: children, copies: min(copies, view.members.count), in: view)
         for (index, nodes) in homes.enumerated() {
-            for node in nodes where node != view.node { shares[node, default: []].append(index) }
+            for node in nodes where node != view.node { portions[node, default: []].append(index) }
         }
-        return shares
+        return portions
     }
 }

@@ -387,11 +387,11 @@ extension Gate {
 
     /// Adopts a higher epoch; a lower one is ignored.
     ///
-    /// - Parameter continuation: `newLine` if another activation may have executed calls in between.
+    /// - Parameter continuation: `newLineage` if another activation may have executed calls in between.
     package mutating func take(_ newer: Epoch, as continuation: Continuation) {
         guard newer > epoch else { return }
         epoch = newer
-        if continuation == .newLine { since = newer }
+        if continuation == .newLineage { since = newer }
     }
 }
 
@@ -404,7 +404,7 @@ extension Gate {
     package func copy() -> GateCopy? { running.isEmpty ? copyOfFinishedTurns() : nil }
 
     /// A snapshot that omits running turns. A state taken later may include parts of them, so an activation that
-    /// continues from it must begin a new line.
+    /// continues from it must begin a new lineage.
     package func copyOfFinishedTurns() -> GateCopy { traffic.window.copy(epoch: epoch, version: version, since: since) }
 
     /// A caller has ended all its requests below `oldest`, so copies of the gate need not have their replies.

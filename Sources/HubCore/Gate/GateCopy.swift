@@ -74,5 +74,5 @@ package enum Continuation: Hashable, Sendable {
     /// The copy includes every acknowledged effect, as after a move or the promotion of a synchronous replica.
     case unbroken
     /// Effects after the copy may be lost, so this activation starts a new history.
-    case newLine
+    case newLineage
 }

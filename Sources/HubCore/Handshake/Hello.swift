@@ -62,8 +62,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     /// In a dialer's hello: the listener is to pass the rest of the connection on to the destination. A release without
     /// relays refuses that as a wrong destination.
     package static let asksForRelay = Features(rawValue: 1 << 62)
-    /// The node runs clerks, and hands over the debts of processes that are stopped.
-    package static let clerks = Features(rawValue: 1 << 4)
+    /// The node runs system processes, and hands over the debts of processes that are stopped.
+    package static let systemProcesses = Features(rawValue: 1 << 4)
     /// The node reads several states, or several acknowledgements, from one frame.
     package static let batchedCopies = Features(rawValue: 1 << 5)
     /// The node saves a stop with the state, and signals wakes to readers. Releases before 1.2 do neither.

@@ -40,10 +40,10 @@ public struct Quarantine: Hashable, Sendable {
     /// What callers are told.
     public let reason: String
 
-    package init(_ hold: Hold) {
-        child = hold.cause == .kind ? nil : hold.last.child
-        kind = hold.last.kind
-        lastTrap = ProcessTrap(hold.last)
-        reason = hold.reason
+    package init(_ ban: Ban) {
+        child = ban.cause == .kind ? nil : ban.last.child
+        kind = ban.last.kind
+        lastTrap = ProcessTrap(ban.last)
+        reason = ban.reason
     }
 }

@@ -63,7 +63,7 @@ package struct HostedChild: Hashable, Sendable {
         var isToRestart = false
         var isLetGo = false
         var isMerging = false
-        var isHusk = false
+        var isStateOnly = false
         var revision = 0
         static let none = Rare()
     }
@@ -234,10 +234,10 @@ extension HostedChild {
         set { note { $0.isMerging = newValue } }
     }
 
-    /// The child has a husk in place of its instance, or waits without one for its hold to end.
-    package var isHusk: Bool {
-        get { rare.isEmpty ? false : rare[0].isHusk }
-        set { note { $0.isHusk = newValue } }
+    /// The child has a state-only instance, or waits without an instance for its ban to end.
+    package var isStateOnly: Bool {
+        get { rare.isEmpty ? false : rare[0].isStateOnly }
+        set { note { $0.isStateOnly = newValue } }
     }
 
     /// The revision of the child that its instance was made from.

@@ -42,7 +42,7 @@ extension Hosting {
         guard child.phase == .active || child.phase == .waiting, !child.isSuspended || hub.isEvacuating,
             !child.isMerging
         else { return }
-        if child.phase == .active, !child.isHusk, hub.isStuck(slot, before: owner) { return }
+        if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
         // A draining node consults the strategy again without waiting.
         if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0 { return resumeWaiting(place, &hub) }
         guard canLeave else {
@@ -127,8 +127,8 @@ extension Hosting {
 
     private func manner(of child: HostedChild, _ plan: MovePlan, _ hub: inout HubContext) -> MoveManner {
         guard plan.isHot, let kind = hub.registry.kind(of: child.slot.slot) else { return .cold }
-        if let hold = hub.hold(of: child.slot.slot), hold.barsInstances {
-            let givesState = child.isHusk || !hold.bars(.saving)
+        if let ban = hub.ban(of: child.slot.slot), ban.barsInstances {
+            let givesState = child.isStateOnly || !ban.bars(.saving)
             if !givesState || !plan.handsOver || !hub.settings.handovers.contains(kind) { return .cold }
         }
         if plan.handsOver, hub.settings.handovers.contains(kind) {
@@ -230,7 +230,7 @@ extension Hosting {
     mutating func sealed(_ instance: InstanceID, _ state: HandedState, _ hub: inout HubContext) {
         hub.budget -= 1
         if state.isRival { return left(instance.child, under: instance.epoch, state, &hub) }
-        if keep(state, ofHusk: instance, &hub) { return }
+        if keep(state, ofStateOnly: instance, &hub) { return }
         guard let (place, slot) = find(instance, &hub), let move = children[place]?.leaving, phase(place) == .active
         else {
             return

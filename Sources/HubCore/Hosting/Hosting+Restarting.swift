@@ -18,7 +18,7 @@ extension Hosting {
     }
 
     mutating func restart(_ place: UInt32, because cause: ActivationCause = .restart, _ hub: inout HubContext) {
-        if isHeldBack(place, &hub) { return }
+        if isBanned(place, &hub) { return }
         let epoch = hub.registry.mintEpoch(at: hub.now)
         children.change(place) { child in
             child.take(unfenced: epoch)

@@ -61,7 +61,7 @@ extension Hosting {
                 let instance = instance(place, &hub)
             else { continue }
             hub.budget -= 1
-            if holdBack(place, slot, &hub) { continue }
+            if deferBanned(place, slot, &hub) { continue }
             // A hidden instance claims ownership only when it enters service.
             if hub.settings.authority == .local || children[place]?.arriving != nil {
                 orderStart(of: place, slot, instance, &hub)
@@ -93,12 +93,12 @@ extension Hosting {
         order.place = place
         (order.finishesStop, order.leavesKeys) = (stop != nil, stop?.leavesKeys == true)
         if hub.settings.sharesStore, hosted.cause != .start { order.since = hub.registry.since(of: slot) }
-        if hub.registry.exposure(of: slot).isGuess, stop == nil {
-            order.guess = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
+        if hub.registry.exposure(of: slot).isSpeculative, stop == nil {
+            order.speculation = hub.settings.unlisted.contains(child.kind) ? .butForIdleTime : .exact
         }
         order.isHidden = hosted.arriving != nil
-        order.isHusk = stop != nil || hub.barsInstances(of: slot)
-        if order.isHusk != hosted.isHusk { children.change(place) { $0.isHusk = order.isHusk } }
+        order.isStateOnly = stop != nil || hub.barsInstances(of: slot)
+        if order.isStateOnly != hosted.isStateOnly { children.change(place) { $0.isStateOnly = order.isStateOnly } }
         order.state = kept?.state
         hub.step.start(order)
     }
@@ -133,7 +133,7 @@ extension Hosting {
         if child.isUnfenced, !isFencedLater { children.change(place) { $0.noteFenced(instance.epoch) } }
         switch child.phase {
         case .starting, .opening:
-            hub.registry.confirmGuess(child.slot.slot, at: hub.now, into: &hub.step.actions)
+            hub.registry.confirmSpeculation(child.slot.slot, at: hub.now, into: &hub.step.actions)
             becameActive(place, child, &hub)
             forgetPlace(of: child.slot.slot, &hub)
         case .ending where !child.isActivated:
@@ -184,7 +184,7 @@ extension Hosting {
 
     mutating func confirmed(_ instance: InstanceID, _ hub: inout HubContext) {
         if let (_, slot) = find(instance, &hub) {
-            hub.registry.confirmGuess(slot, at: hub.now, into: &hub.step.actions)
+            hub.registry.confirmSpeculation(slot, at: hub.now, into: &hub.step.actions)
         }
     }
 

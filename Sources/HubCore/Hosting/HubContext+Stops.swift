@@ -10,7 +10,9 @@ extension HubContext {
     ///
     /// A restore discards what a process owes.
     func savesStop(of child: ChildID, _ slot: Slot?) -> Bool {
-        guard let saved = settings.savedKinds, !child.isClerk, restore.phase(of: child) != .closed else { return false }
+        guard let saved = settings.savedKinds, !child.isSystem, restore.phase(of: child) != .closed else {
+            return false
+        }
         return slot.flatMap(registry.kind(of:)).map { saved.contains($0) || settings.kinds?.contains($0) != true }
             ?? true
     }
@@ -35,7 +37,7 @@ extension HubContext {
         var child = Child(id: id, kind: kind ?? .standIn)
         child.idle = Limits.heirIdle
         return registry.setDesired(
-            .running(child, placedOn: []), for: id, at: found, origin: operation, as: .guessed, now,
+            .running(child, placedOn: []), for: id, at: found, origin: operation, as: .speculative, now,
             into: &step.actions)?.slot
     }
 

@@ -53,7 +53,7 @@ package enum HubEvent: Equatable, Sendable {
     /// An initializer is waiting for the hub, possibly for other children to start.
     case instanceWaits(InstanceID)
     /// See ``InstanceReport/confirmed(_:)``. A start says the same.
-    case guessConfirmed(InstanceID)
+    case speculationConfirmed(InstanceID)
     /// A turn is waiting for the stop of its own instance. The instance ends after that turn.
     case instanceLetGo(InstanceID)
     /// No turn runs any more, the body has ended, and this is its state.
@@ -93,7 +93,7 @@ extension HubEvent {
         switch report {
         case .started(let instances): self = .instancesStarted(instances)
         case .waits(let instance): self = .instanceWaits(instance)
-        case .confirmed(let instance): self = .guessConfirmed(instance)
+        case .confirmed(let instance): self = .speculationConfirmed(instance)
         case .letGo(let instance): self = .instanceLetGo(instance)
         case .made(let instance): self = .instancesMade([instance])
         case .took(let instance): self = .stateTaken(instance)

@@ -109,7 +109,7 @@ extension HubMachine {
             let phase = hosting.children.place(of: slot).flatMap { hosting.phase($0) }
             if phase == .active || phase == .waiting { return hub.node }
             if let host = hub.hosts(of: slot).first?.node, let member = hub.view?[host] {
-                // After a trap, only the host knows whether it has ended the child's hold.
+                // After a trap, only the host knows whether it has ended the child's ban.
                 if member.service == .damped || (host != hub.node && !hub.traps.isEmpty) { return host }
             }
         }
@@ -189,12 +189,12 @@ extension HubMachine {
             return park(.start([item], existing), of: request, at: slot)
         }
         if let slot = found.slot, !hub.registry.isListed(slot),
-            !request.isGuess || hub.registry.kind(of: slot) != item.child.kind,
+            !request.isSpeculative || hub.registry.kind(of: slot) != item.child.kind,
             !list(slot, for: .start([item], existing), of: request)
         {
             return
         }
-        if request.isGuess, needsSearch(found) {
+        if request.isSpeculative, needsSearch(found) {
             return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub)
         }
         if let slot = found.slot, let desired = hub.registry.desired(of: slot) {
@@ -221,7 +221,7 @@ extension HubMachine {
         let content = DesiredChild.Content.running(item.child, placedOn: nodes)
         let recorded = hub.registry.setDesired(
             content, since: since, for: item.child.id, at: found, origin: request.operation,
-            as: request.isGuess ? .guessed : .listed, hub.now, into: &hub.step.actions)
+            as: request.isSpeculative ? .speculative : .listed, hub.now, into: &hub.step.actions)
         guard let recorded else {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
@@ -241,7 +241,7 @@ extension HubMachine {
         _ request: OperationRequest, _ place: ItemPlace
     ) {
         // The stored kind may be another.
-        if request.isGuess { return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub) }
+        if request.isSpeculative { return acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), place, &hub) }
         var stamp = Stamp.zero
         let until = hub.now.advanced(by: request.remaining + Limits.decidedTime)
         refusals.note(item.child.id, of: request.operation, until: until, at: hub.now)
@@ -309,8 +309,8 @@ extension HubMachine {
         }
         if item.known > desiredEntry.stamp { return }
         if item.isRestart || item.host != nil, refusesStart(place) { return }
-        // The requester's pardon of a trap is still on its way, and the requester retries.
-        if item.isRestart, hub.hold(of: slot) != nil { return }
+        // The requester has lifted the child's ban, but that news has not arrived here. The requester retries.
+        if item.isRestart, hub.ban(of: slot) != nil { return }
         if item.isRestart { return restart(slot, place) }
         if let host = item.host, !takes(host, child.kind) {
             return acknowledgements.say(
@@ -320,7 +320,7 @@ extension HubMachine {
             if let host = item.host {
                 return watchMove(slot, desiredEntry.stamp, hub.registry.tellAgain(slot), to: host, place)
             }
-            return acknowledgements.hold(
+            return acknowledgements.awaitHolders(
                 .changed(holders: 1), desiredEntry.stamp, hub.registry.tellAgain(slot), slot, place, &hub)
         }
         if desiredEntry.stamp > request.stamp {
@@ -336,7 +336,7 @@ extension HubMachine {
             return acknowledgements.say(.decided(.failed(.overloaded), stamp: .zero), place, &hub)
         }
         if let host = item.host { return watchMove(slot, recorded.stamp, recorded.mark, to: host, place) }
-        acknowledgements.hold(.changed(holders: 1), recorded.stamp, recorded.mark, slot, place, &hub)
+        acknowledgements.awaitHolders(.changed(holders: 1), recorded.stamp, recorded.mark, slot, place, &hub)
     }
 
     private func takes(_ host: NodeName, _ kind: ProcessKind) -> Bool {

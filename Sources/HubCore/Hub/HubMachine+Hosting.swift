@@ -22,10 +22,10 @@ extension HubMachine {
         if fault == .unknownKind, let kind = hub.registry.kind(of: slot) { lack(kind) }
         guard hosting.startFailed(place, &hub) else { return }
         if hub.stops[instance.child] != nil { return hosting.rest(place, until: hub.now, &hub) }
-        if fault == .wrongGuess {
-            // A member's entry may have taken the place of the guess.
-            return hub.registry.exposure(of: slot).isGuess
-                ? refuteGuess(slot) : hosting.restart(place, because: .start, &hub)
+        if fault == .wrongSpeculation {
+            // A member's entry may have taken the place of the speculative start.
+            return hub.registry.exposure(of: slot).isSpeculative
+                ? refuteSpeculation(slot) : hosting.restart(place, because: .start, &hub)
         }
         if fault == .unknownKind {
             hosting.drop(place, &hub)
@@ -35,19 +35,19 @@ extension HubMachine {
             failStarts(slot, fault, isElsewhere: false)
             if hub.registry.desired(of: slot) != .running || hosting.children.place(of: slot) == nil { return }
         }
-        if hosting.children[place]?.isHusk == true {
-            if fault.trap != nil { return hosting.waitForHold(place, &hub) }  // It has no state.
-            hosting.children.change(place) { $0.isHusk = false }
+        if hosting.children[place]?.isStateOnly == true {
+            if fault.trap != nil { return hosting.waitOutBan(place, &hub) }  // It has no state.
+            hosting.children.change(place) { $0.isStateOnly = false }
         }
         hosting.endedByItself(place, slot, .failed(""), isMade: false, &hub)
     }
 
     /// Fails the starts that wait for a child of which no instance may be made.
-    mutating func failStarts(ifHeld slot: Slot) {
+    mutating func failStarts(ifBanned slot: Slot) {
         guard hub.decided.isWatched(slot), let place = hosting.children.place(of: slot),
-            hosting.isHeldBack(place, &hub), let hold = hub.hold(of: slot)
+            hosting.isBanned(place, &hub), let ban = hub.ban(of: slot)
         else { return }
-        failStarts(slot, StartFault(hold.errorCode, hold.reason), isElsewhere: false)
+        failStarts(slot, StartFault(ban.errorCode, ban.reason), isElsewhere: false)
     }
 
     private mutating func isOwnedElsewhere(_ slot: Slot) -> Bool { hub.owner(of: slot).map { $0 != hub.node } ?? false }

@@ -12,10 +12,10 @@ extension HubMachine {
             reconcile(slot)
         }
         if listing.follows.hasFollowers { listing.follows.signal(slot, &hub) }
-        if !hub.traps.holds.isEmpty { failStarts(ifHeld: slot) }
-        // A child that is withheld from peers, or guessed, is hidden from local readers.
+        if !hub.traps.bans.isEmpty { failStarts(ifBanned: slot) }
+        // A child that is withheld from peers, or speculative, is hidden from local readers.
         if !hub.registry.isWithheld(slot) {
-            note(slot, isUnstarted: hub.registry.exposure(of: slot).isGuess || hub.publish(slot))
+            note(slot, isUnstarted: hub.registry.exposure(of: slot).isSpeculative || hub.publish(slot))
         }
         acknowledgements.settle(slot, hosting.children, &hub)
         if !requests.awaited.isEmpty { requests.seeAgain(hub.registry.id(of: slot)) }

@@ -38,7 +38,7 @@ extension HubMachine {
     }
 
     private mutating func awaited(by slot: Slot) -> String {
-        if hub.hold(of: slot) != nil { return "the end of its hold after a trap" }
+        if hub.ban(of: slot) != nil { return "the end of its hold after a trap" }
         guard let child = hosting.children[slot] else {
             if hub.supervisor(of: slot) == nil { return "a member that can run its kind" }
             if hub.shareVerdict(on: slot) == .unsettled, let member = hub.shares.awaited.first {

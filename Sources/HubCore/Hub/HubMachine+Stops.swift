@@ -169,7 +169,7 @@ extension HubMachine {
         case .startStateOnly: hosting.beginStateOnly(slot, &hub)
         case .giveUp:
             _ = hub.stops.remove(child)
-            if hub.registry.exposure(of: slot).isGuess, facts.instance != .running { refuteGuess(slot) }
+            if hub.registry.exposure(of: slot).isSpeculative, facts.instance != .running { refuteSpeculation(slot) }
             return false
         }
         return true
@@ -185,10 +185,10 @@ extension HubMachine {
         case .ending?: facts.instance = .stopping
         case _ where hosted?.arriving != nil || hosted?.leaving?.isCommitted == true: facts.instance = .arriving
         case .queued?, .claiming?: facts.instance = .queued
-        case .starting?: facts.instance = hosted?.isHusk == true ? .stopping : .running
+        case .starting?: facts.instance = hosted?.isStateOnly == true ? .stopping : .running
         case .hidden?, .opening?, .active?: facts.instance = .running
         case .waiting?, .given?, nil:
-            let isHashOwner = hub.registry.exposure(of: slot).isGuess || hub.supervisor(of: slot) == hub.node
+            let isHashOwner = hub.registry.exposure(of: slot).isSpeculative || hub.supervisor(of: slot) == hub.node
             facts.isDecidedHere =
                 hub.drain == nil
                 && (host(of: slot).map { $0 == hub.node } ?? (isHashOwner || decider(ofStop: child) == hub.node))

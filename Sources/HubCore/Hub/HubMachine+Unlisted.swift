@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A child that a call wakes begins as a guess, which only its owner knows. An entity then stays unlisted for as long as
-// it simply runs there. Anything else lists it first, so that moves, failures and operations need no second way.
+// A child that a call wakes begins as a speculative start, which only its owner knows. An entity then stays unlisted
+// for as long as it simply runs there. Anything else lists it first, so that moves, failures and operations need no
+// second way.
 
 /// What the machine keeps for children that are not listed.
 struct Listing: Equatable, Sendable {
     var follows = Follows()
-    /// The operations that wait until a guess is decided, or a stop is over.
+    /// The operations that wait until a speculative start is decided, or a stop is over.
     var parked: [Slot: [OperationRequest]] = [:]
     /// Shares may be on their way, or owed.
     var isExchanging = false
@@ -20,11 +21,11 @@ extension HubMachine {
     mutating func listIfNeeded(_ slot: Slot) {
         guard hub.registry.desired(of: slot) == .running, let kind = hub.registry.kind(of: slot) else { return }
         let (child, isOwner) = (hosting.children[slot], hub.owner(of: slot) == hub.node)
-        let isTroubled = child.map { $0.history.failures > 0 || $0.isHusk } ?? false || hub.hold(of: slot) != nil
-        if hub.registry.exposure(of: slot).isGuess, child?.hasNoInstance ?? true {
+        let isTroubled = child.map { $0.history.failures > 0 || $0.isStateOnly } ?? false || hub.ban(of: slot) != nil
+        if hub.registry.exposure(of: slot).isSpeculative, child?.hasNoInstance ?? true {
             // Its askers ask again.
             if !isOwner { return hub.stopDesiring(of: slot, because: .sleep) }
-            if isTroubled || hub.shareVerdict(on: slot) == .foreign { return refuteGuess(slot) }
+            if isTroubled || hub.shareVerdict(on: slot) == .foreign { return refuteSpeculation(slot) }
         }
         let mayStay =
             isOwner && !isTroubled && hub.settings.unlisted.contains(kind)
@@ -33,7 +34,7 @@ extension HubMachine {
         if !mayStay { hub.registry.list(slot, at: hub.now, into: &hub.step.actions) }
     }
 
-    /// Whether a guess cannot take the place of what the registry has. Peers must hear what follows a stop.
+    /// Whether a speculative start cannot take the place of what the registry has. Peers must hear what follows a stop.
     mutating func needsSearch(_ found: Registry.Found) -> Bool {
         guard hub.settings.registry.isRecorded, !hub.candidates.places else { return true }
         guard let slot = found.slot, !hub.isRunning(found) else { return false }
@@ -41,8 +42,9 @@ extension HubMachine {
             || (hub.registry.desired(of: slot) != nil && !hub.registry.hasLocalTombstone(slot))
     }
 
-    /// Puts a guess without an instance to sleep. Its askers look for the stored specification, and start that.
-    mutating func refuteGuess(_ slot: Slot) {
+    /// Puts a speculative start without an instance to sleep. Its askers look for the stored specification, and start
+    /// that.
+    mutating func refuteSpeculation(_ slot: Slot) {
         for item in hub.decided.watchers(of: slot) {
             hub.decided.unwatch(slot, item)
             acknowledgements.say(.decided(.failed(.unknown), stamp: .zero), item, &hub)
@@ -53,10 +55,10 @@ extension HubMachine {
 
     /// Lists a child for an operation.
     ///
-    /// - Returns: `false` if the operation waits for a guess.
+    /// - Returns: `false` if the operation waits for a speculative start.
     mutating func list(_ slot: Slot, for work: OperationRequest.Work, of request: OperationRequest) -> Bool {
         hub.registry.list(slot, at: hub.now, into: &hub.step.actions)
-        guard hub.registry.exposure(of: slot).isGuess else { return true }
+        guard hub.registry.exposure(of: slot).isSpeculative else { return true }
         park(work, of: request, at: slot)
         return false
     }
@@ -70,7 +72,9 @@ extension HubMachine {
     }
 
     mutating func unpark(_ slot: Slot) {
-        guard !hub.registry.exposure(of: slot).isGuess, hub.stops[hub.registry.id(of: slot)] == nil else { return }
+        guard !hub.registry.exposure(of: slot).isSpeculative, hub.stops[hub.registry.id(of: slot)] == nil else {
+            return
+        }
         for request in listing.parked.removeValue(forKey: slot) ?? [] { hub.send(.asked(request), to: hub.node) }
     }
 

@@ -143,7 +143,7 @@ package struct HubMachine: Machine, Equatable {
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
         case .instanceFailed(let instance, let fault): failed(instance, fault)
         case .followed(let child, let isFollowed): listing.follows.set(child, isFollowed)
-        case .guessConfirmed(let instance): hosting.confirmed(instance, &hub)
+        case .speculationConfirmed(let instance): hosting.confirmed(instance, &hub)
         case .instanceWaits(let instance): hosting.startWaits(instance, &hub)
         case .instanceLetGo(let instance): letGo(instance)
         case .stopEnded(let instance, let exit, let isFinished): stopEnded(instance, exit, isFinished: isFinished)

@@ -31,7 +31,7 @@ package struct HubSetup: Sendable {
         package init() {}
     }
 
-    /// The kinds that the hub may run on this node, with the clerks.
+    /// The kinds that the hub may run on this node, with the system processes.
     package var kinds: [ProcessKind: Kind] = [:]
     package var declared: [ChildID] = []
     package var undeclared = UndeclaredChildren.keep

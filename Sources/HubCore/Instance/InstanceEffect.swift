@@ -61,7 +61,7 @@ package indirect enum InstanceEffect: Sendable {
         case takeRivalState(GateCopy)
         /// `stateLabelled`
         case label(HandedState)
-        /// `stateHeld`, when the copies have all changes so far.
+        /// `stateCopied`, when the copies have all changes so far.
         case awaitCopies
         /// `recovered`
         case recover(StartingState)

@@ -33,7 +33,7 @@ package struct InstanceEnd: Sendable {
     package var order: StopOrder?
     /// Running turns get the shutdown time before they are cancelled.
     var isGentle = false
-    var isLastStateHeld = false
+    var isLastStateCopied = false
     /// `nil` unless the instance saves its stop.
     var stop: SavedStop?
 
@@ -62,7 +62,7 @@ package struct InstanceEnd: Sendable {
     func remains(_ facts: InstanceFacts, hasStarted: Bool, isHidden: Bool, isStopAsked: Bool) -> Remains {
         if let stop {
             return Remains(
-                state: .other, releasesReplies: isLastStateHeld,
+                state: .other, releasesReplies: isLastStateCopied,
                 record: (stop.isFinished, stop.isFinished ? .goOn : .stay))
         }
         let isDiscarded = refusal == .stopped && order?.isScoped != true
@@ -75,7 +75,7 @@ package struct InstanceEnd: Sendable {
         // Without a saved stop, a crash could still lose a send that a reply acknowledges.
         let isSafe = isDiscarded && !isInDoubt && !(facts.hasRecord && facts.copies != .none)
         return Remains(
-            state: isDiscarded ? .stopped : .other, releasesReplies: isSafe || isLastStateHeld,
+            state: isDiscarded ? .stopped : .other, releasesReplies: isSafe || isLastStateCopied,
             record: isHidden || facts.isPassive ? nil : (isStopped, sends),
             sleeps: reason == .idle && isKept)
     }

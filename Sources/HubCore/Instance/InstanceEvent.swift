@@ -46,7 +46,7 @@ package indirect enum InstanceEvent: Sendable {
     // Results. `callersWait` is how much longer a caller may wait for a reply that the copies delay.
     case stateTaken(WorkID, Result<HandedState, SealFault>)
     case stateLabelled(WorkID, HandedState?)
-    case stateHeld(WorkID, Bool, callersWait: Duration)
+    case stateCopied(WorkID, Bool, callersWait: Duration)
     case recovered(WorkID, Recovery)
     case done(WorkID, failure: String? = nil)
     case timePassed(callersWait: Duration)
@@ -83,7 +83,7 @@ package struct InstanceFacts: Sendable {
     /// Whether it is told of its role when it has moved here.
     package var hearsRole = false
     /// Its code has trapped, and must not serve.
-    package var isHeld = false
+    package var isBanned = false
     /// Its own code awaits its stop.
     package var awaitsOwnStop = false
 

@@ -200,7 +200,7 @@ package struct InstanceState: Sendable {
             lift(where: \.isSnapshot, &step)
             pause(.merge(order), until: step.after(Limits.retention))
         case (.renew(let epoch), .serving), (.renew(let epoch), .ending):
-            gate.take(epoch, as: .newLine)
+            gate.take(epoch, as: .newLineage)
             step.add(.renewed(epoch))
         case (.suspend, .serving):
             step.effects += [.refuse(gate.suspend(), .partitioned), .suspended, .cancelTurns(gate.runningTurns)]
@@ -228,7 +228,7 @@ package struct InstanceState: Sendable {
 
         case (.stateTaken(work, let result), _): taken(result, &step)
         case (.stateLabelled(work, let state), _): labelled(state, &step)
-        case (.stateHeld(work, let isHeld, let callersWait), _): copied(isHeld, callersWait, &step)
+        case (.stateCopied(work, let isCopied, let callersWait), _): copied(isCopied, callersWait, &step)
         case (.recovered(work, let recovery), _): recovered(recovery, &step)
         case (.done(work, let failure), _): done(failure, &step)
         case (.timePassed(let callersWait), _): timePassed(callersWait, &step)
@@ -240,7 +240,7 @@ package struct InstanceState: Sendable {
         if phase == .serving, !isPaused, !gate.isSuspended, case let turns = gate.open(), !turns.isEmpty {
             step.add(.runTurns(turns))
         }
-        let mayRun = phase == .serving && !gate.isRetired && !step.facts.isHeld && !isBodyBarred
+        let mayRun = phase == .serving && !gate.isRetired && !step.facts.isBanned && !isBodyBarred
         if body == .runs, !mayRun {
             body = .cancelled
             step.add(.cancelBody)
@@ -295,7 +295,7 @@ extension InstanceState {
 
     private mutating func open(_ order: OpenOrder, _ step: inout Step) {
         lift(where: { _ in true }, &step)
-        gate.take(order.epoch, as: .newLine)
+        gate.take(order.epoch, as: .newLineage)
         var own: HandedState?
         if case .state(let state) = note { own = state }
         pause(.opening(StartingState(order, own: own)))
@@ -322,8 +322,8 @@ extension InstanceState {
     /// Its record and its copies begin.
     private mutating func enter(from start: StartingState?, _ step: inout Step) {
         if let start, let copy = start.state?.gate {
-            let line: Continuation = start.isUnbroken ? .unbroken : .newLine
-            gate = Gate(continuing: copy, under: gate.epoch, as: line, concurrent: step.facts.isConcurrent)
+            let lineage: Continuation = start.isUnbroken ? .unbroken : .newLineage
+            gate = Gate(continuing: copy, under: gate.epoch, as: lineage, concurrent: step.facts.isConcurrent)
         }
         hasServed = true
         step.add(.enter(start))
@@ -452,11 +452,11 @@ extension InstanceState {
         ask(.awaitCopies, as: .copies(state, limit: step.after(order.retention)), within: Limits.pauseLimit / 2, &step)
     }
 
-    private mutating func copied(_ isHeld: Bool, _ callersWait: Duration, _ step: inout Step) {
+    private mutating func copied(_ isCopied: Bool, _ callersWait: Duration, _ step: inout Step) {
         guard pauses[0].isMove, case .copies(let state, _) = pauses[0].stage else {
-            return terminate(isLastStateHeld: isHeld, &step)
+            return terminate(isLastStateCopied: isCopied, &step)
         }
-        if isHeld || callersWait <= .zero { handOver(state, &step) } else { abort(0, .busy, &step) }
+        if isCopied || callersWait <= .zero { handOver(state, &step) } else { abort(0, .busy, &step) }
     }
 
     private mutating func handOver(_ state: HandedState, _ step: inout Step) {
@@ -491,7 +491,7 @@ extension InstanceState {
         case (.end, .rival):
             if fault != .busy { step.add(.warn(.notMerged(fault.text))) }
             return copyLastState(&step)
-        case (.end, _): return terminate(isLastStateHeld: false, &step)
+        case (.end, _): return terminate(isLastStateCopied: false, &step)
         case (.snapshot(let reader), _): step.add(.snapshot(.failure(fault), reader: reader))
         case (.move(let order), _): step.add(.report(.notSealed(order.instance, fault)))
         case (.merge(let order), _): step.effects += [.warn(.notMerged(fault.text)), .report(.took(order.instance))]
@@ -511,7 +511,8 @@ extension InstanceState {
             pauses[index].due = min(limit, step.after(callersWait))
         case (_, .copies): copied(false, callersWait, &step)
         case (_, .taking), (_, .rival): abort(index, .noState("it did not return in time"), &step)
-        case (.end, .turns): cancelTurns(within: min(shutdown(step), Limits.leaving) * Limits.lateShutdownShare, &step)
+        case (.end, .turns):
+            cancelTurns(within: min(shutdown(step), Limits.leaving) * Limits.lateShutdownFraction, &step)
         case (.end, .cancelledTurns):
             let unfinished = (isBodyRunning ? ["run()"] : []) + gate.runningTurns.map { "turn \($0)" }
             step.add(.warn(.abandoned(unfinished: unfinished.joined(separator: ", "))))
@@ -611,20 +612,20 @@ extension InstanceState {
 
     private mutating func copyLastState(_ step: inout Step) {
         if let stop = end?.stop, !stop.hasState || step.facts.copies == .none {
-            return terminate(isLastStateHeld: true, &step)
+            return terminate(isLastStateCopied: true, &step)
         }
         guard hasServed, end?.stop != nil || end?.copiesLastState(step.facts, isStopAsked: isStopAsked) == true else {
-            return terminate(isLastStateHeld: nil, &step)
+            return terminate(isLastStateCopied: nil, &step)
         }
-        if isQuiet { take(&step) } else { terminate(isLastStateHeld: false, &step) }
+        if isQuiet { take(&step) } else { terminate(isLastStateCopied: false, &step) }
     }
 
     /// - Parameter isLastStateHeld: `nil` if the copies do not need it.
-    private mutating func terminate(isLastStateHeld: Bool?, _ step: inout Step) {
+    private mutating func terminate(isLastStateCopied: Bool?, _ step: inout Step) {
         guard var end else { return }
-        if let isLastStateHeld {
-            end.isLastStateHeld = isLastStateHeld && (end.stop == nil || step.facts.isOwned)
-            if !isLastStateHeld, end.reason == .idle {
+        if let isLastStateCopied {
+            end.isLastStateCopied = isLastStateCopied && (end.stop == nil || step.facts.isOwned)
+            if !isLastStateCopied, end.reason == .idle {
                 end.exit = .failed("its state could not be stored before sleeping")
             }
             note = .end(end)
@@ -637,7 +638,7 @@ extension InstanceState {
     /// It follows `terminate`, which may send too.
     private mutating func passOnDebts(_ step: inout Step) {
         guard let end, end.stop != nil else { return finish(&step) }
-        guard end.isLastStateHeld else {
+        guard end.isLastStateCopied else {
             step.add(.warn(.stopNotSaved))
             return finish(&step)
         }

@@ -41,7 +41,8 @@ package struct StartingState: Sendable {
 
     /// Whether a shared store has nothing but the erasure of this start's state.
     package func isErased(since start: Stamp?) -> Bool {
-        guard let start, state == nil, let stop = fenced?.line.earlier.first(where: { $0.line == .stop })?.epoch.stamp
+        guard let start, state == nil,
+            let stop = fenced?.lineage.earlier.first(where: { $0.lineage == .stop })?.epoch.stamp
         else { return false }
         return stop == Stamp(erasingUpTo: stop.time) && stop >= start
     }
@@ -72,14 +73,14 @@ extension StartOrder {
 }
 
 extension StartOrder {
-    /// Whether the child was guessed, and the search has not shown that it may start so.
+    /// Whether the child was speculative, and the search has not shown that it may start so.
     package func isRefuted(by recovery: Recovery?) -> Bool {
-        guard let guess else { return false }
+        guard let speculation else { return false }
         guard let recovery else { return true }
         if case .unreachable = recovery { return true }
         guard case .run(let copy, _, _) = recovery, var stored = copy?.child else { return false }
         stored.nodes = child.nodes
-        if guess == .butForIdleTime { stored.idle = child.idle }
+        if speculation == .butForIdleTime { stored.idle = child.idle }
         return stored != child
     }
 }

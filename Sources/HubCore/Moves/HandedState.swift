@@ -13,12 +13,12 @@ package struct HandedState: Hashable, Sendable {
     /// The state was committed to an earlier target, which may have served calls before it was lost.
     package var isReoffered = false
     /// At most one element, so that a state without copies pays one word.
-    private var lines: [StateLine] = []
+    private var lineages: [Lineage] = []
 
-    /// `nil` for a state that no replica or store gets, and for one from a release without lines.
-    package var line: StateLine? {
-        get { lines.first }
-        set { lines = newValue.map { [$0] } ?? [] }
+    /// `nil` for a state that no replica or store gets, and for one from a release without lineages.
+    package var lineage: Lineage? {
+        get { lineages.first }
+        set { lineages = newValue.map { [$0] } ?? [] }
     }
 
     /// What few states have.
@@ -82,7 +82,7 @@ package struct HandedState: Hashable, Sendable {
     package static let blankBytes: [UInt8] = [0xF7]
     package var isBlank: Bool { bytes == Self.blankBytes }
     /// Whether a store may go without it, because to find no state means the same.
-    package var isImplied: Bool { isBlank && line?.unchangedSince == .nothing }
+    package var isImplied: Bool { isBlank && lineage?.unchangedSince == .nothing }
 
     /// The version for a ``Copy``: the finished turns plus one, because 0 means unknown.
     package var version: UInt64 { gate.version &+ 1 }

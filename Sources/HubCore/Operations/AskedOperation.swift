@@ -89,8 +89,8 @@ extension AskedOperation.Work {
         if case .start(_, let options) = self { options.onFailure == .rollBack } else { false }
     }
 
-    package var isGuess: Bool {
-        if case .start(_, let options) = self { options.isGuess } else { false }
+    package var isSpeculative: Bool {
+        if case .start(_, let options) = self { options.isSpeculative } else { false }
     }
 
     package var isDeclared: Bool {

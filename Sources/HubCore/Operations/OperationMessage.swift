@@ -30,7 +30,7 @@ package struct OperationRequest: Equatable, Sendable {
     /// retried.
     package var isDeclared = false
     /// The asker has not looked for stored specifications. The owner answers `unknown` where that is needed after all.
-    package var isGuess = false
+    package var isSpeculative = false
     /// See ``StopOptions/leavesKeys``.
     package var leavesKeys = false
     /// The turns that wait for the operation. A stopped process that runs one of them ends after that turn.

@@ -12,8 +12,9 @@ package struct StartOrder: Equatable, Sendable {
     package var place = UInt32.none
     /// The instance is unreachable until it is opened.
     package var isHidden = false
-    /// Make a husk: an instance that carries the child's state and runs none of its code, because that has trapped.
-    package var isHusk = false
+    /// Make a state-only instance: an instance that carries the child's state and runs none of its code, because that
+    /// has trapped.
+    package var isStateOnly = false
     /// The instance only saves the child's stop. See ``StopMachine``.
     package var finishesStop = false
     /// See ``StopOptions/leavesKeys``.
@@ -24,9 +25,9 @@ package struct StartOrder: Equatable, Sendable {
     package var state: HandedState?
     package var role = Role.active
     /// Set if the child is as a caller describes it. Its start fails if another specification is stored.
-    package var guess: Guess?
+    package var speculation: Speculation?
 
-    package enum Guess: Equatable, Sendable {
+    package enum Speculation: Equatable, Sendable {
         case exact
         /// The host goes by the kind's idle time, whatever is stored.
         case butForIdleTime

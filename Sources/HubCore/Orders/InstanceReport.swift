@@ -5,7 +5,7 @@ package enum InstanceReport: Equatable, Sendable {
     case started([InstanceID])
     /// Its initializer waits for the hub.
     case waits(InstanceID)
-    /// Its guessed specification holds, and its initializer is about to run.
+    /// Its speculative specification holds, and its initializer is about to run.
     case confirmed(InstanceID)
     /// The instance is stopping, and ends after the turn that awaits the stop.
     case letGo(InstanceID)

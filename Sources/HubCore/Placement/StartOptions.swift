@@ -16,8 +16,8 @@ public struct StartOptions: Hashable, Sendable {
     public var nodes: [ChildID: [NodeName]]
     /// Whether the children are declared in the configuration.
     package var isDeclared = false
-    /// See ``OperationRequest/isGuess``.
-    package var isGuess = false
+    /// See ``OperationRequest/isSpeculative``.
+    package var isSpeculative = false
     /// The children that are asleep. Their nodes were recorded earlier, perhaps by another strategy, and may be absent.
     /// The value is ``StartItem/sleptUnder``.
     package var sleepers: [ChildID: Epoch] = [:]

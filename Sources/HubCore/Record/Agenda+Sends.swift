@@ -82,7 +82,7 @@ struct Courier: Sendable {
 // last number of each origin, and is told to forget it once no instance can repeat the send. For that, an attempt
 // begins only within `Limits.sendConfirmation` of a commit, which an instance that was replaced cannot get.
 extension Agenda {
-    /// - Parameter sender: the process that a clerk makes it for.
+    /// - Parameter sender: the process that a system process makes it for.
     package mutating func send(
         _ call: KeptCall, to receiver: Receiver, start: Child?, then: CallBack? = nil, for sender: ChildID? = nil
     ) throws(HubError) {
@@ -112,10 +112,10 @@ extension Agenda {
     }
 
     /// It needs no room, because it replaces what it carries.
-    package mutating func send(_ calls: [KeptCall], to clerk: Clerk) {
+    package mutating func send(_ calls: [KeptCall], to target: SystemTarget) {
         for call in calls {
             courier.lastNumber += 1
-            enqueue(KeptSend(SendID(origin, courier.lastNumber), to: clerk.receiver, call, start: clerk.start))
+            enqueue(KeptSend(SendID(origin, courier.lastNumber), to: target.receiver, call, start: target.start))
         }
     }
 
@@ -211,7 +211,7 @@ extension Agenda {
     /// - Returns: whether the outbox still has it at the head of a lane.
     package mutating func giveUp(send id: String) -> Bool {
         guard let send = state.sends.values.lazy.compactMap(\.first).first(where: { $0.id.text == id }),
-            !send.receiver.kind.isClerk
+            !send.receiver.kind.isSystem
         else { return false }
         let fresh = Courier.Lane(mayHaveRun: mayHaveRun(send))
         courier.lanes[send.receiver, default: fresh].isDropped = true
@@ -255,8 +255,8 @@ extension Agenda {
             if case .impossible = delivery, isOrphan { isDropped = true }
             if let since = lane.missingSince, since.duration(to: now) >= Limits.sendPatience { isGivenUp = true }
         }
-        // What is on its way to a clerk has no other place to go.
-        isGivenUp = isDropped || (isGivenUp && !receiver.kind.isClerk)
+        // What is on its way to a system process has no other place to go.
+        isGivenUp = isDropped || (isGivenUp && !receiver.kind.isSystem)
         let outcome: Outcome? = isGivenUp ? (lane.mayHaveRun ? .unknown : .notExecuted) : nil
         apply(.sendFailed(receiver, failures, abandoned: outcome, count: isGivenUp ? count : 1))
         // A successor must not make a send that was reported as given up.
@@ -293,7 +293,7 @@ extension Agenda {
         var (letters, lane) = ([KeptSend](), Receiver?.none)
         for send in sends where state.sends[send.receiver]?.first?.id == send.id {
             let isTold = callBack(send, with: .givenUp(send.abandoned ?? .unknown), at: wall)
-            if !isTold, !send.receiver.kind.isClerk, !courier.isLeaving { letters.append(send) }
+            if !isTold, !send.receiver.kind.isSystem, !courier.isLeaving { letters.append(send) }
             remove(send, at: wall, goesOn: false)
             (isChanged, lane) = (true, send.receiver)
         }

@@ -2,8 +2,8 @@
 
 internal import DequeModule
 
-/// Where one process's sends to a clerk go.
-package struct Clerk: Equatable, Sendable {
+/// Where one process's sends to a system process go.
+package struct SystemTarget: Equatable, Sendable {
     package let receiver: Receiver
     package let start: Child
     package let sender: ChildID
@@ -15,8 +15,8 @@ package struct Clerk: Equatable, Sendable {
 
 /// How far an instance's record is with its stop.
 struct RecordEnding: Sendable {
-    /// `nil` in a hub that cannot run clerks.
-    var heir: Clerk?
+    /// `nil` in a hub that cannot run system processes.
+    var heir: SystemTarget?
     /// How many sends a process that stops itself has left, and when it stops waiting for the next to be delivered.
     var delivering: (left: Int, until: Instant)?
     var isPostponed = false
@@ -33,7 +33,7 @@ struct RecordEnding: Sendable {
 extension Agenda {
     /// The process asks for its stop. If it owes anything, the request is saved, and this instance or a successor stops
     /// once it has delivered its sends.
-    package mutating func postponesStop(heir: Clerk? = nil, at wall: WallTime = 0) -> Bool {
+    package mutating func postponesStop(heir: SystemTarget? = nil, at wall: WallTime = 0) -> Bool {
         guard settings.hasCopies, !isOrphan, !ending.isDue else { return false }
         ending.heir = heir ?? ending.heir
         let needsHeir = !running.isEmpty || state.memoryEnds > wall || !state.callBacks.isEmpty || state.hasLeftSends
@@ -67,7 +67,7 @@ extension Agenda {
     }
 
     /// Call this before the state with the stop mark is taken.
-    package mutating func freeze(for heir: Clerk?, leavesKeys: Bool) {
+    package mutating func freeze(for heir: SystemTarget?, leavesKeys: Bool) {
         (ending.heir, ending.isFrozen) = (heir, heir != nil)
         for change in state.stopMark(leavesKeys: leavesKeys) { apply(change) }
     }
@@ -75,7 +75,8 @@ extension Agenda {
     /// Takes out what goes to the heir.
     ///
     /// - Parameter heir: `nil` for that of ``freeze(for:leavesKeys:)``.
-    package mutating func takeDebts(for heir: Clerk? = nil, at wall: WallTime) -> (Clerk, [RecordChange])? {
+    package mutating func takeDebts(for heir: SystemTarget? = nil, at wall: WallTime) -> (SystemTarget, [RecordChange])?
+    {
         guard let heir = heir ?? ending.heir else { return nil }
         var debts = state.memory(withKeys: state.isStopAsked, at: wall)
         for timer in state.callBacks {
@@ -101,13 +102,13 @@ extension Agenda {
     /// A tombstone has met an instance that may have been replaced. Its sends may be in no other record, or be delivered
     /// and forgotten long ago, so it can neither drop nor make them.
     ///
-    /// - Returns: the sends and call-backs that a reply may have acknowledged, and the parcels for clerks.
-    package mutating func orphanInDoubt(for clerk: Clerk) -> [KeptSend] {
+    /// - Returns: the sends and call-backs that a reply may have acknowledged, and the parcels for system processes.
+    package mutating func orphanInDoubt(for target: SystemTarget) -> [KeptSend] {
         var owed = state.allSends.filter { send in
             let isSaved = send.id.origin != origin || send.id.number <= committed?.sends ?? 0
-            return isSaved || !settings.isSynchronous || send.receiver.kind.isClerk
+            return isSaved || !settings.isSynchronous || send.receiver.kind.isSystem
         }
-        if let kind = settings.kind { owed += state.callBacks.map { KeptSend(unmade: $0, of: kind, clerk, .unknown) } }
+        if let kind = settings.kind { owed += state.callBacks.map { KeptSend(unmade: $0, of: kind, target, .unknown) } }
         discardSends()
         orphan(isAlone: false)
         ending.isInDoubt = true
@@ -186,7 +187,7 @@ extension LibraryState {
 extension KeptSend {
     /// A call-back as a send of the stopped process to itself, which is given up. Its id follows from the timer's name,
     /// so an heir that gets it twice reports it once.
-    fileprivate init(unmade timer: KeptTimer, of kind: ProcessKind, _ heir: Clerk, _ outcome: Outcome) {
+    fileprivate init(unmade timer: KeptTimer, of kind: ProcessKind, _ heir: SystemTarget, _ outcome: Outcome) {
         let origin = Stamp(time: 1, incarnation: Incarnation(rawValue: XXHash64.hash(timer.name)))
         self.init(
             SendID(origin, 1), to: Receiver(heir.sender, of: heir.receiver.hub, kind: kind), timer.call, start: nil)

@@ -234,10 +234,10 @@ extension Agenda {
     }
 
     /// - Parameter isHeld: `false` if the copies have failed to take it.
-    package mutating func ended(_ commit: Commit, isHeld: Bool, at now: Instant) {
+    package mutating func ended(_ commit: Commit, isCopied: Bool, at now: Instant) {
         commitsUnderWay -= 1
-        if isHeld, commit.serial > committed?.serial ?? 0 { committed = commit }
-        if !isHeld { (wantsCommit, pausedUntil) = (true, now.advanced(by: Limits.copyRetry)) }
+        if isCopied, commit.serial > committed?.serial ?? 0 { committed = commit }
+        if !isCopied { (wantsCommit, pausedUntil) = (true, now.advanced(by: Limits.copyRetry)) }
         courier.unpark()
     }
 

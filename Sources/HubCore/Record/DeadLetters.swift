@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The sends of a hub that were given up, oldest first. It is the state of a clerk.
+/// The sends of a hub that were given up, oldest first. It is the state of a system process.
 package struct DeadLetters: Codable, Sendable {
     package struct Letter: Codable, Sendable {
         package let id: String

@@ -163,7 +163,7 @@ package struct KeptSend: Hashable, Sendable {
     /// Set once it is given up, with what is known of its effect. It stays until that has been reported.
     package var abandoned: Outcome?
     package var then: CallBack?
-    /// The process that made it, if a clerk has it.
+    /// The process that made it, if a system process has it.
     package var sender: ChildID?
     /// Only on the way to an heir: no attempt can have run.
     package var isUntried = false
@@ -179,7 +179,7 @@ package struct KeptSend: Hashable, Sendable {
 
     package var once: Once { .send(id, wantsAnswer: then != nil) }
 
-    /// As a clerk gets it.
+    /// As a system process gets it.
     package func passedOn(by child: ChildID) -> KeptSend {
         var send = self
         (send.then, send.sender) = (nil, sender ?? child)

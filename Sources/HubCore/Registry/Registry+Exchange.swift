@@ -15,7 +15,7 @@ extension Registry {
         var summary = Summary(
             round: round, horizon: horizon, isReady: isReady, passesOn: settings.passesOn, digest: digest,
             slices: sliceSummaries)
-        (summary.answersSearches, summary.takesGuesses, summary.hasShare) = (true, true, settings.hasShare)
+        (summary.answersSearches, summary.takesSpeculativeStarts, summary.hasShare) = (true, true, settings.hasShare)
         return summary
     }
 

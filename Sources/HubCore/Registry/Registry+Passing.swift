@@ -40,7 +40,9 @@ extension Registry {
     mutating func heard(_ summary: Summary, from place: Int) {
         let passesOn = summary.passesOn
         peers[place].answersSearches = summary.answersSearches
-        (peers[place].takesGuesses, peers[place].hasShare) = (summary.takesGuesses, summary.hasShare)
+        (peers[place].takesSpeculativeStarts, peers[place].hasShare) = (
+            summary.takesSpeculativeStarts, summary.hasShare
+        )
         if settings.passesOn, (peers[place].passesOn ?? true) != passesOn { (needsChoice, hasNews) = (true, true) }
         peers[place].passesOn = passesOn
     }

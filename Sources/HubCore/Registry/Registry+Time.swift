@@ -74,7 +74,7 @@ extension Registry {
             if slices[slice].resync?.isClosing == true { close(slice, budget: &budget, at: now, into: &actions) }
         }
         collect(at: now, budget: &budget, into: &actions)
-        sweepGraves(budget: &budget, into: &actions)
+        forgetOldTombstones(budget: &budget, into: &actions)
         if hasWork { actions.append(.continueWork) }
     }
 }
@@ -96,7 +96,7 @@ extension Registry {
         while budget > 0, isCollectable(at: now), let tombstone = tombstones.popFirst() {
             if let place = sweep { sweep = max(0, place - 1) }
             budget -= 1
-            guard isLaid(tombstone) else { continue }
+            guard isCurrent(tombstone) else { continue }
             horizon = max(horizon, since(of: Slot(tombstone.slot)))
             noteForgotten(Slot(tombstone.slot))
             erase(Slot(tombstone.slot))
@@ -116,13 +116,13 @@ extension Registry {
     }
 
     /// Removes the tombstones that an adopted horizon covers.
-    private mutating func sweepGraves(budget: inout Int, into actions: inout [RegistryAction]) {
+    private mutating func forgetOldTombstones(budget: inout Int, into actions: inout [RegistryAction]) {
         guard var place = sweep else { return }
         while budget > 0, place < tombstones.count {
             let tombstone = tombstones[place]
             place += 1
             budget -= 1
-            guard isLaid(tombstone), since(of: Slot(tombstone.slot)) <= horizon else { continue }
+            guard isCurrent(tombstone), since(of: Slot(tombstone.slot)) <= horizon else { continue }
             noteForgotten(Slot(tombstone.slot))
             erase(Slot(tombstone.slot))
             free(Slot(tombstone.slot))
@@ -131,7 +131,7 @@ extension Registry {
     }
 
     /// Whether this tombstone is still the child's current entry.
-    private func isLaid(_ tombstone: Tombstone) -> Bool {
+    private func isCurrent(_ tombstone: Tombstone) -> Bool {
         let row = desiredEntries[tombstone.slot]
         return row.state == .stopped && row.stamp == tombstone.stamp
     }

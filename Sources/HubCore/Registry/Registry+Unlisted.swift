@@ -4,16 +4,16 @@
 
 /// How much of a row the peers get.
 package enum Exposure: UInt8, Hashable, Sendable {
-    /// → guessed, once it sleeps
+    /// → speculative, once it sleeps
     case listed
     /// The specification is a caller's, and the stored one may differ. → announced, unlisted, listed
-    case guessed
-    /// A guess whose copy the peers get. → listed, or unlisted and asleep
+    case speculative
+    /// A speculative start whose copy the peers get. → listed, or unlisted and asleep
     case announced
-    /// → listed, guessed
+    /// → listed, speculative
     case unlisted
 
-    package var isGuess: Bool { self == .guessed || self == .announced }
+    package var isSpeculative: Bool { self == .speculative || self == .announced }
 }
 
 extension Registry {
@@ -26,11 +26,11 @@ extension Registry {
     /// The entry as peers may get it.
     func listedEntry(of slot: Slot) -> DesiredChild? { isListed(slot) ? desiredEntry(of: slot) : nil }
 
-    /// Tells the peers of a running child: of a guess only its copy, and the rest when it is confirmed.
+    /// Tells the peers of a running child: of a speculative start only its copy, and the rest when it is confirmed.
     package mutating func list(_ slot: Slot, at now: Instant, into actions: inout [RegistryAction]) {
         switch exposure(of: slot) {
         case .listed, .announced: break
-        case .guessed:
+        case .speculative:
             desiredEntries[slot.index].exposure = .announced
             listCopy(of: slot)
         case .unlisted:
@@ -41,9 +41,9 @@ extension Registry {
     }
 
     /// No other specification is stored.
-    mutating func confirmGuess(_ slot: Slot, at now: Instant, into actions: inout [RegistryAction]) {
+    mutating func confirmSpeculation(_ slot: Slot, at now: Instant, into actions: inout [RegistryAction]) {
         let exposure = exposure(of: slot)
-        guard exposure.isGuess else { return }
+        guard exposure.isSpeculative else { return }
         desiredEntries[slot.index].exposure = .unlisted
         touch(slot)
         if exposure == .announced { list(slot, at: now, into: &actions) }
@@ -63,9 +63,9 @@ extension Registry {
         // A sleep is that of another instance. It replaces only an older tombstone, which would let in a late entry.
         if entry.stopReason == .sleep { return !hasLocalTombstone(slot) || entry.version <= version(of: slot) }
         if hasLocalTombstone(slot) || entry.version > version(of: slot) { return false }
-        if exposure(of: slot).isGuess {
-            // No exchange completes while a guess stands against a peer's entry, and a guess that has not begun may
-            // be waiting for that exchange. Its askers start the child again, in the registry.
+        if exposure(of: slot).isSpeculative {
+            // No exchange completes while a speculative start stands against a peer's entry, and a speculative start
+            // that has not begun may be waiting for that exchange. Its askers start the child again, in the registry.
             guard ownCopy(of: slot) != nil else { return false }
             // An older entry that runs nowhere may be from before a sleep, which would come back and end this instance.
             let isStale = entry.isOfSleeper && !hasForeignCopy(slot)

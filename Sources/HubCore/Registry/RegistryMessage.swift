@@ -165,8 +165,8 @@ package struct Summary: Equatable, Sendable {
     package var passesOn: Bool
     /// Whether the sender's release knows ``HubMessage/sought(_:_:)``.
     package var answersSearches = false
-    /// Whether the sender's release knows ``OperationRequest/isGuess``.
-    package var takesGuesses = false
+    /// Whether the sender's release knows ``OperationRequest/isSpeculative``.
+    package var takesSpeculativeStarts = false
     /// Whether the sender may run unlisted children.
     package var hasShare = false
     /// The digest of all desired entries.

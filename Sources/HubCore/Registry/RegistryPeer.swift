@@ -35,7 +35,7 @@ struct RegistryPeer: Equatable, Sendable {
     /// Assumed until the peer's first summary.
     var answersSearches = true
     /// `nil` until its first summary.
-    var takesGuesses: Bool?
+    var takesSpeculativeStarts: Bool?
     var hasShare: Bool?
     /// Whether the strategy lists the peer as a recipient of this node.
     var isRecipient = false

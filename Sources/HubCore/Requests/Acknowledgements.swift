@@ -58,7 +58,7 @@ extension Acknowledgements {
         if !hub.registry.isListed(slot) { return say(.decided(.started(route, holders: 0), stamp: .zero), place, &hub) }
         // Without a mark, it was listed after the request, perhaps by another node.
         let (stamp, mark) = mark == 0 ? (hub.registry.stamp(of: slot), hub.registry.log.last) : (stamp, mark)
-        hold(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        awaitHolders(.started(route, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
     /// Whether the route points to a local instance that a restart is replacing.
@@ -78,7 +78,7 @@ extension Acknowledgements {
         }
         guard hub.activation(of: slot)?.node == host else { return }
         hub.decided.unwatch(slot, place)
-        hold(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        awaitHolders(.changed(holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
     /// A stop is complete once every possible host has left, or holds the tombstone and has no copy.
@@ -102,7 +102,7 @@ extension Acknowledgements {
             if isRunning { return waitForHosts(slot) }
         }
         hub.decided.unwatch(slot, place)
-        hold(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
+        awaitHolders(.stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &hub)
     }
 
     /// Queues the child for a recheck, because acknowledgements do not mark children dirty.
@@ -123,7 +123,7 @@ extension Acknowledgements {
     // MARK: - Holders
 
     /// Answers a completed item once enough members hold its desired record.
-    mutating func hold(
+    mutating func awaitHolders(
         _ outcome: ChildOutcome, _ stamp: Stamp, _ mark: DesiredMark, _ slot: Slot, _ place: ItemPlace,
         _ hub: inout HubContext
     ) {

@@ -23,7 +23,7 @@ extension Requests {
 
     /// A node that has been drained still makes calls, for which it must find unlisted children.
     func outlastsDrain(_ work: AskedOperation.Work, _ hub: inout HubContext) -> Bool {
-        work.isGuess && !hub.candidates.isEmpty
+        work.isSpeculative && !hub.candidates.isEmpty
     }
 
     /// Rejects an operation by failing all its children.
@@ -135,7 +135,7 @@ extension Requests {
                 stamp: operation.work.isUndo ? operation.firstStamp : operation.stamp,
                 remaining: hub.now.duration(to: operation.deadline), work: work(of: operation, chunk, places, &hub))
             request.isDeclared = operation.work.isDeclared
-            request.isGuess = operation.work.isGuess
+            request.isSpeculative = operation.work.isSpeculative
             request.chain = operation.chain
             if case .stop(_, _, let leavesKeys) = operation.work { request.leavesKeys = leavesKeys }
             operation.noteAsked(owner, for: places, of: chunk, at: hub.now)

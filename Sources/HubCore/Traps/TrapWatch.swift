@@ -8,10 +8,10 @@ struct TrapWatch: Equatable, Sendable {
     }
 
     var ledger = TrapLedger()
-    /// The holds on this node.
-    private(set) var holds = Holds()
+    /// The bans on this node.
+    private(set) var bans = Bans()
     /// The quarantines of each release that has trapped.
-    private var quarantines: [Release: Holds] = [:]
+    private var quarantines: [Release: Bans] = [:]
     /// When the back-off after each recent trap ends.
     private var backoffs: [Stamp: Instant] = [:]
     /// Members tell their release only once there is a trap.
@@ -42,21 +42,21 @@ struct TrapWatch: Equatable, Sendable {
 
     mutating func update(on release: Release, at now: Instant) {
         backoffs = backoffs.filter { $0.value > now }
-        holds = ledger.holds(on: release) { [backoffs] in backoffs[$0.stamp] != nil }
+        bans = ledger.bans(on: release) { [backoffs] in backoffs[$0.stamp] != nil }
         quarantines = [:]
         for release in Set(ledger.traps.map(\.release)) {
-            let holds = ledger.holds(on: release) { _ in false }
-            if !holds.isEmpty { quarantines[release] = holds }
+            let bans = ledger.bans(on: release) { _ in false }
+            if !bans.isEmpty { quarantines[release] = bans }
         }
     }
 
     /// Whether the child is quarantined on the nodes of any release.
     func isQuarantined(_ child: ChildID, _ kind: ProcessKind) -> Bool {
-        quarantines.values.contains { $0.hold(of: child, kind) != nil }
+        quarantines.values.contains { $0.ban(of: child, kind) != nil }
     }
 
     /// Whether the node is known to run a release in which the child is not quarantined.
     func isFree(_ child: ChildID, _ kind: ProcessKind, on node: NodeName) -> Bool {
-        releases[node].map { quarantines[$0.release]?.hold(of: child, kind) == nil } ?? false
+        releases[node].map { quarantines[$0.release]?.ban(of: child, kind) == nil } ?? false
     }
 }

@@ -68,7 +68,7 @@ extension Limits {
     /// The most stuck sends that a node names.
     package static let stuckSends = 100
 
-    // MARK: Clerks
+    // MARK: System processes
 
     /// How long an heir keeps a receipt: twice as long as its sender tries.
     package static let owedReceiptTime = sendPatience * 2
@@ -86,7 +86,7 @@ extension Limits {
     package static let heirReview: Duration = .seconds(20)
     package static let heirIdle: Duration = .seconds(1)
     package static let deadLettersIdle: Duration = .seconds(60)
-    /// What one send to a clerk carries, unless one change is larger.
+    /// What one send to a system process carries, unless one change is larger.
     package static let parcelBytes = 256 << 10
     package static let digestsPerChange = 4_096
     package static let deadLetters = 10_000

@@ -10,7 +10,7 @@ extension Limits {
     package static let rowsPerShareRepeat = 12_500
     /// How often readers' nodes repeat which processes they follow. Owners forget after twice that, at the earliest.
     package static let followsRepeat: Duration = .seconds(20)
-    /// The operations that may wait for one guess. Further ones are repeated by their askers.
+    /// The operations that may wait for one speculative start. Further ones are repeated by their askers.
     package static let parkedRequests = 256
     /// A node remembers the routes of up to twice this many unlisted processes that it has called.
     package static let recentRoutes = 4_096

@@ -17,7 +17,7 @@ package enum Limits {
     /// Outbound bytes queued on one connection before calls fail with `overloaded`.
     package static let outboundBytes = 64 << 20
     /// The arguments that a node may have under way to one process, and the size from which a call counts.
-    package static let outboundShareBytes = outboundBytes / 2
+    package static let outboundQuotaBytes = outboundBytes / 2
     package static let largeCallBytes = 1 << 10
     /// One piece of a bulk transfer.
     package static let bulkChunkBytes = 256 << 10
@@ -73,7 +73,7 @@ package enum Limits {
     package static let quickTurn: Duration = .microseconds(200)
     /// The time that turns get to end if they are cancelled after a child's `shutdown` time, as a share of that time.
     /// Both together must leave room for a restart or move within `operationDeadline`.
-    package static let lateShutdownShare = 0.4
+    package static let lateShutdownFraction = 0.4
     /// The tracing context in the envelope of a call.
     package static let traceBytes = 2 << 10
     /// The encoded arguments of a call: the frame size minus the largest envelope.
@@ -332,9 +332,9 @@ package enum Limits {
     package static let copiesUnheard: Duration = .seconds(60)
     /// Children per copy message.
     package static let copiesPerMessage = 512
-    /// The lines that a state remembers having taken over from. A copy from an older one looks like a fork.
-    package static let earlierLines = 12
-    package static let earlierLinesOfInstance = 8
+    /// The lineages that a state remembers having taken over from. A copy from an older one looks like a fork.
+    package static let earlierLineages = 12
+    package static let earlierLineagesOfInstance = 8
     /// How far beyond a promise a directory's floor is saved, in the ticks of a stamp: one second.
     package static let floorAhead: UInt64 = 1_000 << 16
     /// How long the promise for a child that is not listed is kept before it is rounded up into the floor.

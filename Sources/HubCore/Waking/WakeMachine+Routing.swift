@@ -64,7 +64,7 @@ package struct WakeRequest: Sendable {
     }
 
     /// Whether the wake can do without a search by the caller: the owner's search then comes before the initializer.
-    package var mayGuess: Bool {
+    package var maySpeculate: Bool {
         guard let origin, origin.idle != nil else { return false }
         if hasUnlisted, isEntity || origin.kind == .heir { return origin.tags.isEmpty && origin.metadata.isEmpty }
         return hasStore && isHashed && !awaitsReunion && hasState && !hasStartHooks && origin.nodes.isEmpty
@@ -125,7 +125,7 @@ extension WakeMachine {
         case .fault(let fault)?: return .failed(fault)
         case nil: break
         }
-        if let origin, request.mayGuess { return .wakes(.guessed(origin)) }
+        if let origin, request.maySpeculate { return .wakes(.speculative(origin)) }
         return .wakes(.called(child, origin: origin))
     }
 }
@@ -138,7 +138,8 @@ extension WakeEvent {
         if let route = outcome.unlistedRoute {
             self = .located(number, child, route)
         } else {
-            // A guess that was turned down, or a child that has stopped again, is started by the calls that still wait.
+            // A speculative start that was turned down, or a child that has stopped again, is started by the calls that
+            // still wait.
             self = .started(number, child, outcome.isFailure && outcome != .failed(.unknown) ? fault() : nil)
         }
     }

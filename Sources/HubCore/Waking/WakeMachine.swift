@@ -4,7 +4,7 @@ package enum WakeEvent<Fault: Sendable>: Sendable {
     /// - Parameter origin: how to start the child if it is not asleep.
     case called(ChildID, origin: Child?)
     /// Like `called`, but the owner searches for the state, and nobody before it.
-    case guessed(Child)
+    case speculative(Child)
     /// The copy is `nil` if the stores have none.
     case lookedUp(ChildID, FoundCopy?)
     case lookupFailed(ChildID, Fault)
@@ -53,11 +53,11 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case searching(since: Instant)
         /// The number is 0 until a round begins. → failed, or gone
         case starting(UInt64, hadOrigin: Bool)
-        /// The owner is asked to start this origin. → misguessed, failed, or gone
-        case guessing(UInt64, Child)
-        /// The owner has turned the guess down, or the child has served its calls and ended already. So only a call that
-        /// still waits starts it. → lookingUp, or gone
-        case misguessed(until: Instant)
+        /// The owner is asked to start this origin. → refuted, failed, or gone
+        case speculating(UInt64, Child)
+        /// The owner has turned the speculative start down, or the child has served its calls and ended already. So
+        /// only a call that still waits starts it. → lookingUp, or gone
+        case refuted(until: Instant)
         /// The owner has just named a route that a call could not use. → gone
         case resting(until: Instant)
         /// → lookingUp, or gone
@@ -70,7 +70,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     /// What the last search for each child found, and when. That says nothing to a call that began later.
     private var misses: [ChildID: (failure: Failure, at: Instant, until: Instant)] = [:]
     private var unlooked: [ChildID] = []
-    private var guesses: [Child] = []
+    private var speculates: [Child] = []
     private var routes = RecentRoutes()
     private var unstarted: [(child: Child, sleptUnder: Epoch?)] = []
     /// The children that the current round waits for.
@@ -93,7 +93,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         round.began.advanced(by: min(Limits.wakeRound * round.left.count, Limits.longestWakeRound))
     }
 
-    private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty && guesses.isEmpty) }
+    private var hasWork: Bool { !(unlooked.isEmpty && unstarted.isEmpty && speculates.isEmpty) }
 
     /// Where an unlisted child ran when this node last asked.
     package func route(of child: ChildID, calledAt: Instant, isCast: Bool = false) -> Route? {
@@ -121,11 +121,11 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     package mutating func handle(_ event: WakeEvent<Fault>, at now: Instant, into effects: inout [WakeEffect<Fault>]) {
         switch event {
         case .called(let child, let origin): called(child, origin, &effects)
-        case .guessed(let origin): guessed(origin, at: now, &effects)
+        case .speculative(let origin): speculative(origin, at: now, &effects)
         case .located(let number, let child, let route):
-            // A plain start ends so if its child has slept meanwhile, and a guess has woken it.
+            // A plain start ends so if its child has slept meanwhile, and a speculative start has woken it.
             if case .starting(number, _)? = wakes[child] { end(child, nil, at: now, &effects) }
-            guard case .guessing(number, let origin)? = wakes[child] else { break }
+            guard case .speculating(number, let origin)? = wakes[child] else { break }
             let time = min(max(origin.idle ?? .zero, Limits.routeLifetime.lowerBound), Limits.routeLifetime.upperBound)
             routes[child] = isListed(child) ? nil : .init(route: route, learned: now, until: now.advanced(by: time))
             end(child, nil, at: now, &effects)
@@ -151,7 +151,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         case .timePassed:
             while let child = failures.popDue(at: now) {
                 if case .failed(_, _, let until)? = wakes[child], until <= now { wakes[child] = nil }
-                if case .misguessed(let until)? = wakes[child], until <= now { wakes[child] = nil }
+                if case .refuted(let until)? = wakes[child], until <= now { wakes[child] = nil }
                 if case .resting(let until)? = wakes[child], until <= now { end(child, nil, at: now, &effects) }
                 if let miss = misses[child], miss.until <= now { misses[child] = nil }
             }
@@ -162,23 +162,23 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     private mutating func called(_ child: ChildID, _ origin: Child?, _ effects: inout [WakeEffect<Fault>]) {
         switch wakes[child] {
         case .lookingUp(nil, _) where origin != nil: wakes[child] = .lookingUp(origin: origin)
-        case .lookingUp, .starting, .guessing, .resting: break
+        case .lookingUp, .starting, .speculating, .resting: break
         case .searching where origin == nil: break
         case .failed(_, let hadOrigin, _) where hadOrigin || origin == nil: effects.append(.ended(child, nil))
-        case .searching, .misguessed, .failed, nil:
+        case .searching, .refuted, .failed, nil:
             wakes[child] = .lookingUp(origin: origin)
             unlooked.append(child)
         }
     }
 
-    private mutating func guessed(_ origin: Child, at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
+    private mutating func speculative(_ origin: Child, at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
         guard wakes[origin.id] == nil else { return called(origin.id, origin, &effects) }
         if let until = routes[origin.id]?.learned.advanced(by: Limits.routePause), now < until {
             wakes[origin.id] = .resting(until: until)
             return failures.add(origin.id, at: until)
         }
-        wakes[origin.id] = .guessing(0, origin)
-        guesses.append(origin)
+        wakes[origin.id] = .speculating(0, origin)
+        speculates.append(origin)
     }
 
     private mutating func started(
@@ -186,12 +186,12 @@ package struct WakeMachine<Fault: Sendable>: Machine {
     ) {
         switch wakes[child] {
         case .starting(number, _)?: end(child, fault, at: now, &effects)
-        case .guessing(number, _)?:
+        case .speculating(number, _)?:
             routes[child] = nil
             end(child, fault, at: now, &effects)
             if fault != nil || isListed(child) { return }
             let until = now.advanced(by: Limits.wakingPause)
-            wakes[child] = .misguessed(until: until)
+            wakes[child] = .refuted(until: until)
             failures.add(child, at: until)
         default: break
         }
@@ -227,7 +227,7 @@ package struct WakeMachine<Fault: Sendable>: Machine {
         let (called, found, number) = (unlooked, unstarted, round.number + 1)
         (unlooked, unstarted) = ([], [])
         round = (number, Set(called + found.map(\.child.id)), now)
-        if !guesses.isEmpty { askOwners(at: now, &effects) }
+        if !speculates.isEmpty { askOwners(at: now, &effects) }
         var (unlisted, sleepers) = ([ChildID](), [ChildID: Epoch]())
         for child in called {
             if isListed(child) { end(child, nil, at: now, &effects) } else { unlisted.append(child) }
@@ -244,13 +244,13 @@ package struct WakeMachine<Fault: Sendable>: Machine {
 
     private mutating func askOwners(at now: Instant, _ effects: inout [WakeEffect<Fault>]) {
         var (asked, options) = ([Child](), Self.options(sleepers: [:]))
-        options.isGuess = true
-        for origin in exchange(&guesses, with: []) {
+        options.isSpeculative = true
+        for origin in exchange(&speculates, with: []) {
             if isListed(origin.id) {
                 end(origin.id, nil, at: now, &effects)
                 continue
             }
-            wakes[origin.id] = .guessing(round.number, origin)
+            wakes[origin.id] = .speculating(round.number, origin)
             round.left.insert(origin.id)
             asked.append(origin)
         }
@@ -265,8 +265,8 @@ package struct WakeMachine<Fault: Sendable>: Machine {
             switch wakes.removeValue(forKey: child) {
             case .lookingUp(let origin, _): origin != nil
             case .starting(_, let hadOrigin): hadOrigin
-            case .guessing: true
-            case .searching, .misguessed, .failed, .resting, nil: false
+            case .speculating: true
+            case .searching, .refuted, .failed, .resting, nil: false
             }
         if let fault {
             let until = now.advanced(by: Limits.wakingPause)

@@ -29,13 +29,13 @@ struct AskedWork {
     var isFleeting: Set<ChildID> = []
     /// The number that the `WakeMachine` has for this start.
     var wake: UInt64?
-    /// The sleeper whose timer is due, which is started plainly if the owner turns the guess down.
+    /// The sleeper whose timer is due, which is started plainly if the owner turns the speculative start down.
     var due: Child?
 
     /// Whether this start accepts an existing child.
     var keeps: Bool { if case .start(let options) = sort { options.existing == .keep } else { false } }
 
-    var isGuess: Bool { if case .start(let options) = sort { options.isGuess } else { false } }
+    var isSpeculative: Bool { if case .start(let options) = sort { options.isSpeculative } else { false } }
 
     enum Sort: Hashable {
         case start(StartOptions)

@@ -20,8 +20,9 @@ struct DesiredBook {
         var looseStart: Time = 0
         var looseStop: Time = 0
         var looseChange: Time = 0
-        /// Until when a guess may lie in a node that is out of touch, although another node has answered it.
-        var looseGuess: Time = 0
+        /// Until when a speculative start may lie in a node that is out of touch, although another node has answered
+        /// it.
+        var looseSpeculation: Time = 0
         var startAsked: Time = -1
         var stopAsked: Time = -1
         var changeAsked: Time = -1
@@ -85,12 +86,12 @@ struct DesiredBook {
         guard var record = records[key] else { return }
         record.touched = hub.world.now
         let now = hub.world.now
-        if work.isGuess, !hub.world.isCalm { record.looseGuess = now + Self.afterlife }
+        if work.isSpeculative, !hub.world.isCalm { record.looseSpeculation = now + Self.afterlife }
         // A change gives the record a newer stamp, which other nodes may not have.
         let isUnchanged = record.changeAsked <= work.askedAt && record.looseChange < work.askedAt
         switch answer.outcome {
-        // A guess only asks where the child runs, and no user sees its answer.
-        case .started where work.isGuess: break
+        // A speculative start only asks where the child runs, and no user sees its answer.
+        case .started where work.isSpeculative: break
         case .started(_, holders: 0):
             if !hub.mayBeUnlisted(answer.child) { hub.complain(.holders, "\(answer.child) has no holder (S8)") }
         case .started(_, let holders):
@@ -113,7 +114,7 @@ struct DesiredBook {
         case .stopped(_, let holders):
             guard isUntouched, let held = Holding(of: answer.child, by: hub, registries), !held.isRunning else { break }
             held.check(holders, hub, answer)
-            guard held.isHighest, record.looseGuess < now else { break }
+            guard held.isHighest, record.looseSpeculation < now else { break }
             record.stopped = Certain(version: held.version, runNumbers: held.runNumbers)
             checkStopped(answer.child, hub)
         case .changed(let holders):

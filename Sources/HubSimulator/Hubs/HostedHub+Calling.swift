@@ -57,9 +57,9 @@ extension HostedHub {
             if world.plan.conditions.hubs.hasRecords { subscribe(to: child) }
             if world.hasStops {
                 callWithKey(child)
-            } else if guesses, world.plan.conditions.hubs.hasRecords, callChance.below(4) == 0 {
+            } else if speculates, world.plan.conditions.hubs.hasRecords, callChance.below(4) == 0 {
                 call(child, world.calls.begin(child, of: self), for: .key(attempts: 3), mayStart: true)
-            } else if guesses {
+            } else if speculates {
                 call(child, mayStart: callChance.below(30) > 0 || !world.calls.hasAnswered(child, of: self))
             } else if world.plan.profile == .overlaps, rows[child] == nil {
                 call(child, mayStart: true)
@@ -220,7 +220,7 @@ extension HostedHub {
         let isOverloaded = turnTime(of: call.child) - call.earlierTurns > Time(Limits.callDeadline) * 4 / 5
         // A node starts nothing before it has found a quorum, and nothing listed once it has drained for good.
         let isJoining = isPartitioned && (servesSince ?? world.now) > world.now - .seconds(3)
-        if guesses { return !isOverloaded && !isDraining && !isJoining }
+        if speculates { return !isOverloaded && !isDraining && !isJoining }
         guard world.calls.knows(call.child, of: self), case .desired(let kind, _, _, _)? = rows[call.child] else {
             return false
         }

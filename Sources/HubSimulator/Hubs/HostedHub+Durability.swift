@@ -114,7 +114,7 @@ extension HostedHub {
             if world.plan.conditions.hubs.merges {
                 let state = world.calls.merge(
                     theirs.map(CallBook.state(of:)), into: CallBook.state(of: mine), at: world.now)
-                for fork in [mine] + theirs where fork.line?.id.copies == 1 {
+                for fork in [mine] + theirs where fork.lineage?.id.copies == 1 {
                     let timers = (try? RecordContents(fork))?.library.allTimers ?? []
                     world.once.forkedTimers.formUnion(timers.map { CallBook.state(in: $0.call.arguments) })
                 }
@@ -187,7 +187,7 @@ extension HostedHub {
         if case .events(let child, let request)? = question { return foundEvents(of: child, request, recovery) }
         guard case .recovery(let number, let work)? = question, let id = instances[number]?.id else { return }
         if let work { return post(.recovered(work, recovery), to: number) }
-        guard checkGuess(of: number, recovery) else { return }
+        guard checkSpeculation(of: number, recovery) else { return }
         if let (why, epoch) = instances[number]?.start.take(recovery) {
             if let epoch { report(.outdated(id, by: epoch)) }
             return post(.startFailed(StartFault(.startFailed, why)), to: number)
@@ -197,8 +197,8 @@ extension HostedHub {
             instances[number]?.take(start.state)
             return post(.made(start), to: number)
         }
-        if instances[number]?.order.guess == .exact {
-            world.marks.reach(.record(.rightGuess))
+        if instances[number]?.order.speculation == .exact {
+            world.marks.reach(.record(.rightSpeculation))
             report(.confirmed(id))
         }
         promoteStandby(for: number)
@@ -242,10 +242,10 @@ extension HostedHub {
     private func release(_ ticket: Ticket, of number: UInt64, _ loss: CopyLoss?) {
         switch questions.removeValue(forKey: ticket) {
         case .copies(let work)?:
-            return post(.stateHeld(work, loss == nil, callersWait: callersWait(of: number)), to: number)
+            return post(.stateCopied(work, loss == nil, callersWait: callersWait(of: number)), to: number)
         case .save(let state, let child)?:
             if loss == nil { world.stops.save(state, of: child, on: self) }
-        case .commit(_, let commit)?: return committed(commit, of: number, isHeld: loss == nil && isOwned)
+        case .commit(_, let commit)?: return committed(commit, of: number, isCopied: loss == nil && isOwned)
         default: break
         }
         let place = instances[number]?.flow?.answers.firstIndex { $0.ticket == ticket }

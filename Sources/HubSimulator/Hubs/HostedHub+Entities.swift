@@ -2,10 +2,10 @@
 
 internal import HubCore
 
-// The checks of children that calls wake by guessing their specifications.
+// The checks of children that calls wake speculatively.
 
 extension HostedHub {
-    var guesses: Bool { world.plan.profile == .entities }
+    var speculates: Bool { world.plan.profile == .entities }
     var hasUnlisted: Bool { !settings.unlisted.isEmpty }
 
     func mayBeUnlisted(_ child: ChildID) -> Bool { hasUnlisted && child != .deadLetters }
@@ -21,10 +21,10 @@ extension HostedHub {
     }
 
     /// - Returns: whether the instance may be made.
-    func checkGuess(of number: UInt64, _ recovery: Recovery) -> Bool {
+    func checkSpeculation(of number: UInt64, _ recovery: Recovery) -> Bool {
         guard let order = instances[number]?.order, order.isRefuted(by: recovery) else { return true }
-        world.marks.reach(.record(.wrongGuess))
-        post(.startFailed(.wrongGuess), to: number)
+        world.marks.reach(.record(.wrongSpeculation))
+        post(.startFailed(.wrongSpeculation), to: number)
         return false
     }
 
@@ -37,14 +37,16 @@ extension HostedHub {
         }
     }
 
-    /// No guess replaces the arguments with which a child has answered. A plain start can, if its lookup came before
-    /// the first save.
+    /// No speculative start replaces the arguments with which a child has answered. A plain start can, if its lookup
+    /// came before the first save.
     func checkArguments(of order: StartOrder) {
         let child = order.child
         let key = HubChild(hub: id, child: child.id)
         let old = world.arguments[key] ?? (bytes: child.arguments, since: world.now)
         world.arguments[key] = (child.arguments, old.since)
-        if old.bytes != child.arguments, order.guess != nil || old.since + HubConditions.longestDeadline < world.now {
+        if old.bytes != child.arguments,
+            order.speculation != nil || old.since + HubConditions.longestDeadline < world.now
+        {
             complain(.lost, "\(child.id) has lost its arguments")
         }
         if world.hubs(of: id).allSatisfy({ $0 === self || $0.rows[child.id] == nil }), isUnlisted(child.id) {

@@ -25,8 +25,8 @@ struct LastEvents {
 
 extension HostedHub {
     func subscribe(to child: ChildID) {
-        let hasFew = guesses || world.isRecommended
-        if hasFew, callChance.below(guesses ? 50 : 5) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
+        let hasFew = speculates || world.isRecommended
+        if hasFew, callChance.below(speculates ? 50 : 5) == 0, let old = feeds.keys.min() { unsubscribe(from: old) }
         guard feeds[child] == nil, feeds.count < 4 else { return }
         if mayBeUnlisted(child) { post(.followed(child, true)) }
         var feed = Feed(
@@ -120,7 +120,7 @@ extension HostedHub {
     }
 
     func keepLastEvents(of child: ChildID, _ publisher: Publisher, _ agenda: Agenda, in number: UInt64) {
-        if child.isClerk { return }
+        if child.isSystem { return }
         lastEvents[child] = LastEvents(instance: number, publisher: publisher, agenda: agenda)
         sendLastEvents(of: child)
         let forget = Errand.resumes { if $0.lastEvents[child]?.instance == number { $0.lastEvents[child] = nil } }

@@ -3,7 +3,7 @@
 internal import HubCore
 internal import HubWire
 
-// Plays the callers, the processes and the clerks of a world with stops.
+// Plays the callers, the processes and the system processes of a world with stops.
 
 /// The record of a stopped instance, whose sends go on from memory.
 struct SimulatedOrphan {
@@ -51,7 +51,7 @@ extension HostedHub {
     /// Some methods end with `context.stop()`.
     func mayStop(_ number: UInt64) {
         guard let instance = instances[number], case let child = instance.id.child, world.isMortal(child),
-            !child.isClerk, !world.isClosing,
+            !child.isSystem, !world.isClosing,
             storeChance.below(child.begins(with: "e") ? (world.isRecommended ? 2 : 5) : 20) == 0
         else { return }
         world.marks.reach(.record(.ownStop))
@@ -68,7 +68,7 @@ extension HostedHub {
         var agenda = record.writer.agenda
         if sends == .inDoubt {
             guard world.hasStops else { return }
-            _ = agenda.endInDoubt(keptBy: Clerk(origin(of: .deadLetters), of: id, for: child))
+            _ = agenda.endInDoubt(keptBy: SystemTarget(origin(of: .deadLetters), of: id, for: child))
         } else {
             agenda.orphan(isAlone: isStopped)
         }
@@ -125,7 +125,7 @@ extension HostedHub {
             hub.change(agendaOf: number) { $0.inherit(memory, at: hub.wall) }
             hub.endTurn(number, turn, caller)
         }
-        switch child.isClerk ? false : rows[child.heir] != nil ? true : durability?.followsStop(number) {
+        switch child.isSystem ? false : rows[child.heir] != nil ? true : durability?.followsStop(number) {
         case true?: readRecord(of: child.heir, by: caller.deadline, goOn)
         case false?: goOn(self, LibraryState(), nil)
         case nil where now < caller.deadline: later(.turnEnds(number, turn, caller), after: .milliseconds(20))
@@ -134,16 +134,16 @@ extension HostedHub {
     }
 }
 
-// MARK: - Clerks
+// MARK: - System processes
 
 extension HostedHub {
-    func heir(of child: ChildID) -> Clerk? {
-        world.hasStops && !child.isClerk ? Clerk(origin(of: child.heir), of: id, for: child) : nil
+    func heir(of child: ChildID) -> SystemTarget? {
+        world.hasStops && !child.isSystem ? SystemTarget(origin(of: child.heir), of: id, for: child) : nil
     }
 
     /// - Returns: the number of a call that carries the parcel.
-    func pack(_ parcel: KeptCall, for clerk: ChildID) -> Int {
-        let call = world.calls.begin(clerk, of: self)
+    func pack(_ parcel: KeptCall, for target: ChildID) -> Int {
+        let call = world.calls.begin(target, of: self)
         world.stops.parcels[call] = parcel
         return call
     }
@@ -153,7 +153,7 @@ extension HostedHub {
             var parcel = try? ValueDecoder().decode([Parcel].self, from: bytes).first,
             let debts = try? Parcel.changes(in: parcel.bytes)
         else { return complain(.wire, "a parcel cannot be read") }
-        for case .send(let send) in debts where !send.receiver.kind.isClerk {
+        for case .send(let send) in debts where !send.receiver.kind.isSystem {
             let owed = CallBook.state(in: send.call.arguments)
             world.note(call: owed, self, "is taken by \(child)")
             world.marks.reach(.record(child == .deadLetters ? .deadLetter : .inheritedSend))

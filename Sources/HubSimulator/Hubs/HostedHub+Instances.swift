@@ -51,7 +51,7 @@ extension HostedHub {
         let id = order.instance
         if !order.isHidden { world.epochs.ordered(id, on: self) }
         world.desiredEntries.ordered(id, on: self)
-        if guesses || world.isRecommended { checkAlone(order) }
+        if speculates || world.isRecommended { checkAlone(order) }
         if order.cause == .failover { checkAfresh(id.child) }
         if order.cause == .start, !hasCopies { world.lookForDivision(startOf: id.child, on: self) }
         if order.cause == .start || !Behaviour(order.child.kind).handsOver {
@@ -63,7 +63,7 @@ extension HostedHub {
         lastInstance += 1
         let number = lastInstance
         instances[number] = SimulatedInstance(order, record: makeRecord(for: order.child))
-        instances[number]?.isUntouched = world.isRecommended && !id.child.isClerk
+        instances[number]?.isUntouched = world.isRecommended && !id.child.isSystem
         places[id] = number
         post(.initializing(within: order.deadline), to: number)
         guard behaviour.canRun(on: seat) else {

@@ -57,7 +57,7 @@ extension HostedHub {
         if world.isRecommended { (settings.kind, settings.expiry) = (child.kind, world.expiry(of: child.id)) }
         var agenda = Agenda(origin: Stamp(time: resident.mint(), incarnation: node.incarnation), settings)
         if settings.isHeir { agenda.scheduleReview(at: wall.later(by: Limits.heirReview)) }
-        let isJournaled = !world.isRecommended || (!child.id.isClerk && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
+        let isJournaled = !world.isRecommended || (!child.id.isSystem && (child.id.rawValue.utf8.last ?? 0) % 2 == 1)
         let least = world.isRecommended ? Limits.leastJournalBytes : 12 << 10
         return SimulatedRecord(
             writer: RecordWriter(agenda, isJournaled: isJournaled, leastJournalBytes: least), isJournaled: isJournaled)
@@ -132,7 +132,7 @@ extension HostedHub {
 
     private func execute(_ call: Int, in number: UInt64, mayOwe: Bool) {
         guard let child = instances[number]?.id.child else { return }
-        if child.isClerk { return takeParcel(call, in: number) }
+        if child.isSystem { return takeParcel(call, in: number) }
         let state = world.calls.execute(call, in: number, on: self)
         instances[number]?.state = state
         // A life may begin in the last turn of an instance whose stop has been answered.
@@ -144,7 +144,7 @@ extension HostedHub {
         let bytes = CallBook.bytes(of: state)
         // Long changes make the store cut pieces.
         let sizes = world.isRecommended ? [0, 0, 0, 300] : [0, 0, 600, 3_000]
-        let padding = [UInt8](repeating: 0, count: guesses ? 0 : storeChance.pick(sizes))
+        let padding = [UInt8](repeating: 0, count: speculates ? 0 : storeChance.pick(sizes))
         let isJournaled = instances[number]?.record?.isJournaled == true
         world.once.previousEvents[state] = change(agendaOf: number) { agenda in
             let log = agenda.state.events
@@ -164,13 +164,13 @@ extension HostedHub {
         change(agendaOf: number) { agenda in
             if receiver == child { return try? agenda.schedule(KeptTimer("\(owed)", kept, at: due)) }
             return try? agenda.send(
-                kept, to: Receiver(receiver, of: id, kind: "any"), start: guesses ? origin(of: receiver) : nil)
+                kept, to: Receiver(receiver, of: id, kind: "any"), start: speculates ? origin(of: receiver) : nil)
         }
     }
 
     /// Tells the ``StopBook`` when the copies have the instance's state.
     func noteSave(of number: UInt64) {
-        guard let instance = instances[number], world.hasStops, !instance.id.child.isClerk else { return }
+        guard let instance = instances[number], world.hasStops, !instance.id.child.isSystem else { return }
         ask(.save(instance.state, of: instance.id.child)) {
             .replyWaits(number, $0, changed: instance.flow?.changed ?? 0)
         }
@@ -185,8 +185,8 @@ extension HostedHub {
         wakeAgenda(number, after: 0)
     }
 
-    func committed(_ commit: Agenda.Commit, of number: UInt64, isHeld: Bool) {
-        change(agendaOf: number) { $0.ended(commit, isHeld: isHeld, at: now) }
+    func committed(_ commit: Agenda.Commit, of number: UInt64, isCopied: Bool) {
+        change(agendaOf: number) { $0.ended(commit, isCopied: isCopied, at: now) }
         sendEvents(of: number)
         wakeAgenda(number, after: 0)
     }
@@ -213,13 +213,13 @@ extension HostedHub {
         for send in step.sends {
             world.marks.reach(.record(.send))
             let receiver = send.receiver.child
-            let owed = receiver.isClerk ? pack(send.call, for: receiver) : CallBook.state(in: send.call.arguments)
+            let owed = receiver.isSystem ? pack(send.call, for: receiver) : CallBook.state(in: send.call.arguments)
             call(receiver, owed, for: .send(send, of: number), mayStart: send.start != nil)
         }
         for ended in step.ended { tellToForget(ended, of: number) }
         for sends in step.abandoned {
             for send in sends { world.once.giveUp(CallBook.state(in: send.call.arguments)) }
-            let box = world.hasStops ? Clerk(origin(of: .deadLetters), of: id, for: child) : nil
+            let box = world.hasStops ? SystemTarget(origin(of: .deadLetters), of: id, for: child) : nil
             change(agendaOf: number) { $0.reported(sends, toHook: false, keptBy: box, at: wall) }
         }
         if step.touches {
@@ -246,7 +246,7 @@ extension HostedHub {
     private func fire(_ timer: KeptTimer, in number: UInt64) {
         let isRun = looks(number) {
             defer { change(agendaOf: number) { $0.fired(timer, error: nil, began: wall, at: wall) } }
-            if instances[number]?.id.child.isClerk == true { return review(number) }
+            if instances[number]?.id.child.isSystem == true { return review(number) }
             if timer.name == KeptTimer.expiryName { return expire(number) }
             if timer.call.method == "then" { world.marks.reach(.record(.callBack)) }
             let call = CallBook.state(in: timer.call.arguments)

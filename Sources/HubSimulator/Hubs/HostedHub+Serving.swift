@@ -200,7 +200,7 @@ extension HostedHub {
         }
         if world.isMortal(child) { return world.lives.answers(call, from: instance.state, of: child, on: self) }
         world.calls.answers(call, from: instance.state, on: self)
-        if guesses { checkArguments(of: instance.order) }
+        if speculates { checkArguments(of: instance.order) }
     }
 
     func answer(_ waiter: CallWaiter, _ failure: ErrorEnvelope.Failure, _ epoch: Epoch = .none) {

@@ -49,10 +49,10 @@ extension HostedHub {
 
     func origin(of child: ChildID) -> Child {
         var origin = Child(
-            id: child, kind: child == .deadLetters ? .deadLetters : child.isClerk ? .heir : Behaviour.ok.kind)
-        if guesses, !child.isClerk { vary(&origin) }
+            id: child, kind: child == .deadLetters ? .deadLetters : child.isSystem ? .heir : Behaviour.ok.kind)
+        if speculates, !child.isSystem { vary(&origin) }
         origin.idle = world.plan.conditions.hubs.idle
-        if world.isRecommended, child.isClerk {
+        if world.isRecommended, child.isSystem {
             origin.idle = child == .deadLetters ? Limits.deadLettersIdle : Limits.heirIdle
         }
         return origin
@@ -118,6 +118,6 @@ extension HostedHub {
         if isLeaving { return }
         start(children, options)
         operations[lastOperation]?.wake = number
-        if number == nil, options.isGuess { operations[lastOperation]?.due = children.first }
+        if number == nil, options.isSpeculative { operations[lastOperation]?.due = children.first }
     }
 }

@@ -81,7 +81,8 @@ extension HostedHub {
         world.marks.reach(.record(.wokenByTimer))
         guard let newest, let child = newest.child else { return }
         var options = WakeMachine<String>.options(sleepers: [child.id: newest.epoch])
-        options.isGuess = mayBeUnlisted(child.id) && request(toWake: child.id, origin: child, calledAt: now).mayGuess
+        options.isSpeculative =
+            mayBeUnlisted(child.id) && request(toWake: child.id, origin: child, calledAt: now).maySpeculate
         wake([child], options, as: nil)
     }
 }

@@ -57,7 +57,7 @@ final class HubWorld {
     @exclusivity(unchecked) var idleCalls: [Int: IdleCall] = [:]
     @exclusivity(unchecked) var outages: [Outage] = []
     @exclusivity(unchecked) var authority = SimulatedAuthority()
-    /// The arguments with which each child has answered, where callers guess them.
+    /// The arguments with which each child has answered, where calls start it speculatively.
     @exclusivity(unchecked) var arguments: [HubChild: (bytes: [UInt8], since: Time)] = [:]
     /// Until when faults may make calls fail.
     @exclusivity(unchecked) private var troubledUntil: Time = 0

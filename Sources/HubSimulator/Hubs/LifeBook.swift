@@ -3,7 +3,7 @@
 internal import HubCore
 
 /// Checks S4 for ids that stop and start again. Each *life* of an id is a history of the ``CallBook``, and is named by its
-/// first increment. The answers of a life come from one line, and a life is lost only to a stop.
+/// first increment. The answers of a life come from one lineage, and a life is lost only to a stop.
 struct LifeBook {
     /// By child and life, the latest state that has answered.
     private var answered: [ChildID: [CallBook.State: CallBook.State]] = [:]

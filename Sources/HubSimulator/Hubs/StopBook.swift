@@ -23,7 +23,7 @@ struct StopBook {
     var keys: [(child: ChildID, call: Int, born: WallTime)] = []
     /// The sends, with their call-backs.
     var sends: [(call: Int, then: Int?)] = []
-    /// The arguments of calls to clerks, because a simulated call carries only its number.
+    /// The arguments of calls to system processes, because a simulated call carries only its number.
     var parcels: [Int: KeptCall] = [:]
     /// When each heir last inherited.
     var inherited: [ChildID: WallTime] = [:]

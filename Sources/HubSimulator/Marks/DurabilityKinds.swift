@@ -90,7 +90,7 @@ package enum RecordMark: UInt8, CaseIterable, Sendable {
     case ownStop, savedStop, stateOnlyStop, orphan, inheritedSend, inheritedMemory, recalledSend
     case expiredKey, callBack, deadLetter, heirEnds
     // Only in worlds with entities.
-    case unlistedAnswer, unlistedAtRest, staleRoute, wrongGuess, rightGuess
+    case unlistedAnswer, unlistedAtRest, staleRoute, wrongSpeculation, rightSpeculation
     // Only in the recommended setup.
     case blankState, undoneCall, expiry, readInWrite, outage, lostLease, takenChild, endedFeed, steppedAside
 }

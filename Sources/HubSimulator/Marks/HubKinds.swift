@@ -35,7 +35,7 @@ extension HubEvent {
         case .instancesStarted: .instancesStarted
         case .instancesMade: .instancesMade
         case .instanceFailed: .instanceFailed
-        case .instanceWaits, .instanceLetGo, .guessConfirmed: .instanceWaits
+        case .instanceWaits, .instanceLetGo, .speculationConfirmed: .instanceWaits
         case .instanceSealed: .instanceSealed
         case .instanceNotSealed: .instanceNotSealed
         case .stateTaken: .stateTaken

@@ -78,7 +78,7 @@ package struct HubConditions: Hashable, Sendable {
     private func kind(_ name: ProcessKind) -> HubSetup.Kind {
         var kind = HubSetup.Kind()
         if Behaviour(name).handsOver { (kind.saving, kind.replication) = (.synchronous, .synchronous) }
-        kind.isEntity = hasEntities && !name.isClerk && [.ok, .slow, .lazy].contains(Behaviour(name))
+        kind.isEntity = hasEntities && !name.isSystem && [.ok, .slow, .lazy].contains(Behaviour(name))
         kind.startDeadline = limits.startDeadline
         return kind
     }

@@ -47,7 +47,7 @@ extension TraceBytes {
         case .instancesStarted(let instances), .instancesMade(let instances):
             for instance in instances { traced(instance) }
         case .followed(let child, _): text(child.rawValue)
-        case .instanceWaits(let instance), .guessConfirmed(let instance), .instanceLetGo(let instance),
+        case .instanceWaits(let instance), .speculationConfirmed(let instance), .instanceLetGo(let instance),
             .stateTaken(let instance),
             .instanceSlept(let instance), .instanceOutranked(let instance, _), .instanceOutdated(let instance),
             .instanceFenced(let instance, _):

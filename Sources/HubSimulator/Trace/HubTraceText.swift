@@ -32,7 +32,7 @@ extension HubEvent {
         case .instancesStarted(let instances): "started: \(instances.words)"
         case .instancesMade(let instances): "made: \(instances.words)"
         case .followed(let child, let isFollowed): "\(isFollowed ? "follows" : "no longer follows") \(child)"
-        case .guessConfirmed(let instance): "guessed right: \(instance.words)"
+        case .speculationConfirmed(let instance): "speculated right: \(instance.words)"
         case .instanceWaits(let instance): "waits for the hub: \(instance.words)"
         case .instanceLetGo(let instance): "its stop is waited for by its own turn: \(instance.words)"
         case .instanceSealed(let instance, let state): "sealed: \(instance.words), version \(state.version)"

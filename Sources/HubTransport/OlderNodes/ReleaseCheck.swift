@@ -7,7 +7,7 @@ internal import Synchronization
 // Tells a node of 1.0 from an older one, which is refused. Their hellos are alike: neither names a feature. But 1.0
 // answers every inquiry, and older nodes drop it. Until the answer comes, this node knows nothing of the connection.
 //
-// Once 1.0 is refused too, a hello without `Features.clerks` is reason enough.
+// Once 1.0 is refused too, a hello without `Features.systemProcesses` is reason enough.
 
 /// A connection whose peer has yet to show that it runs 1.0.
 struct ReleaseCheck {

@@ -2,29 +2,29 @@
 
 internal import HubCore
 
-// The parts of copy messages that belong to fences, rosters and lines.
+// The parts of copy messages that belong to fences, rosters and lineages.
 
 extension ByteWriter {
-    mutating func mark(_ mark: StateLine.Mark) {
-        lineID(mark.line)
+    mutating func mark(_ mark: Lineage.Mark) {
+        lineageID(mark.lineage)
         epoch(mark.epoch)
         varint(mark.turns)
     }
 
-    private mutating func lineID(_ id: StateLine.ID) {
+    private mutating func lineageID(_ id: Lineage.ID) {
         stamp(id.stamp)
         varint(UInt64(id.number))
         varint(UInt64(id.copies))
     }
 
-    mutating func line(_ line: StateLine) {
-        lineID(line.id)
-        stamp(line.era)
-        varint(UInt64(line.earlier.count))
-        for earlier in line.earlier { mark(earlier) }
-        u8(line.unchangedSince == nil ? 0 : 1)
-        if let since = line.unchangedSince { mark(since) }
-        if let confirmed = line.confirmed { mark(confirmed) }
+    mutating func lineage(_ lineage: Lineage) {
+        lineageID(lineage.id)
+        stamp(lineage.era)
+        varint(UInt64(lineage.earlier.count))
+        for earlier in lineage.earlier { mark(earlier) }
+        u8(lineage.unchangedSince == nil ? 0 : 1)
+        if let since = lineage.unchangedSince { mark(since) }
+        if let confirmed = lineage.confirmed { mark(confirmed) }
     }
 
     mutating func roster(_ news: RosterNews) throws(WireFault) {
@@ -95,21 +95,21 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    mutating func mark() throws(WireFault) -> StateLine.Mark {
-        StateLine.Mark(try lineID(), try epoch(), turns: try varint())
+    mutating func mark() throws(WireFault) -> Lineage.Mark {
+        Lineage.Mark(try lineageID(), try epoch(), turns: try varint())
     }
 
-    private mutating func lineID() throws(WireFault) -> StateLine.ID {
-        StateLine.ID(try stamp(), number: UInt32(clamping: try varint()), copies: Int(clamping: try varint()))
+    private mutating func lineageID() throws(WireFault) -> Lineage.ID {
+        Lineage.ID(try stamp(), number: UInt32(clamping: try varint()), copies: Int(clamping: try varint()))
     }
 
     /// Reads to the end of its field.
-    mutating func line() throws(WireFault) -> StateLine {
-        var line = StateLine(try lineID(), era: try stamp())
-        for _ in 0..<(try rowCount()) { line.earlier.append(try mark()) }
-        if try u8() != 0 { line.unchangedSince = try mark() }
-        if !isAtEnd { line.confirmed = try mark() }
-        return line
+    mutating func lineage() throws(WireFault) -> Lineage {
+        var lineage = Lineage(try lineageID(), era: try stamp())
+        for _ in 0..<(try rowCount()) { lineage.earlier.append(try mark()) }
+        if try u8() != 0 { lineage.unchangedSince = try mark() }
+        if !isAtEnd { lineage.confirmed = try mark() }
+        return lineage
     }
 
     mutating func roster() throws(WireFault) -> RosterNews {

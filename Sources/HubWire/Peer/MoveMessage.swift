@@ -66,7 +66,7 @@ extension HandedState {
             writer.prefixed(content)
             if isRival { writer.extensionField(Self.rivalField, []) }
             if isReoffered { writer.extensionField(Self.reofferedField, []) }
-            if let line { try writer.extensionField(Self.lineField) { $0.line(line) } }
+            if let lineage { try writer.extensionField(Self.lineageField) { $0.lineage(lineage) } }
             if let due { try writer.extensionField(Self.dueField) { $0.time(due) } }
             if !initialTimers.isEmpty {
                 try writer.extensionField(Self.timersField) { field throws(WireFault) in try field.texts(initialTimers)
@@ -80,7 +80,7 @@ extension HandedState {
     /// Marks the state of a conflicting instance; nodes that cannot merge ignore the field and the state.
     fileprivate static let rivalField: UInt64 = 16
     private static let reofferedField: UInt64 = 17
-    private static let lineField: UInt64 = 18
+    private static let lineageField: UInt64 = 18
     private static let dueField: UInt64 = 19
     private static let timersField: UInt64 = 20
     private static let journalField: UInt64 = 21
@@ -100,7 +100,7 @@ extension HandedState {
         self.init(bytes: Array(try fields.prefixed()), stateVersion: stateVersion, gate: gate)
         isRival = try fields.takesExtensionField(Self.rivalField)
         isReoffered = try fields.takesExtensionField(Self.reofferedField)
-        if var field = try fields.extensionField(Self.lineField) { line = try field.line() }
+        if var field = try fields.extensionField(Self.lineageField) { lineage = try field.lineage() }
         if var field = try fields.extensionField(Self.dueField) { due = try field.time() }
         if var field = try fields.extensionField(Self.timersField) { initialTimers = try field.texts() }
         isJournal = try fields.takesExtensionField(Self.journalField)

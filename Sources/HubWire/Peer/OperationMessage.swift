@@ -165,7 +165,7 @@ extension OperationRequest {
         switch work {
         case .start(let items, let existing):
             writer.u8(0)
-            writer.u8(isDeclared ? Self.declared : isGuess ? Self.guess : existing.rawValue)
+            writer.u8(isDeclared ? Self.declared : isSpeculative ? Self.speculation : existing.rawValue)
             try writer.rowCount(items.count)
             try writer.column(items) { writer, item in writer.u8(item.place) }
             try writer.names(of: items) { $0.child.id }
@@ -191,13 +191,14 @@ extension OperationRequest {
         let stamp = try reader.stamp()
         let remaining = Duration.nanoseconds(Int64(clamping: min(try reader.varint(), Self.longestNanoseconds)))
         let lacking: [NodeName] = try reader.names(try reader.rowCount())
-        var (isDeclared, isGuess) = (false, false)
+        var (isDeclared, isSpeculative) = (false, false)
         let work: Work
         switch try reader.u8() {
         case 0:
             let policy = try reader.u8()
-            (isDeclared, isGuess) = (policy == Self.declared, policy == Self.guess)
-            let existing = isDeclared || isGuess ? .keep : StartOptions.ExistingPolicy(rawValue: policy) ?? .refuse
+            (isDeclared, isSpeculative) = (policy == Self.declared, policy == Self.speculation)
+            let existing =
+                isDeclared || isSpeculative ? .keep : StartOptions.ExistingPolicy(rawValue: policy) ?? .refuse
             work = .start(try reader.startItems(), existing)
         case 1: work = .stop(try reader.stopItems())
         case 2: work = .undo(try reader.stopItems())
@@ -209,13 +210,13 @@ extension OperationRequest {
         self.hops = hops
         self.lacking = lacking
         self.isDeclared = isDeclared
-        self.isGuess = isGuess
+        self.isSpeculative = isSpeculative
     }
 
     /// Sent in place of the existing-child policy.
     private static var declared: UInt8 { 2 }
-    /// Only for a node whose summary says that it takes guesses.
-    private static var guess: UInt8 { 3 }
+    /// Only for a node whose summary says that it takes speculative starts.
+    private static var speculation: UInt8 { 3 }
 
     private static var longestNanoseconds: UInt64 { UInt64(Limits.remainingTimeNanoseconds) }
 }

@@ -173,7 +173,7 @@ extension Summary {
         try writer.fields { writer throws(WireFault) in
             writer.varint(round)
             writer.stamp(horizon)
-            let flags = [isReady, passesOn, answersSearches, takesGuesses, hasShare]
+            let flags = [isReady, passesOn, answersSearches, takesSpeculativeStarts, hasShare]
             writer.u8(flags.reversed().reduce(0) { $0 << 1 | ($1 ? 1 : 0) })
             writer.u64(digest)
             try writer.rowCount(slices.count)
@@ -199,7 +199,7 @@ extension Summary {
             round: round, horizon: horizon, isReady: flags & 1 != 0, passesOn: flags & 2 != 0, digest: digest,
             slices: slices)
         answersSearches = flags & 4 != 0
-        takesGuesses = flags & 8 != 0
+        takesSpeculativeStarts = flags & 8 != 0
         hasShare = flags & 16 != 0
     }
 }

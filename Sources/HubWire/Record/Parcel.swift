@@ -2,7 +2,7 @@
 
 package import HubCore
 
-/// Parts of a record on their way to a clerk: the one argument of its method `take(_:)`. Outboxes store it.
+/// Parts of a record on their way to a system process: the one argument of its method `take(_:)`. Outboxes store it.
 package struct Parcel: Codable, Sendable {
     package static let method: MethodName = "take(_:)"
 
@@ -43,16 +43,18 @@ package struct Parcel: Codable, Sendable {
         try ValueDecoder().decode([Parcel].self, from: call.arguments).flatMap { try changes(in: $0.bytes) }
     }
 
-    /// The send itself, or those that it carries to a clerk.
+    /// The send itself, or those that it carries to a system process.
     fileprivate static func sends(in send: KeptSend) -> [KeptSend] {
-        guard send.receiver.kind.isClerk, let carried = try? changes(in: send.call) else { return [send] }
+        guard send.receiver.kind.isSystem, let carried = try? changes(in: send.call) else { return [send] }
         return carried.flatMap { if case .send(let inner) = $0 { sends(in: inner) } else { [KeptSend]() } }
     }
 }
 
 extension Agenda {
     /// See ``takeDebts(for:at:)``.
-    package mutating func takeParcels(for heir: Clerk? = nil, at wall: WallTime) -> (heir: Clerk, calls: [KeptCall])? {
+    package mutating func takeParcels(for heir: SystemTarget? = nil, at wall: WallTime) -> (
+        heir: SystemTarget, calls: [KeptCall]
+    )? {
         takeDebts(for: heir, at: wall).map { ($0, Parcel(keys: settings.keys).calls(with: $1)) }
     }
 
@@ -61,7 +63,8 @@ extension Agenda {
         if parcel.keys.count >= 2 { (settings.keys.count, settings.keys.digests) = (parcel.keys[0], parcel.keys[1]) }
         var (earlier, later) = ([RecordChange](), [RecordChange]())
         for debt in try Parcel.changes(in: parcel.bytes) {
-            // A saved outbox may have parcels for this heir. Their sends were made before those that are still beside them.
+            // A saved outbox may have parcels for this heir. The sends in those parcels are older than the outbox's
+            // other sends.
             if case .send(let send) = debt, send.receiver.kind == .heir {
                 earlier += try Parcel.changes(in: send.call)
             } else {
@@ -73,22 +76,22 @@ extension Agenda {
 
     /// Ends the record with ``orphanInDoubt(for:)``. No hook is told, because another instance may still deliver a send.
     ///
-    /// - Returns: the dead letters, which are on their way to the clerk.
-    package mutating func endInDoubt(keptBy clerk: Clerk) -> [KeptSend] {
-        let letters = orphanInDoubt(for: clerk).flatMap(Parcel.sends(in:)).map { send in
-            var letter = send.passedOn(by: clerk.sender)
+    /// - Returns: the dead letters, which are on their way to the system process.
+    package mutating func endInDoubt(keptBy target: SystemTarget) -> [KeptSend] {
+        let letters = orphanInDoubt(for: target).flatMap(Parcel.sends(in:)).map { send in
+            var letter = send.passedOn(by: target.sender)
             letter.abandoned = .unknown
             letter.failures.last = "its sender was stopped while cut off, and another instance may deliver it"
             return letter
         }
-        send(Parcel(isReported: false).calls(with: letters.map { .send($0) }), to: clerk)
+        send(Parcel(isReported: false).calls(with: letters.map { .send($0) }), to: target)
         return letters
     }
 
-    /// Ends sends that were given up, and passes those without a call-back to the clerk for dead letters.
-    package mutating func reported(_ sends: [KeptSend], toHook: Bool, keptBy clerk: Clerk?, at wall: WallTime) {
+    /// Ends sends that were given up, and passes those without a call-back to the system process for dead letters.
+    package mutating func reported(_ sends: [KeptSend], toHook: Bool, keptBy target: SystemTarget?, at wall: WallTime) {
         let letters = reported(sends, at: wall)
-        guard let clerk else { return }
-        send(Parcel(isReported: toHook).calls(with: letters.map { .send($0.passedOn(by: clerk.sender)) }), to: clerk)
+        guard let target else { return }
+        send(Parcel(isReported: toHook).calls(with: letters.map { .send($0.passedOn(by: target.sender)) }), to: target)
     }
 }

@@ -16,7 +16,7 @@ extension Hub {
     /// - Returns: the number of processes in the file.
     /// - Throws: ``IncompleteBackup`` if some states cannot be read, after it has written the others to another file.
     ///   ``BackupError`` if the file cannot be written, and ``HubError`` as ``stored(kind:after:limit:)`` does, if
-    ///   the hub has no store, or if the hold on deliveries lapses, as when a member joins or leaves.
+    ///   the hub has no store, or if the pause of deliveries lapses, as when a member joins or leaves.
     @discardableResult
     public func backup(
         to path: String, options: BackupOptions = BackupOptions(), progress: (BackupProgress) -> Void = { _ in }
@@ -43,7 +43,7 @@ extension Hub {
     }
 
     /// Whether a restore keeps callers out, because it is under way or was interrupted.
-    public var isRestoring: Bool { runtime.hold.mark.phase != .open }
+    public var isRestoring: Bool { runtime.deliveries.mark.phase != .open }
 
     /// Gives up an unfinished restore and lets callers in. It undoes nothing, so processes may be missing.
     ///
@@ -53,7 +53,7 @@ extension Hub {
     public func cancelRestore() async throws -> Bool { try await runtime.open(after: nil) }
 
     /// Whether the process may be missing only because a restore has yet to write it.
-    package func awaitsRestore(of child: ChildID) -> Bool { runtime.hold.mark.phase(of: child) != .open }
+    package func awaitsRestore(of child: ChildID) -> Bool { runtime.deliveries.mark.phase(of: child) != .open }
 
     /// The hub, as the HTTP API offers it to a backup elsewhere.
     package var backupSite: some BackupSite { OwnHub(hub: self) }
@@ -72,8 +72,8 @@ private struct OwnHub: BackupSite {
         try await hub.runtime.existing(among: ids)
     }
 
-    func holdDeliveries(_ step: HoldStep, of _: HubID, for backup: UInt64) async throws -> [NodeName] {
-        try await hub.runtime.holdDeliveries(step, for: backup)
+    func pauseDeliveries(_ step: PauseStep, of _: HubID, for backup: UInt64) async throws -> [NodeName] {
+        try await hub.runtime.pauseDeliveries(step, for: backup)
     }
 
     func close(_: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {

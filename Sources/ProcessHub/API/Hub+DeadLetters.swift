@@ -108,7 +108,8 @@ extension Hub {
         await withTaskGroup(of: RecordMessage?.self) { group in
             for member in members {
                 // An earlier release would not answer.
-                if runtime.calls.switchboard?.connection(to: member.name)?.features.contains(.clerks) == false {
+                if runtime.calls.switchboard?.connection(to: member.name)?.features.contains(.systemProcesses) == false
+                {
                     continue
                 }
                 group.addTask {

@@ -25,9 +25,9 @@ extension Hub {
         let began = runtime.calls.mintEpoch()
         _ = try await stopLeavingKeys(id, by: end)
         do {
-            try await eraseInClerks(id, by: end)
+            try await eraseInSystemProcesses(id, by: end)
             // One of the sends that have ended since may have started the process again.
-            if try await stopLeavingKeys(id, by: end) { try await eraseInClerks(id, by: end) }
+            if try await stopLeavingKeys(id, by: end) { try await eraseInSystemProcesses(id, by: end) }
             for state in statesSetAside() where state.child == id || state.child == id.heir { try await discard(state) }
             try await eraseInSharedStore(id, before: began, by: end)
         } catch {
@@ -53,7 +53,7 @@ extension Hub {
 
     private func checkMayErase(_ child: ChildID) throws(HubError) {
         try child.validate()
-        guard !child.isClerk else {
+        guard !child.isSystem else {
             throw HubError(.invalidName, "\(child) belongs to the library, and cannot be erased", outcome: .notExecuted)
         }
         guard runtime.calls.server.occupied(among: [child], of: id).isEmpty else {
@@ -79,20 +79,20 @@ extension Hub {
     }
 
     /// The heir comes first, because the sends that it gives up go to the box.
-    private func eraseInClerks(_ child: ChildID, by end: Instant) async throws {
+    private func eraseInSystemProcesses(_ child: ChildID, by end: Instant) async throws {
         let records = runtime.handler.records
         if let heir = records.heir(of: child) { try await erase(child, in: heir, by: end) }
         try await erase(child, in: records.deadLetters(for: child), by: end)
     }
 
-    /// Asks until the clerk has no open send of the process, and so has erased its data.
-    private func erase(_ child: ChildID, in clerk: Clerk, by end: Instant) async throws {
+    /// Asks until the system process has no open send of the process, and so has erased its data.
+    private func erase(_ child: ChildID, in target: SystemTarget, by end: Instant) async throws {
         var (open, arguments, codec) = ([String](), Arguments(), runtime.calls.codec)
         arguments.append(child.rawValue)
         let call = KeptCall("erase(_:)", try arguments.encoded(with: codec))
         repeat {
             do {
-                let bytes = try await runtime.handler.records.call(call, of: clerk, starts: false, by: end)
+                let bytes = try await runtime.handler.records.call(call, of: target, starts: false, by: end)
                 open = try codec.decode([String].self, from: bytes)
                 if open.isEmpty { return }
             } catch let error as HubError {
@@ -106,7 +106,7 @@ extension Hub {
         } while Clock.elapsed() < end
         let advice = "Fix their receivers, or give up those that `phub set-aside` lists as stuck"
         let why = "these sends are still open: \(open.joined(separator: ", ")). \(advice)"
-        throw HubError(.deadlineExceeded, open.isEmpty ? "\(clerk.start.id) does not answer" : why, outcome: .unknown)
+        throw HubError(.deadlineExceeded, open.isEmpty ? "\(target.start.id) does not answer" : why, outcome: .unknown)
     }
 
     private func eraseInSharedStore(_ id: ChildID, before began: Epoch, by end: Instant) async throws {
@@ -123,7 +123,8 @@ extension Hub {
 }
 
 extension [KeptSend] {
-    /// The first few in words, for the error of an erasure. A clerk saves its replies, so they must show no data.
+    /// The first few in words, for the error of an erasure. A system process saves its replies, so they must show no
+    /// data.
     var named: [String] {
         let first = prefix(Limits.namedOpenSends).map { "\($0.id.text) (\($0.call.method) to \($0.receiver.child))" }
         return count > first.count ? first + ["\(count - first.count) more"] : first

@@ -56,10 +56,10 @@ extension Hub {
     /// The members that run this hub, including this node, sorted by name. Empty until this node has a view.
     public var members: [Member] { runtime.members }
 
-    /// The entries as users see them: with their active replicas, and without clerks.
+    /// The entries as users see them: with their active replicas, and without system processes.
     func asShown(_ entries: consuming [RegistryEntry]) -> [RegistryEntry] {
         var shown = entries
-        shown.removeAll { $0.kind.isClerk }
+        shown.removeAll { $0.kind.isSystem }
         return runtime.mayHaveSeveralActive ? shown.map(withActiveReplicas) : shown
     }
 

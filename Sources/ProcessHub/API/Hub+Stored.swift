@@ -52,7 +52,7 @@ extension Hub {
         let page = try await runtime.listing(after: last, withStates: false)
         let awake = Set(await unlisted(among: page.all.filter(\.isAsleep).map(\.child.id)).entries.map(\.id))
         return (
-            page.all.filter { !$0.child.kind.isClerk }.map {
+            page.all.filter { !$0.child.kind.isSystem }.map {
                 StoredProcess(
                     child: $0.child, isAsleep: $0.isAsleep && !awake.contains($0.child.id), epoch: $0.copy?.epoch)
             }, page.next

@@ -40,8 +40,8 @@ public final class Hub: Sendable {
         configuration.store = try configuration.store?.store(for: node.clusterName)
         var kinds: Set<ProcessKind> = []
         for type in configuration.processes { kinds.insert(try node.calls.kinds.register(type).kind) }
-        let clerks = try [node.calls.kinds.register(Heir.self), node.calls.kinds.register(DeadLetterBox.self)]
-        if !kinds.isEmpty { kinds.formUnion(clerks.map(\.kind)) }
+        let systemProcesses = try [node.calls.kinds.register(Heir.self), node.calls.kinds.register(DeadLetterBox.self)]
+        if !kinds.isEmpty { kinds.formUnion(systemProcesses.map(\.kind)) }
         self.id = id
         self.node = node
         resolver = Resolver(hub: id, actorSystem: node.actorSystem)

@@ -3,7 +3,7 @@
 package import HubCore
 internal import HubWire
 
-package typealias HoldStep = DeliveryLeases.Step
+package typealias PauseStep = DeliveryLeases.Step
 
 /// The hubs that a backup is taken from or restored into: one of this node, or those behind an HTTP API.
 package protocol BackupSite: Sendable {
@@ -11,7 +11,7 @@ package protocol BackupSite: Sendable {
     func existing(among ids: [ChildID], in hub: HubID) async throws -> [ChildID]
     /// - Returns: the members of an earlier release, which go on delivering.
     @discardableResult
-    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName]
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName]
     /// Keeps callers and senders out.
     ///
     /// - Returns: `nil` if the node runs an earlier release, which has neither this nor `clear` and `open`.
@@ -90,13 +90,13 @@ package enum Backup {
         let hubs: [HubID]
         let id = UInt64.random(in: 1 ... .max)
 
-        func take(_ step: HoldStep) async throws {
-            for hub in hubs { try await site.holdDeliveries(step, of: hub, for: id) }
+        func take(_ step: PauseStep) async throws {
+            for hub in hubs { try await site.pauseDeliveries(step, of: hub, for: id) }
         }
 
         /// In a task of its own, so that a cancelled backup lets go at once too.
         func end() async {
-            await Task { for hub in hubs { _ = try? await site.holdDeliveries(.end, of: hub, for: id) } }.value
+            await Task { for hub in hubs { _ = try? await site.pauseDeliveries(.end, of: hub, for: id) } }.value
         }
     }
 

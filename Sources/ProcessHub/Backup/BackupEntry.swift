@@ -16,39 +16,40 @@ struct BackupEntry: Sendable {
         let none = HandedState(bytes: [], stateVersion: 0, gate: GateCopy(epoch: .none, version: 0, since: .none))
         var copy = saved ?? FoundCopy(state: none, number: 0)
         // Its due time is not known, and a wake finds it.
-        if copy.isHeld { copy.state.due = 0 }
-        // Replies and lines mean nothing to the cluster that restores it.
-        (copy.state.gate.replies, copy.state.gate.watermarks, copy.state.line) = ([], [], nil)
+        if copy.isDormant { copy.state.due = 0 }
+        // Replies and lineages mean nothing to the cluster that restores it.
+        (copy.state.gate.replies, copy.state.gate.watermarks, copy.state.lineage) = ([], [], nil)
         (copy.child, copy.number) = (child, 1)
         self.child = child
         self.copy = copy
     }
 
     /// Whether it would wake by itself, and so is saved without its due time at first.
-    var isHeld: Bool { child.idle != nil && copy.state.due != nil }
+    var isDormant: Bool { child.idle != nil && copy.state.due != nil }
 
     /// Without the state's bytes, which only one step of a restore needs.
     var head: BackupEntry { BackupEntry(child, copy.head) }
 
-    /// The state to store: the first of a new line, which replaces whatever is left of the id.
+    /// The state to store: the first of a new lineage, which replaces whatever is left of the id.
     func renewed(under epoch: Epoch, copies: Int, replacing earlier: [FoundCopy]) -> FoundCopy {
         var copy = copy
         copy.state.gate = GateCopy(epoch: epoch, version: copy.turns, since: epoch)
         // A stop that covers nothing makes the process look for an heir, which the backup may have too.
         let stop = FoundCopy.erased(at: .zero).mark
-        let marks = Array(Set(earlier.map(\.mark) + [stop])).sorted { $0.epoch > $1.epoch }.prefix(Limits.earlierLines)
-        copy.state.line = StateLine(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
+        let marks = Array(Set(earlier.map(\.mark) + [stop])).sorted { $0.epoch > $1.epoch }.prefix(
+            Limits.earlierLineages)
+        copy.state.lineage = Lineage(.init(epoch.stamp, number: 0, copies: copies), era: .zero, earlier: Array(marks))
         copy.child = child.idle == nil ? nil : child
-        if isHeld { (copy.state.due, copy.number) = (nil, 0) }
+        if isDormant { (copy.state.due, copy.number) = (nil, 0) }
         return copy
     }
 
-    /// Clerks are in a second list, which release 1.0.0 does not read. It would refuse their kinds.
+    /// System processes are in a second list, which release 1.0.0 does not read. It would refuse their kinds.
     static func batches(of entries: [BackupEntry]) throws -> [[UInt8]] {
         try entries.map { try StoredState($0.child.id, $0.copy) }.batches(bytes: batchBytes).map { states in
             var writer = ByteWriter()
-            try writer.storedStates(states.filter { !$0.child.isClerk })
-            if states.contains(where: \.child.isClerk) { try writer.storedStates(states.filter(\.child.isClerk)) }
+            try writer.storedStates(states.filter { !$0.child.isSystem })
+            if states.contains(where: \.child.isSystem) { try writer.storedStates(states.filter(\.child.isSystem)) }
             return writer.bytes
         }
     }
@@ -76,7 +77,7 @@ extension Child {
 extension FoundCopy {
     /// Whether a restore has saved this state of a sleeper, and has yet to give it its due time. No instance uses its
     /// epoch, and instances number their snapshots from 1.
-    var isHeld: Bool { number == 0 && child != nil && state.line != nil && state.due == nil }
+    var isDormant: Bool { number == 0 && child != nil && state.lineage != nil && state.due == nil }
 
     func released(due: Int64?) -> FoundCopy {
         var copy = self

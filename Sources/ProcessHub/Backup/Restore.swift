@@ -15,7 +15,7 @@ package enum RestoreStep: String, CaseIterable, Sendable {
     case record
     /// Start all that are recorded. Opening a closed hub does that too.
     case start
-    /// Give the held states their due times.
+    /// Give the dormant states their due times.
     case release
 }
 
@@ -35,7 +35,7 @@ final class Restore {
     private var (count, fraction) = (0, 0.0)
     /// The hubs with processes that start.
     private var starting: Set<HubID> = []
-    private var hasHeld = false
+    private var hasDormant = false
     private let id = UInt64.random(in: 1 ... .max)
     private var closed: [HubID: Closing] = [:]
 
@@ -77,7 +77,7 @@ final class Restore {
                 try ChildRules.check(entry.child)
                 if kinds[name]?[entry.child.kind] == nil { kinds[name, default: [:]][entry.child.kind] = entry.head }
                 if entry.child.idle == nil { starting.insert(name) }
-                if entry.isHeld { hasHeld = true }
+                if entry.isDormant { hasDormant = true }
             }
         }
         if let hub, !hubs.contains(hub) {
@@ -92,9 +92,9 @@ final class Restore {
         return options.removesOthers ? hubs.filter { hub == nil || $0 == hub } : kinds.keys.sorted()
     }
 
-    private func checkVacant(_ share: ClosedRange<Double>) async throws {
+    private func checkVacant(_ span: ClosedRange<Double>) async throws {
         guard options.existing == .refuse else { return }
-        try await pass(share) { name, entries in
+        try await pass(span) { name, entries in
             let taken = try await site.existing(among: entries.map(\.child.id), in: name)
             if let first = taken.first { throw HubError(existing: first, in: name) }
         }
@@ -153,7 +153,7 @@ final class Restore {
     private func claim(on hub: HubID) -> UInt64? { closed[hub] == nil ? nil : id }
 
     private func release() async throws {
-        if hasHeld { try await pass(0.9...1) { try await take(.release, $1.filter(\.isHeld), in: $0) } }
+        if hasDormant { try await pass(0.9...1) { try await take(.release, $1.filter(\.isDormant), in: $0) } }
     }
 
     private func saveAll() async throws {
@@ -197,7 +197,7 @@ final class Restore {
     ///
     /// - Returns: the hubs in the file.
     @discardableResult
-    private func pass(_ share: ClosedRange<Double>, _ body: (HubID, [BackupEntry]) async throws -> Void) async throws
+    private func pass(_ span: ClosedRange<Double>, _ body: (HubID, [BackupEntry]) async throws -> Void) async throws
         -> [HubID]
     {
         var hubs: [HubID] = []
@@ -215,7 +215,7 @@ final class Restore {
                 options.only == nil || [options.only, options.only?.heir].contains($0.child.id)
             }
             if hub == nil || hub == name, !chosen.isEmpty { try await body(name, chosen) }
-            fraction = max(fraction, share.lowerBound + (await file.fraction) * (share.upperBound - share.lowerBound))
+            fraction = max(fraction, span.lowerBound + (await file.fraction) * (span.upperBound - span.lowerBound))
             progress(BackupProgress(processes: count, fraction: fraction))
         }
         return hubs

@@ -10,7 +10,7 @@ final class CallSender: NodePart, Sendable {
     let pending = Pending()
     let waiting = WaitingCallers()
     private let openCalls = OpenCalls()
-    private let outbound = OutboundShares()
+    private let outbound = OutboundQuotas()
     private let underWay = Budget(limit: Limits.callsUnderWay)
 
     init(_ context: NodeContext) { self.context = context }
@@ -125,7 +125,7 @@ final class CallSender: NodePart, Sendable {
             call.absence = reason
             return .unknownProcess
         }
-        if waiting.isHeld(call.id) { return .noHost }
+        if waiting.isDelayed(call.id) { return .noHost }
         guard let entry else {
             let missed = MissedCall(
                 machine, to: call.id.child, once: call.once, isCast: call.isCast, calledAt: call.missedAt())
@@ -143,8 +143,8 @@ final class CallSender: NodePart, Sendable {
             }
         }
         guard let route = entry.route else {
-            if let hold = holds.vacancy(of: call.id, entry.kind) {
-                return absent(HubError(hold, call.place, outcome: .notExecuted))
+            if let ban = bans.banOnInstances(of: call.id, entry.kind) {
+                return absent(HubError(ban, call.place, outcome: .notExecuted))
             }
             return home?.hasNoSuccessor(call.id) == true ? absent(nobodyTakes(call)) : .noHost
         }

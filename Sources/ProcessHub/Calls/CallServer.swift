@@ -102,13 +102,13 @@ final class CallServer: NodePart, Sendable {
 
     /// Accepts a call, subject to the memory budget and the call pause.
     func arrive(_ call: WireCall, _ mode: CallMode, at now: Instant) {
-        if let error = holds.refusal(by: call.instance) ?? charge(call) {
+        if let error = bans.refusal(by: call.instance) ?? charge(call) {
             call.waiveCharge()
             if error.code == .overloaded { meters.count(.refusedCall) }
             if !call.wantsAnswer { meters.count(.droppedCast) }
             return answer(call, .error(error), .none)
         }
-        guard call.instance.husk == nil else { return refuse(call, .notHere, .none) }
+        guard call.instance.stateOnly == nil else { return refuse(call, .notHere, .none) }
         guard pause.isOn else { return enter(call, mode, isTracked: false, at: now) }
         switch pause.keep(call, mode) {
         case .pass: enter(call, mode, isTracked: false, at: now)
@@ -199,7 +199,7 @@ extension CallServer {
         do {
             if pause.isOn { await pause.untilServing() }
             guard call.instance.isOwned else { throw OwnershipLost() }
-            if let refusal = holds.refusal(by: call.instance) { throw CallRefused(error: refusal) }
+            if let refusal = bans.refusal(by: call.instance) { throw CallRefused(error: refusal) }
             hasRun = true
             answer = try await CallFrame.$current.withValue(CallFrame(in: scope)) {
                 guard let context = call.trace.context else { return try await self.result(of: call) }
@@ -261,9 +261,9 @@ extension CallServer {
             copies.isSynchronous || (copies.hasState && call.once?.awaitsCommit == true), call.wantsAnswer,
             !call.instance.runs(anyOf: call.chain)
         else { return self.answer(call, answer, epoch) }
-        copies.afterHeld(by: call.deadline) { loss in
+        copies.afterCopied(by: call.deadline) { loss in
             self.answer(
-                call, (loss ?? call.instance.lostLease).map { .error(HubError(unheld: call.place, $0)) } ?? answer,
+                call, (loss ?? call.instance.lostLease).map { .error(HubError(uncopied: call.place, $0)) } ?? answer,
                 epoch)
         }
     }

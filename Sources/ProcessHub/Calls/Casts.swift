@@ -29,8 +29,8 @@ extension CallServer {
         guard instance.isOwned else {
             throw HubError(refused: .partitioned, "\(instance.id).\(cast.method.name)", outcome: .notExecuted)
         }
-        if let refusal = holds.refusal(by: instance) { throw refusal }
-        guard instance.husk == nil else { return false }
+        if let refusal = bans.refusal(by: instance) { throw refusal }
+        guard instance.stateOnly == nil else { return false }
         let turn = mintTurn()
         cast.arm(deadlines.add(.action { self.expire(cast, turn, of: instance) }, at: cast.deadline))
         let (admission, _) = instance.arrive(
@@ -62,7 +62,7 @@ extension CallServer {
             do {
                 if self.pause.isOn { await self.pause.untilServing() }
                 guard instance.isOwned else { throw OwnershipLost() }
-                if let refusal = self.holds.refusal(by: instance) { throw refusal }
+                if let refusal = self.bans.refusal(by: instance) { throw refusal }
                 try await CallFrame.$current.withValue(CallFrame(in: scope)) {
                     try await ServiceContext.$current.withValue(cast.context) {
                         try await self.invoke(cast, on: instance)

@@ -29,7 +29,7 @@ extension HubError {
     }
 
     /// The error for a call that was executed but whose changes may be lost.
-    init(unheld call: String, _ loss: CopyLoss) {
+    init(uncopied call: String, _ loss: CopyLoss) {
         let (code, why): (Code, String) =
             switch loss {
             case .ended: (.processStopped, "the process ended before its state was replicated")
@@ -72,13 +72,13 @@ extension CallServer {
             {
                 throw error
             }
-            if !instance.runs(anyOf: frame.chain) { try await untilHeld(instance, copies, method, by: limit) }
+            if !instance.runs(anyOf: frame.chain) { try await untilCopied(instance, copies, method, by: limit) }
             throw error
         }
         // A call-back is part of the outer turn. Ask only now, because that turn may have ended while this one waited.
         if instance.runs(anyOf: frame.chain) { return true }
         do {
-            try await untilHeld(instance, copies, method, by: limit)
+            try await untilCopied(instance, copies, method, by: limit)
         } catch {
             ResultForms.form(of: result.type)?.destroy(result.address)  // The caller will not take ownership.
             throw error
@@ -88,20 +88,20 @@ extension CallServer {
 
     /// Waits until the copies have what a closure of `withLocal` has changed, unless it is part of an outer turn.
     @usableFromInline
-    func untilHeld(_ turn: LocalTurn) async throws {
+    func untilCopied(_ turn: LocalTurn) async throws {
         guard let copies = turn.instance.copies, !turn.instance.runs(anyOf: CallFrame.current.chain) else { return }
-        try await untilHeld(
+        try await untilCopied(
             turn.instance, copies, nil, by: turn.scope.limit ?? Clock.elapsed().advanced(by: callDeadline))
     }
 
-    private func untilHeld(
+    private func untilCopied(
         _ instance: Instance, _ copies: CopyFlow, _ method: MethodPlan?, by limit: Instant
     ) async throws {
         let promise = Promise<HubError?>()
-        copies.afterHeld(by: limit) { loss in
+        copies.afterCopied(by: limit) { loss in
             promise.fulfill(
                 (loss ?? instance.lostLease).map {
-                    HubError(unheld: "\(instance.id).\(TrapSite(turnOf: method).name)", $0)
+                    HubError(uncopied: "\(instance.id).\(TrapSite(turnOf: method).name)", $0)
                 })
         }
         let isLate: @Sendable () -> Void = {

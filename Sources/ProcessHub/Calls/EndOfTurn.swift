@@ -24,7 +24,7 @@ extension CallServer {
     @inline(__always)
     func endTurn(
         _ scope: TurnScope, of instance: Instance, isAwaited: Bool,
-        wire: (call: WireCall, answer: Answer, isHeld: Bool)? = nil
+        wire: (call: WireCall, answer: Answer, isCopied: Bool)? = nil
     ) -> AfterTurn {
         scope.end()
         let record = instance.info.record
@@ -35,9 +35,9 @@ extension CallServer {
         if !finished.takesSnapshot { instance.copies?.copyChanges() }
         // Before the reply, so that readers are shown the events that the reply shows.
         record?.turnEnded(noted?.commit, in: instance)
-        if let (call, answer, isHeld) = wire {
+        if let (call, answer, isCopied) = wire {
             memory.remember(call, growth: finished.growth, at: Clock.elapsed(), sweeping: deadlines)
-            if isHeld { reply(call, answer, finished.epoch) } else { self.answer(call, answer, finished.epoch) }
+            if isCopied { reply(call, answer, finished.epoch) } else { self.answer(call, answer, finished.epoch) }
             for case .wire(let retry)? in finished.next?.answered.map(instance.takeWaiter) ?? [] {
                 reply(retry, answer, finished.epoch)
             }

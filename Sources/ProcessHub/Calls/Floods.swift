@@ -5,7 +5,7 @@ internal import Synchronization
 
 /// The arguments of large calls that this node has under way, by process. It keeps the callers of one process from
 /// filling the connection to its node.
-final class OutboundShares: Sendable {
+final class OutboundQuotas: Sendable {
     private let bytes = Mutex<[ProcessID: Int]>([:])
 
     /// - Returns: whether there was room.
@@ -13,8 +13,8 @@ final class OutboundShares: Sendable {
         count < Limits.largeCallBytes
             || bytes.withLock { bytes in
                 let sum = bytes[id, default: 0] + count
-                if sum <= Limits.outboundShareBytes { bytes[id] = sum }
-                return sum <= Limits.outboundShareBytes
+                if sum <= Limits.outboundQuotaBytes { bytes[id] = sum }
+                return sum <= Limits.outboundQuotaBytes
             }
     }
 
@@ -38,7 +38,7 @@ extension CallServer {
                 .overloaded, "\(call.place): \(name) has no memory left for waiting calls", outcome: .notExecuted)
         }
         let held = call.instance.waitingBytes.add(bytes, ordering: .relaxed).oldValue
-        if MemoryShare.admits(bytes, held: held, free: waitingBytes.free) { return nil }
+        if MemoryQuota.admits(bytes, held: held, free: waitingBytes.free) { return nil }
         discharge(bytes, of: call.instance)
         return flooded(call.instance.id, call.method)
     }

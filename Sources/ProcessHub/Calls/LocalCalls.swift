@@ -130,7 +130,7 @@ extension CallServer {
         let (outer, limit) = (frame.turn, frame.limit)
         if let limit, limit <= Clock.elapsed() { return nil }
         guard !pause.isOn, instance.isOwned, (outer?.depth ?? 0) < Limits.chainTurns else { return nil }
-        guard instance.husk == nil, !holds.bars(instance) else { return nil }
+        guard instance.stateOnly == nil, !bans.bars(instance) else { return nil }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
         guard case .run = instance.admit(scope.id) else { return nil }
         return scope
@@ -147,8 +147,8 @@ extension CallServer {
             return try elsewhere(refusal, instance)
         }
         guard instance.isOwned else { return try elsewhere(.partitioned, instance) }
-        if let refusal = holds.refusal(by: instance) { throw refusal }
-        guard instance.husk == nil else { return .elsewhere }
+        if let refusal = bans.refusal(by: instance) { throw refusal }
+        guard instance.stateOnly == nil else { return .elsewhere }
         let scope = TurnScope(mintTurn(), inside: outer, limit: limit, of: instance.info, method)
         var admission = instance.admit(scope.id)
         var chain: [TurnID] = []
@@ -171,7 +171,7 @@ extension CallServer {
         case .run:
             let turn = LocalTurn(instance: instance, scope: scope)
             let refusal = await pause.isOn ? heldBack(until: deadline) : nil
-            let barred = holds.refusal(by: instance)
+            let barred = bans.refusal(by: instance)
             if refusal == nil, barred == nil, instance.isOwned { return .entered(turn) }
             try? leave(turn)
             if let barred { throw barred }

@@ -14,7 +14,7 @@ final class NodeContext: Sendable {
     let stateCodec: Codec
     let deadlines = Deadlines()
     let links: PeerLinks
-    let holds = HoldBoard()
+    let bans = BanBoard()
     let waits = Waits()
     let waitingBytes: Budget
     let logger: Logger
@@ -63,7 +63,7 @@ extension NodePart {
     var stateCodec: Codec { context.stateCodec }
     var deadlines: Deadlines { context.deadlines }
     var links: PeerLinks { context.links }
-    var holds: HoldBoard { context.holds }
+    var bans: BanBoard { context.bans }
     var waits: Waits { context.waits }
     var waitingBytes: Budget { context.waitingBytes }
     var logger: Logger { context.logger }

@@ -167,10 +167,10 @@ extension CallServer {
                 return .error(error)
             }
         }
-        let (wall, holds) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
+        let (wall, blocks) = (wall, call.instance.kind.isConcurrent ? 1 : 0)
         let verdict = record.state.withLock { state in
             let verdict = state.agenda.admit(once, at: wall)
-            if verdict == .run { state.holds += holds }
+            if verdict == .run { state.blocks += blocks }
             return verdict
         }
         switch verdict {
@@ -211,7 +211,7 @@ extension CallServer {
         if isFinal, once.awaitsCommit, isFault || !once.wantsAnswer { answer = .result([]) }
         let (reply, end) = (isFinal ? answer.stored : nil, self.wall)
         record.state.withLock { $0.agenda.finish(once, keeping: reply, at: end) }
-        record.release(holds)
+        record.release(blocks)
         return answer
     }
 

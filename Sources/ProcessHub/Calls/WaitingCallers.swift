@@ -8,23 +8,23 @@ final class WaitingCallers: Sendable {
     private struct State {
         var forRoute: [ProcessID: [ObjectIdentifier: RemoteCall]] = [:]
         var forLink: [NodeName: [ObjectIdentifier: RemoteCall]] = [:]
-        var held: [ProcessID: Int] = [:]
+        var delayed: [ProcessID: Int] = [:]
     }
 
     private let state = Mutex(State())
-    private let holdsAny = Atomic(false)
+    private let delaysAny = Atomic(false)
 
-    /// Makes calls to a process wait, or ends one such hold.
-    func hold(_ id: ProcessID, _ isHeld: Bool) {
+    /// Makes calls to a process wait, or ends one such delay.
+    func delay(_ id: ProcessID, _ isDelayed: Bool) {
         state.withLock { state in
-            let count = state.held[id, default: 0] + (isHeld ? 1 : -1)
-            state.held[id] = count > 0 ? count : nil
-            holdsAny.store(!state.held.isEmpty, ordering: .releasing)
+            let count = state.delayed[id, default: 0] + (isDelayed ? 1 : -1)
+            state.delayed[id] = count > 0 ? count : nil
+            delaysAny.store(!state.delayed.isEmpty, ordering: .releasing)
         }
     }
 
-    func isHeld(_ id: ProcessID) -> Bool {
-        holdsAny.load(ordering: .acquiring) && state.withLock { $0.held[id] != nil }
+    func isDelayed(_ id: ProcessID) -> Bool {
+        delaysAny.load(ordering: .acquiring) && state.withLock { $0.delayed[id] != nil }
     }
 
     func wait(_ call: RemoteCall, forRouteTo id: ProcessID) {

@@ -18,7 +18,7 @@ final class Driver<M: Machine>: Sendable {
     private struct Inbox {
         var events: [M.Event] = []
         /// The queued bytes of each peer.
-        var shares: [NodeName: Int] = [:]
+        var queuedBytes: [NodeName: Int] = [:]
         var tick = Tick.none
         var alarm = Alarm.off
         /// The earliest time for the next alarm.
@@ -133,10 +133,10 @@ final class Driver<M: Machine>: Sendable {
         inbox.withLock { inbox in
             guard !inbox.isOver else { return (false, false) }
             if let bytes {
-                let share = inbox.shares[peer, default: 0]
+                let queued = inbox.queuedBytes[peer, default: 0]
                 // The last event may exceed the limit. Otherwise a large process state would never fit.
-                guard share < Limits.peerInboxBytes else { return (false, false) }
-                inbox.shares[peer] = share + max(bytes, Limits.leastMessageBytes)
+                guard queued < Limits.peerInboxBytes else { return (false, false) }
+                inbox.queuedBytes[peer] = queued + max(bytes, Limits.leastMessageBytes)
             }
             inbox.events.append(event)
             guard !inbox.isDriven, !inbox.isOwed else { return (true, false) }
@@ -161,7 +161,7 @@ final class Driver<M: Machine>: Sendable {
         inbox.withLock { inbox in
             inbox.isOver = true
             inbox.events = []
-            inbox.shares = [:]
+            inbox.queuedBytes = [:]
             inbox.tick = .none
         }
         performer.withLock { $0 = nil }
@@ -212,7 +212,7 @@ extension Driver {
             }
             defer {
                 inbox.events = []
-                inbox.shares.removeAll(keepingCapacity: true)
+                inbox.queuedBytes.removeAll(keepingCapacity: true)
                 inbox.tick = .none
             }
             return (inbox.events, inbox.tick)

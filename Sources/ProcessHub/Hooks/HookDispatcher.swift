@@ -139,7 +139,7 @@ extension HookDispatcher: StartHooks {
         // Deliver earlier events first, but with a timeout: a slow hook may be waiting for this start.
         await queue.settled(atMost: Limits.hookOrder)
         for cause in ActivationCause.allCases {
-            let children = orders.filter { $0.cause == cause && !$0.child.kind.isClerk }.map(\.child)
+            let children = orders.filter { $0.cause == cause && !$0.child.kind.isSystem }.map(\.child)
             if children.isEmpty { continue }
             let payload = ChildrenStart(children: children, cause: cause)
             let key = HookKey<ChildrenStart>.preChildrenStart.name

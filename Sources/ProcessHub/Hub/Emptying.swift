@@ -15,7 +15,7 @@ final class Emptying: Sendable {
 
     func note(_ note: HubNote, in hub: HubID) {
         switch note {
-        case .childMoved(let child, _, let target) where !child.isClerk:
+        case .childMoved(let child, _, let target) where !child.isSystem:
             state.withLock { $0.moved.append(DrainReceipt.Moved(hub: hub, child: child, to: target)) }
         case .moveFailed(let child, let target, let why):
             state.withLock { $0.reasons[child] = "\(why.text), while moving to \(target)" }

@@ -82,7 +82,7 @@ final class HubDistribution: Sendable {
             timer = calls.deadlines.add(.action { [weak self] in self?.measure(every: interval) }, at: next)
         }
         BlockingWork.start { [self] in
-            let processors = used.withLock { $0.share() }
+            let processors = used.withLock { $0.fraction() }
             let memory = Double(MachineMemory.used) / Double(max(1, MachineMemory.available))
             handler.post(
                 .loadMeasured(
@@ -103,7 +103,7 @@ struct ProcessorTime {
     private var at = Clock.elapsedNanoseconds()
 
     /// The fraction of all cores used since the last call, from 0 to 1.
-    mutating func share() -> Double {
+    mutating func fraction() -> Double {
         let (used, now) = (Clock.processorNanoseconds(), Clock.elapsedNanoseconds())
         defer { (self.used, at) = (used, now) }
         return Double(used - self.used) / Double(max(1, now - at))

@@ -82,7 +82,7 @@ final class HubEffectHandler: Sendable {
             maySuspend: claimant != nil || !(configuration.partition is Divergence),
             on: instances
         ) { report in
-            if case .failed(_, .wrongGuess) = report { return state.post(HubEvent(report)) }
+            if case .failed(_, .wrongSpeculation) = report { return state.post(HubEvent(report)) }
             hooks.note(report)
             instances.calls.observatory.note(report, in: hub)
             instances.calls.rig?.note(report, in: hub)

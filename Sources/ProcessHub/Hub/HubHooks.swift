@@ -23,7 +23,7 @@ final class HubHooks: Sendable {
     }
 
     func note(_ note: HubNote) {
-        guard dispatcher.isListening, !note.isOfClerk else { return }
+        guard dispatcher.isListening, !note.isOfSystem else { return }
         switch note {
         case .activated, .childMoved, .redistributed: break
         default: flush()
@@ -93,9 +93,9 @@ final class HubHooks: Sendable {
         guard dispatcher.isListening else { return }
         switch report {
         case .started(let instances):
-            let started = instances.map(\.child).filter { !$0.isClerk }
+            let started = instances.map(\.child).filter { !$0.isSystem }
             if !started.isEmpty { dispatcher.tell(.postChildrenStart, ChildrenStarted(started: started)) }
-        case .failed(let instance, let fault) where !instance.child.isClerk:
+        case .failed(let instance, let fault) where !instance.child.isSystem:
             let failure = ChildrenStarted.Failure(
                 child: instance.child, why: HubError(.startFailed(fault, on: node), of: instance.child).message)
             dispatcher.tell(.postChildrenStart, ChildrenStarted(started: [], failed: [failure]))
@@ -107,7 +107,7 @@ final class HubHooks: Sendable {
     func note(_ message: HubMessage, to peer: NodeName) {
         guard dispatcher.isListening, case .operation(.asked(let request)) = message, request.hops > 0,
             case .start(let items, _) = request.work,
-            case let children = items.map(\.child.id).filter({ !$0.isClerk }), !children.isEmpty
+            case let children = items.map(\.child.id).filter({ !$0.isSystem }), !children.isEmpty
         else { return }
         dispatcher.tell(.forwardedMigration, ForwardedStart(children: children, to: peer))
     }
@@ -121,7 +121,7 @@ extension HubHooks {
     /// - Parameter shown: a child's hosts before the rows are published.
     func news(in rows: [ReadRow], shown: (ChildID) -> [Host]) -> [RegistryNews] {
         guard dispatcher.isListening, hearsOfRegistry else { return [] }
-        return watch.news(in: rows.filter { !$0.child.isClerk }, shown: shown)
+        return watch.news(in: rows.filter { !$0.child.isSystem }, shown: shown)
     }
 
     private var hearsOfRegistry: Bool {
@@ -162,12 +162,12 @@ extension HubHooks.Gathered {
 }
 
 extension HubNote {
-    var isOfClerk: Bool {
+    var isOfSystem: Bool {
         switch self {
-        case .activated(let instance, _, _), .deactivated(let instance, _): instance.child.isClerk
+        case .activated(let instance, _, _), .deactivated(let instance, _): instance.child.isSystem
         case .quarantined(let child, _), .conflictResolved(let child, _, _), .droppedAsStopped(let child),
             .childMoved(let child, _, _), .redistributed(let child, _):
-            child.isClerk
+            child.isSystem
         default: false
         }
     }

@@ -10,14 +10,14 @@ internal import Synchronization
 extension HubRuntime {
     func close(for restore: UInt64, _ options: RestoreOptions) async throws(HubError) -> Closing {
         try await checkWritable()
-        let earlier = try await share(nil)
+        let earlier = try await spread(nil)
         if options.removesOthers, let node = earlier.first { throw HubError(cannotRemoveWith: "node \(node)") }
-        let last = hold.mark
+        let last = deliveries.mark
         guard let mark = last.closed(by: restore, only: options.only, at: Clock.wallMilliseconds()) else {
             throw HubError(restoring: id)
         }
         do throws(HubError) {
-            try await share(mark)
+            try await spread(mark)
         } catch {
             if last.phase == .open { adopt(mark.advanced(to: .open)) }
             throw error
@@ -28,7 +28,7 @@ extension HubRuntime {
 
     /// - Parameter restore: `nil` for a restore that has not closed the hub.
     func checkClosed(for restore: UInt64?) throws(HubError) {
-        let mark = hold.mark
+        let mark = deliveries.mark
         if restore == (mark.phase == .closed ? mark.restore : nil) { return }
         if restore == nil { throw HubError(restoring: id) }
         throw HubError(.cancelled, "the restore was cancelled, or another has taken over", outcome: .unknown)
@@ -41,8 +41,8 @@ extension HubRuntime {
     func open(after restore: UInt64?) async throws(HubError) -> Bool {
         guard storage != nil else { return false }
         try await whenInformed()
-        try await share(nil)
-        let mark = hold.mark
+        try await spread(nil)
+        let mark = deliveries.mark
         if restore != nil { try checkClosed(for: restore) }
         if mark.phase == .open { return false }
         try await finishOpening(mark)
@@ -50,16 +50,16 @@ extension HubRuntime {
     }
 
     private func finishOpening(_ mark: RestoreMark) async throws(HubError) {
-        try await share(mark.advanced(to: .opening))
+        try await spread(mark.advanced(to: .opening))
         try await askMembers(StoreInquiry(.recall))
-        try await share(mark.advanced(to: .open))
+        try await spread(mark.advanced(to: .open))
     }
 
     /// Has all members store a mark, and learns theirs.
     ///
     /// - Returns: the members of an earlier release.
     @discardableResult
-    private func share(_ mark: RestoreMark?) async throws(HubError) -> [NodeName] {
+    private func spread(_ mark: RestoreMark?) async throws(HubError) -> [NodeName] {
         let (marks, earlier) = try await askMembers(StoreInquiry(.mark, mark.map { [StoredState($0)] } ?? []))
         for mark in marks.compactMap(\.restoreMark) { adopt(mark) }
         return earlier
@@ -74,17 +74,17 @@ extension HubRuntime {
             adopt(mark)
             if storage != nil {
                 // Again, because another thread may have adopted it and not queued it yet.
-                store(hold.mark)
+                store(deliveries.mark)
                 try await untilWritten([StoredForm.restoreMark])
             }
         }
-        return StoredState(hold.mark)
+        return StoredState(deliveries.mark)
     }
 
     /// Call this before the hub's machine hears of a node. The mark then arrives before the registry does, without
     /// which that node starts nothing. No question has the number 0.
     func showMark(to nodes: [NodeName]) {
-        let mark = hold.mark
+        let mark = deliveries.mark
         guard mark != RestoreMark(), let bytes = try? StoreInquiry(.mark, [StoredState(mark)]).bytes() else { return }
         for node in nodes where node != calls.name {
             handler.sender.send(ahead: .copy(.store(.inquiry(request: 0, bytes))), to: node)
@@ -97,7 +97,7 @@ extension HubRuntime {
     }
 
     func adopt(_ mark: RestoreMark) {
-        guard let old = hold.adopt(mark, publish: { calls.holds.replace(with: mark, of: id) }) else { return }
+        guard let old = deliveries.adopt(mark, publish: { calls.bans.replace(with: mark, of: id) }) else { return }
         driver.post(.restoreMarked(mark))
         store(mark)
         showMark(to: members.map(\.name))
@@ -119,8 +119,8 @@ extension HubRuntime {
             logger.warning("a restore keeps callers out until it is done, repeated or cancelled", metadata: scope)
         case .opening:
             // The node that opens the hub may fail half way.
-            _ = await calls.deadlines.within(Limits.openingPatience) { await self.hold.whileOpening() }
-            guard (try? await whenInformed()) != nil, hold.mark == mark else { return }
+            _ = await calls.deadlines.within(Limits.openingPatience) { await self.deliveries.whileOpening() }
+            guard (try? await whenInformed()) != nil, deliveries.mark == mark else { return }
             try? await startRestored()
             try? await finishOpening(mark)
             adopt(mark.advanced(to: .open))

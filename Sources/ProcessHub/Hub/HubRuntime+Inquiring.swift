@@ -121,7 +121,7 @@ extension HubRuntime {
                 calls.kinds.plan(of: ProcessKind(String(decoding: $0.value, as: UTF8.self))) != nil
             }
         case .recall: try await startRestored()
-        case .release: try await releaseHeld(question.states)
+        case .release: try await releaseDormant(question.states)
         case .lease: return try question.states.prefix(1).map(answer(lease:))
         case .pin, .free: try answer(pin: question)
         case .mark: return [try await answer(mark: question.states.first)]

@@ -7,7 +7,7 @@ extension HubRuntime {
     /// Logs what a crash may cost each kind, and warns of those that seem to count on more.
     func describeKinds() {
         let settings = durability.settings
-        for plan in kinds.sorted().compactMap(calls.kinds.plan(of:)) where !plan.kind.isClerk {
+        for plan in kinds.sorted().compactMap(calls.kinds.plan(of:)) where !plan.kind.isSystem {
             logger.info("in a crash, \(plan.kind) loses \(settings.crashCost(of: plan.kind))")
             guard storage == nil, plan.entity == nil, let handover = plan.handover else { continue }
             // `saving` follows `replication` by default.

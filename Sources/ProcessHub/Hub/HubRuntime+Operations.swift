@@ -15,7 +15,7 @@ extension HubRuntime {
         let record = OperationRecord(children.map(\.id), onAnswer: onAnswer)
         guard
             storage.map({ $0.hasSleepers || !handler.ready.isOpen }) == true
-                || operationOrder.holdsBack(record.children) || hold.mark.phase != .open
+                || operationOrder.holdsBack(record.children) || deliveries.mark.phase != .open
         else {
             return start(children, options, as: record)
         }
@@ -55,7 +55,7 @@ extension HubRuntime {
             let result = await self.calls.deadlines.within(time) {
                 for operation in earlier { await operation.wait() }
                 try await self.whenInformed()
-                await self.hold.whileOpening()
+                await self.deliveries.whileOpening()
                 return try await step()
             }
             switch result {
@@ -115,7 +115,7 @@ extension HubRuntime {
         // Without a rollback, the machine rejects duplicate ids.
         let isUnique = options.onFailure == .rollBack && children.count > 1
         if isUnique { seen.reserveCapacity(children.count) }
-        let mark = hold.mark
+        let mark = deliveries.mark
         // Use indices: copying a child retains each of its fields.
         for place in children.indices {
             do throws(HubError) {

@@ -21,9 +21,9 @@ extension HubRuntime {
         return ids.filter { exists($0, heads[$0]) || recorded[$0] != nil }
     }
 
-    /// A held state belongs to a restore that has not finished, and which the next one takes over.
+    /// A dormant state belongs to a restore that has not finished, and which the next one takes over.
     private func exists(_ child: ChildID, _ stored: StoredCopies?) -> Bool {
-        isKnown(child) || stored.map { $0.mayBeAsleep && ($0.isUndecodable || $0.winner?.isHeld != true) } ?? false
+        isKnown(child) || stored.map { $0.mayBeAsleep && ($0.isUndecodable || $0.winner?.isDormant != true) } ?? false
     }
 
     private func recorded(among ids: [ChildID]) async throws(HubError) -> [ChildID: Child] {
@@ -56,7 +56,7 @@ extension HubRuntime {
         case .start: try await tellMembers(StoreInquiry(.recall))
         case .release:
             try await markStopped(for: entries.filter { $0.child.kind == .heir })
-            let heads = entries.filter(\.isHeld).compactMap { try? StoredState($0.child.id, $0.copy.head) }
+            let heads = entries.filter(\.isDormant).compactMap { try? StoredState($0.child.id, $0.copy.head) }
             try await ask(keepers.map { ($0, StoreInquiry(.release, heads)) })
         }
         return 0
@@ -127,7 +127,7 @@ extension HubRuntime {
         if !entries.isEmpty { try await askMembers(StoreInquiry(.discard, about: entries.map(\.child.id))) }
         if entries.contains(where: { $0.child.idle != nil }) { try await tellMembers(StoreInquiry(.sleepers)) }
         try await saveStates(of: entries.filter(\.copy.hasState), over: earlier)
-        return entries.count { !$0.child.kind.isClerk }
+        return entries.count { !$0.child.kind.isSystem }
     }
 
     /// Only a process that follows a tombstone looks for an heir.
@@ -150,24 +150,24 @@ extension HubRuntime {
         observeStops()
         let ids = entries.map(\.child.id)
         let homes = homes(of: ids)
-        var (shares, marks) = ([NodeName: [StoredState]](), [StateLine.Mark]())
+        var (portions, marks) = ([NodeName: [StoredState]](), [Lineage.Mark]())
         for (entry, homes) in zip(entries, homes) {
             let earlier = earlier[entry.child.id] ?? StoredCopies()
             for epoch in [earlier.epoch, entry.copy.epoch] { _ = calls.observe(epoch) }
             let copy = entry.renewed(under: calls.mintEpoch(), copies: homes.count, replacing: earlier.all)
             guard let state = try? StoredState(entry.child.id, copy) else { throw notRestored(entry.child.id) }
-            for home in homes { shares[home, default: []].append(state) }
+            for home in homes { portions[home, default: []].append(state) }
             marks.append(copy.mark)
         }
         try await ask(
-            shares.flatMap { home, states in
+            portions.flatMap { home, states in
                 states.batches(bytes: Limits.storeBatchBytes).map { (home, StoreInquiry(.save, $0)) }
             })
         // A store refuses a stale or oversized state without failing the write.
         let stored = try await heads(of: ids)
         for (id, mark) in zip(ids, marks) {
             guard let winner = stored[id]?.winner,
-                ([winner.mark] + (winner.state.line?.earlier ?? [])).contains(where: { $0.covers(mark) })
+                ([winner.mark] + (winner.state.lineage?.earlier ?? [])).contains(where: { $0.covers(mark) })
             else { throw notRestored(id) }
         }
     }
@@ -182,7 +182,7 @@ extension HubRuntime {
         var homes = [[NodeName]](repeating: [], count: ids.count)
         if storage?.isShared == false {
             // No node has this name, so this node gets its share too.
-            for (node, places) in StoreHomes(members, on: "", without: []).shares(of: ids, copies: 2) {
+            for (node, places) in StoreHomes(members, on: "", without: []).portions(of: ids, copies: 2) {
                 for place in places { homes[place].append(node) }
             }
         }
@@ -244,13 +244,13 @@ extension HubRuntime {
         }
     }
 
-    /// Saves held states again with their due times, which puts them into the timer index.
-    func releaseHeld(_ heads: [StoredState]) async throws {
+    /// Saves dormant states again with their due times, which puts them into the timer index.
+    func releaseDormant(_ heads: [StoredState]) async throws {
         let storage = try ownStorage
-        let held = try await storage.heads(of: heads.map(\.child)).heads.filter(\.value.copy.isHeld)
-        let states = try await storage.load(Array(held.keys))
+        let dormant = try await storage.heads(of: heads.map(\.child)).heads.filter(\.value.copy.isDormant)
+        let states = try await storage.load(Array(dormant.keys))
         for head in heads {
-            guard let copy = states[head.child], copy.isHeld else { continue }
+            guard let copy = states[head.child], copy.isDormant else { continue }
             storage.perform(.saveState(head.child, copy.released(due: try head.copy()?.state.due)), for: .none)
         }
         try await untilWritten(heads.map(\.child))

@@ -9,7 +9,7 @@ extension HubRuntime {
 
     /// Whether the id has the form of an entity's, and names no kind that is known to be something else.
     func isOfEntity(_ child: ChildID) -> Bool {
-        guard !child.isClerk, let kind = child.entityName?.kind else { return false }
+        guard !child.isSystem, let kind = child.entityName?.kind else { return false }
         return calls.kinds.plan(of: kind).map { $0.entity != nil } ?? hasUnlisted
     }
 

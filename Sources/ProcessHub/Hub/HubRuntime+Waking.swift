@@ -63,7 +63,7 @@ extension HubRuntime {
         var request = WakeRequest(child, origin: origin, calledAt: calledAt, routingFacts, durability.settings)
         request.isEntity = origin.flatMap { calls.kinds.plan(of: $0.kind) }?.entity != nil
         request.hasStartHooks = hooks.preparesStarts || hooks.altersChildren
-        (request.awaitsReunion, request.restorePhase) = (awaitsReunion, hold.mark.phase(of: child))
+        (request.awaitsReunion, request.restorePhase) = (awaitsReunion, deliveries.mark.phase(of: child))
         (request.isDeclaring, request.hasHubEnded) = (isDeclaring(child), isOver)
         request.isShortOfMemory = durability.memory.refusesWakes
         return request
@@ -143,11 +143,11 @@ extension HubRuntime {
         }
     }
 
-    /// - Parameter isGuess: lets them stay unlisted, but the owner may turn them down.
-    private func start(_ sleepers: [SleepingChild], isGuess: Bool = false) -> OperationRecord {
+    /// - Parameter isSpeculative: lets them stay unlisted, but the owner may turn them down.
+    private func start(_ sleepers: [SleepingChild], isSpeculative: Bool = false) -> OperationRecord {
         let epochs = Dictionary(sleepers.map { ($0.child.id, $0.epoch) }) { first, _ in first }
         var options = WakeMachine<HubError>.options(sleepers: epochs)
-        options.isGuess = isGuess
+        options.isSpeculative = isSpeculative
         return start(sleepers.map(\.child), options, as: OperationRecord(sleepers.map(\.child.id)))
     }
 }
@@ -175,10 +175,10 @@ extension HubRuntime {
         var sleepers = sleepers
         let unlisted = sleepers.filter {
             mayRunUnlisted($0.child.id)
-                && request(toWake: $0.child.id, origin: $0.child, calledAt: Clock.elapsed()).mayGuess
+                && request(toWake: $0.child.id, origin: $0.child, calledAt: Clock.elapsed()).maySpeculate
         }
         if !unlisted.isEmpty {
-            let record = start(unlisted, isGuess: true)
+            let record = start(unlisted, isSpeculative: true)
             let outcome = try? await calls.deadlines.within(time) { try await record.outcome() }?.get()
             let refused = outcome?.children.filter { $0.1.error(of: $0.0)?.code == .unknownProcess }.map(\.0)
             let asked = Set(record.children).subtracting(refused ?? [])

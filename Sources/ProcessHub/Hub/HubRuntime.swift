@@ -420,7 +420,7 @@ extension HubRuntime {
     private var isLast: Bool { members.allSatisfy { $0.name == calls.name || $0.service == .draining } }
 
     func keep(by end: Instant) async {
-        hold.dropLeases()
+        deliveries.dropLeases()
         await handler.records.untilSent(by: end)
         await handler.traps.untilWritten()
         // The members that took the children have their states and will write them.
@@ -459,7 +459,7 @@ extension HubRuntime {
         }
         for task in state.withLock({ $0.timerTasks }) { task.cancel() }
         handler.records.end()
-        calls.holds.replace(with: RestoreMark(), of: id)
+        calls.bans.replace(with: RestoreMark(), of: id)
         recall?.end()
         setup.end()
         handler.traps.end()

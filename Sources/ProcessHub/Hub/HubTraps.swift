@@ -31,18 +31,18 @@ final class HubTraps: Sendable {
     func perform(_ note: TrapNote) {
         switch note {
         case .recorded(let traps): write(traps)
-        case .holdsChanged(let holds): instances.enforce(holds, of: hub)
+        case .bansChanged(let bans): instances.enforce(bans, of: hub)
         case .trapped(let trap):
             instances.calls.meters.count(.trap)
             if trap.stamp.incarnation != instances.calls.incarnation {
                 logger.warning("a process trapped and ended its node", metadata: Self.metadata(of: trap))
             }
             hooks.tell(.processTrapped, ProcessTrap(trap))
-        case .quarantined(let hold):
+        case .quarantined(let ban):
             logger.error(
-                hold.cause == .kind ? "a kind is quarantined after traps" : "a process is quarantined after traps",
-                metadata: Self.metadata(of: hold.last))
-            hooks.tell(.quarantineBegan, Quarantine(hold))
+                ban.cause == .kind ? "a kind is quarantined after traps" : "a process is quarantined after traps",
+                metadata: Self.metadata(of: ban.last))
+            hooks.tell(.quarantineBegan, Quarantine(ban))
         }
     }
 
@@ -57,7 +57,7 @@ final class HubTraps: Sendable {
     func end() {
         reading.withLock { $0 }?.cancel()
         isRead.open()
-        instances.calls.holds.replace(with: Holds(), of: hub)
+        instances.calls.bans.replace(with: Bans(), of: hub)
     }
 
     // MARK: The store

@@ -6,7 +6,7 @@ internal import Synchronization
 
 // Effects never block, and run no process code on their thread.
 extension Instances: InstanceHost {
-    var holds: HoldBoard { calls.holds }
+    var bans: BanBoard { calls.bans }
 
     func perform(_ effect: InstanceEffect, for instance: Instance) {
         switch effect {
@@ -86,8 +86,8 @@ extension Instances: InstanceHost {
     }
 
     private func leave(_ remains: InstanceEnd.Remains, of instance: Instance) {
-        // The hub keeps the state of a husk, if no copy has it.
-        if let state = instance.husk?.state, instance.copies?.hasState != true {
+        // The hub keeps the state of a state-only instance, if no copy has it.
+        if let state = instance.stateOnly?.state, instance.copies?.hasState != true {
             instance.owner.report(.sealed(instance.activation, state))
         }
         // That releases replies, which the record must be ready to hold.

@@ -73,7 +73,7 @@ extension Instances {
     /// Makes an instance and then runs its body, on this thread until the first suspension.
     private func launch(_ instance: Instance, _ order: StartOrder, in batch: StartBatch) {
         let hooks = instance.owner.hooks.flatMap {
-            $0.altersChildren && !order.child.kind.isClerk && !order.finishesStop ? $0 : nil
+            $0.altersChildren && !order.child.kind.isSystem && !order.finishesStop ? $0 : nil
         }
         let (strand, handle) = (calls.rig?.hand.clock.beginStrand(), TurnHandle())
         instance.state.withLock { $0.task = handle }
@@ -95,8 +95,8 @@ extension Instances {
         if order.finishesStop { return instance.post(await makeToStop(instance, order)) }
         let child = await hooks?.alter(order.child, order.cause, in: instance) ?? order.child
         if hooks != nil { instance.post(.initializing(within: order.deadline)) }
-        let isHusk = order.isHusk || holds.vacancy(of: instance.id, instance.kind.kind) != nil
-        let result = isHusk ? await makeHusk(instance, order) : await make(type, instance, order, from: child)
+        let isStateOnly = order.isStateOnly || bans.banOnInstances(of: instance.id, instance.kind.kind) != nil
+        let result = isStateOnly ? await makeStateOnly(instance, order) : await make(type, instance, order, from: child)
         var runsBody = false
         instance.post(result) { effect in
             if case .reportStart = effect { return !order.isHidden && batch.add((order.instance, instance)) }
@@ -104,7 +104,7 @@ extension Instances {
             runsBody = true
             return true
         }
-        if isHusk { replaceIfThawed(instance) }
+        if isStateOnly { replaceIfThawed(instance) }
         if runsBody { await runBody(of: instance) }
     }
 
@@ -119,25 +119,25 @@ extension Instances {
                 try calls.codec.decode(P.Arguments.self, from: child.arguments)
             }
         } catch {
-            if order.guess != nil { return .startFailed(.wrongGuess) }
+            if order.speculation != nil { return .startFailed(.wrongSpeculation) }
             return .startFailed(.undecodableArguments("\(error)".capped(bytes: Limits.shownBytes)))
         }
         var (start, standby) = (order.state == nil ? nil : StartingState(order), nil as Instance?)
         if order.recovers, let fault = await recover(instance, order, child.arguments, into: &start, &standby) {
             return .startFailed(fault)
         }
-        if let start, start.isStopped { return makeHusk(instance, order, from: start) }
-        if order.guess == .exact { owner.report(.confirmed(order.instance)) }
-        // The process may have trapped elsewhere during the search. The next start makes a husk.
-        if let hold = holds.vacancy(of: instance.id, plan.kind) {
-            return .startFailed(StartFault(hold.errorCode, hold.reason))
+        if let start, start.isStopped { return makeStateOnly(instance, order, from: start) }
+        if order.speculation == .exact { owner.report(.confirmed(order.instance)) }
+        // The process may have trapped elsewhere during the search. The next start makes a state-only instance.
+        if let ban = bans.banOnInstances(of: instance.id, plan.kind) {
+            return .startFailed(StartFault(ban.errorCode, ban.reason))
         }
         // During a move, calls go to the old instance and do not wait for this one.
         let turn = order.isHidden ? nil : calls.mintTurn()
         var process = standby?.actor as? P
         let info =
             process?.id.info
-            ?? InstanceInfo(plan.kind.isClerk ? nil : calls.home?.environment(of: owner.shownHub), of: plan)
+            ?? InstanceInfo(plan.kind.isSystem ? nil : calls.home?.environment(of: owner.shownHub), of: plan)
         info.belong(to: instance, order, as: child, start?.activation ?? order.activation)
         if process == nil {
             do {
@@ -152,8 +152,8 @@ extension Instances {
             if let entity = plan.entity, let process { await entity.made(process) }
         }
         if let process { instance.embody(process, info) }
-        // A guess is made for a call or a timer, which brings a record. No call may follow any other start.
-        let expires = plan.entity?.expiry != nil && order.guess == nil
+        // A speculative start is made for a call or a timer, which brings a record. No call may follow any other start.
+        let expires = plan.entity?.expiry != nil && order.speculation == nil
         if plan.record.isJournaled || plan.record.events != nil || expires { _ = calls.server.record(of: info, plan) }
         if order.isHidden {
             if plan.record.isJournaled { await owner.records?.catchUp(instance) }
@@ -168,33 +168,33 @@ extension Instances {
         return .made(start)
     }
 
-    /// Makes a husk, or fails the start if none was ordered or it would have no state.
-    private func makeHusk(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
+    /// Makes a state-only instance, or fails the start if none was ordered or it would have no state.
+    private func makeStateOnly(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
         let isStandby = instance.owner.hub.isOfCopies
-        let refusal = holds.refusal(ofHusk: instance.id, instance.kind.kind)
+        let refusal = bans.refusal(ofStateOnly: instance.id, instance.kind.kind)
         let refused = InstanceEvent.startFailed(StartFault(refusal.code, refusal.message))
-        guard order.isHusk || isStandby else { return refused }
+        guard order.isStateOnly || isStandby else { return refused }
         var (start, standby) = (StartingState(order) as StartingState?, nil as Instance?)
         if order.recovers, let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) {
             return .startFailed(fault)
         }
-        if order.isHidden || isStandby { return makeHusk(instance, order, from: nil) }
-        return start?.state == nil && start?.isStopped != true ? refused : makeHusk(instance, order, from: start)
+        if order.isHidden || isStandby { return makeStateOnly(instance, order, from: nil) }
+        return start?.state == nil && start?.isStopped != true ? refused : makeStateOnly(instance, order, from: start)
     }
 
-    private func makeHusk(_ instance: Instance, _ order: StartOrder, from start: StartingState?) -> InstanceEvent {
-        instance.embody(Husk(start?.state, of: start?.storedKind), order)
+    private func makeStateOnly(_ instance: Instance, _ order: StartOrder, from start: StartingState?) -> InstanceEvent {
+        instance.embody(StateOnly(start?.state, of: start?.storedKind), order)
         return .made(start)
     }
 
-    /// Makes a husk for a stop. A damaged state must not keep a process from being stopped.
+    /// Makes a state-only instance for a stop. A damaged state must not keep a process from being stopped.
     private func makeToStop(_ instance: Instance, _ order: StartOrder) async -> InstanceEvent {
         var (start, standby) = (StartingState(order) as StartingState?, nil as Instance?)
         if let fault = await recover(instance, order, order.child.arguments, into: &start, &standby) {
             guard await instance.owner.records?.isDamaged(instance.child) == true else { return .startFailed(fault) }
             logDroppedState(of: instance, "\(fault)")
         }
-        return makeHusk(instance, order, from: start)
+        return makeStateOnly(instance, order, from: start)
     }
 
     private func logDroppedState(of instance: Instance, _ why: String) {
@@ -214,7 +214,7 @@ extension Instances {
         var (found, child) = (StartingState(order), order.child)
         let mayHaveState = copies.mayHaveState(instance.kind)
         let recovery = mayHaveState ? await copies.recover(found.activating(child)) : nil
-        if order.isRefuted(by: recovery) { return .wrongGuess }
+        if order.isRefuted(by: recovery) { return .wrongSpeculation }
         if let recovery, let (why, epoch) = found.take(recovery) {
             if let epoch { instance.owner.report(.outdated(order.instance, by: epoch)) }
             return StartFault(.startFailed, why)

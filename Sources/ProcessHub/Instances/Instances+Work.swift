@@ -30,7 +30,9 @@ extension Instances {
         case (.recover(let start), let flow?, let keeper?):
             result = .recovered(id, await keeper.recover(start.activating(flow.child)))
         case (.awaitCopies, let flow?, _):
-            return flow.afterHeld(by: nil) { instance.post(.stateHeld(id, $0 == nil, callersWait: flow.callersWait)) }
+            return flow.afterCopied(by: nil) {
+                instance.post(.stateCopied(id, $0 == nil, callersWait: flow.callersWait))
+            }
         case (.label, _, _), (.recover, _, _), (.awaitCopies, _, _):
             preconditionFailure("only an instance with copies asks them")
         }
@@ -50,14 +52,14 @@ extension Instances {
 
     /// The result has no gate yet.
     func takeState(of instance: Instance) async -> Result<HandedState, SealFault> {
-        if let kept = instance.husk?.state { return .success(kept.taken(with: kept.gate)) }
+        if let kept = instance.stateOnly?.state { return .success(kept.taken(with: kept.gate)) }
         guard let handover = instance.kind.handover else { return .failure(.noState("it does not support handover")) }
         return await run(.takingState, of: instance) { try await handover.take(instance.actor, calls.stateCodec) }
     }
 
     private func takeStoppedState(of instance: Instance, leavesKeys: Bool) async -> Result<HandedState, SealFault> {
-        if let kept = instance.husk?.state, kept.isRecord, let contents = try? RecordContents(kept) {
-            let kind = instance.husk?.kind ?? instance.kind.kind
+        if let kept = instance.stateOnly?.state, kept.isRecord, let contents = try? RecordContents(kept) {
+            let kind = instance.stateOnly?.kind ?? instance.kind.kind
             let record = calls.server.record(of: instance.info, calls.kinds.plan(of: kind))
             record.adopt(kept, contents)
             record.state.withLock { $0.agenda.settings.kind = kind }
@@ -82,8 +84,8 @@ extension Instances {
     /// - Parameter turn: set if a start waits for this.
     /// - Returns: the error text; `nil` on success.
     func give(_ handed: HandedState, to instance: Instance, as turn: TurnID? = nil) async -> String? {
-        if let husk = instance.husk {
-            husk.state = handed
+        if let stateOnly = instance.stateOnly {
+            stateOnly.state = handed
             return nil
         }
         guard let handover = instance.kind.handover else { return "the kind does not support handover on this node" }

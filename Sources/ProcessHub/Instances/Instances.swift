@@ -147,7 +147,7 @@ final class Instances: Sendable {
     }
 }
 
-/// What a husk, and an instance that is being made, have in place of their process's actor.
+/// What a state-only instance, and an instance that is being made, have in place of their process's actor.
 private distributed actor NoProcess {
     typealias ActorSystem = HubActorSystem
 }

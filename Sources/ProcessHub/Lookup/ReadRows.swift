@@ -204,7 +204,7 @@ extension ReadRows {
         for slot in rows.indices where rows[slot].isDesired && rows[slot].hub == hub && rows[slot].node != Row.nowhere {
             places[UInt32(rows[slot].node) << 16 | UInt32(rows[slot].kind), default: 0] += 1
         }
-        for (place, count) in places where !kinds[UInt16(truncatingIfNeeded: place)].isClerk {
+        for (place, count) in places where !kinds[UInt16(truncatingIfNeeded: place)].isSystem {
             counts.add(count, of: kinds[UInt16(truncatingIfNeeded: place)], on: nodes[UInt16(place >> 16)])
         }
         for (slot, more) in more where rows[Int(slot)].isDesired && rows[Int(slot)].hub == hub {

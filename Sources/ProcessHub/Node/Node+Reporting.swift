@@ -119,7 +119,7 @@ extension Node {
         for id in calls.server.watch.queued where loads[id] == nil { loads[id] = LoadTable.Load() }
         let seconds = max(1, Double(Clock.elapsedNanoseconds() - start) / 1e9)
         return loads.compactMap { id, load in
-            guard !id.child.isClerk, let instance = calls.table.instance(id) else { return nil }
+            guard !id.child.isSystem, let instance = calls.table.instance(id) else { return nil }
             // A long turn counts when it ends, with all of its time.
             let busy = min(Double(load.nanoseconds) / 1e9 / seconds, instance.kind.isConcurrent ? .infinity : 1)
             return ProcessLoad(

@@ -83,7 +83,7 @@ extension Node {
             return memory.moves
         }
         calls.observatory.loads.withLock { $0.step(at: now) }
-        let kinds = calls.kinds.all.compactMap { $0.kind.isClerk ? nil : $0.meter.take(as: $0.kind.rawValue) }
+        let kinds = calls.kinds.all.compactMap { $0.kind.isSystem ? nil : $0.meter.take(as: $0.kind.rawValue) }
             .sorted { $0.calls > $1.calls }
         let time = Double(max(1, now - last.elapsed))
         let sample = NodeSample(

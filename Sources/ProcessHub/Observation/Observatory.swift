@@ -65,7 +65,7 @@ extension Observatory {
         case .quorumChanged(let hasQuorum, let members, let size):
             add(hasQuorum ? .reunited : .partitioned, nil, in: hub, "\(members) of \(size) members")
         case .traps(.trapped(let trap)): add(.trapped, trap, in: hub, trap.site.name)
-        case .traps(.quarantined(let hold)): add(.quarantined, hold.last, in: hub, hold.reason)
+        case .traps(.quarantined(let ban)): add(.quarantined, ban.last, in: hub, ban.reason)
         default: break
         }
     }
@@ -110,7 +110,7 @@ extension Observatory {
         _ sort: PastEvent.Sort, _ child: ChildID?, in hub: HubID, _ detail: String? = nil,
         change: (inout Memory) -> Void = { _ in }
     ) {
-        if child?.isClerk == true, sort != .failed { return }
+        if child?.isSystem == true, sort != .failed { return }
         let event = PastEvent(
             sort: sort.rawValue, time: Self.now, node: name.rawValue, hub: hub.rawValue, id: child?.rawValue,
             detail: detail?.capped(bytes: ObservationLimits.errorBytes))

@@ -9,7 +9,7 @@ extension HubRuntime {
     func noteRelease(of peer: NodeName, onlyIfOlder: Bool = false) {
         guard let features = calls.switchboard?.connection(to: peer)?.features else { return }
         let older: OlderRelease? =
-            features.contains(.savedStops) ? nil : features.contains(.clerks) ? .version1Point1 : .version1
+            features.contains(.savedStops) ? nil : features.contains(.systemProcesses) ? .version1Point1 : .version1
         if older != nil || !onlyIfOlder { driver.post(.releaseSeen(peer, older)) }
     }
 
@@ -17,7 +17,9 @@ extension HubRuntime {
     /// 1.1 passes no request on, and so has to wait until the process has no sends, or has moved there.
     func answerAnnouncedStop(of children: [ChildID], _ request: UInt64, from peer: NodeName) {
         let records = handler.records
-        let hosted = children.compactMap { child in records.instance(of: child).flatMap { $0.husk == nil ? $0 : nil } }
+        let hosted = children.compactMap { child in
+            records.instance(of: child).flatMap { $0.stateOnly == nil ? $0 : nil }
+        }
         let owing = hosted.filter { $0.info.record?.state.withLock { $0.agenda.hasDebts } == true }.map(\.child)
         let waiting = driver.look { machine -> [ChildID] in
             if owing.isEmpty { return [] }
@@ -33,8 +35,8 @@ extension HubRuntime {
 }
 
 extension Records {
-    /// Whether no member runs a release without clerks.
-    var allKnowClerks: Bool { callbacks != nil && members(without: .clerks).isEmpty }
+    /// Whether no member runs a release without system processes.
+    var allRunSystemProcesses: Bool { callbacks != nil && members(without: .systemProcesses).isEmpty }
 
     /// The members whose releases lack a feature.
     func members(without feature: Features) -> [NodeName] {

@@ -59,11 +59,11 @@ extension HubProcess {
             }
         } catch {
             try calls.leave(turn)
-            if turn.isSynchronous { try await calls.untilHeld(turn) }
+            if turn.isSynchronous { try await calls.untilCopied(turn) }
             throw error
         }
         try calls.leave(turn)
-        if turn.isSynchronous { try await calls.untilHeld(turn) }
+        if turn.isSynchronous { try await calls.untilCopied(turn) }
         return result
     }
 }

@@ -8,7 +8,7 @@ enum ChildRules {
     static func check(_ child: Child) throws(HubError) {
         try child.id.validate()
         try child.kind.validate()
-        guard child.id.isClerk == child.kind.isClerk else {
+        guard child.id.isSystem == child.kind.isSystem else {
             throw HubError(.invalidName, "\(child.id): this id or its kind is the library's", outcome: .notExecuted)
         }
         if let flaw = child.flaw {

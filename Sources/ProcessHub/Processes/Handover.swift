@@ -160,8 +160,8 @@ extension Handover {
             if let record = id.info?.record {
                 let (isHeld, appended) = try record.state.withLock { state in
                     (
-                        state.holds > 0,
-                        state.holds > 0 ? nil : try state.writer.snapshot(with: gate, at: Clock.elapsed())
+                        state.blocks > 0,
+                        state.blocks > 0 ? nil : try state.writer.snapshot(with: gate, at: Clock.elapsed())
                     )
                 }
                 if let appended { return appended }
@@ -179,7 +179,7 @@ extension Handover {
                 return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
             }
             let state = try record.state.withLock { state in
-                state.holds > 0 || state.keptCalls != kept
+                state.blocks > 0 || state.keptCalls != kept
                     ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
             }
             if let state { return state }

@@ -78,7 +78,7 @@ extension HubProcess {
         then: @Sendable (Self, SendAnswer<T>) async throws -> U
     ) async throws {
         let (placeholder, record) = (Placeholder(), ownRecord)
-        record.hold()
+        record.block()
         defer { record.release(1) }
         var kept = try await capture({ try await then($0, .thrown(placeholder)) }, to: self).call
         let places = kept.arguments.ranges(of: try actorSystem.calls.codec.encode(placeholder.mark))

@@ -91,7 +91,7 @@ extension HubProcess {
         _ body: @escaping @Sendable (KeptCall, ProcessKind, inout Agenda) throws(HubError) -> Void
     ) async throws {
         let record = ownRecord
-        record.state.withLock { ($0.holds, $0.keptCalls) = ($0.holds + 1, $0.keptCalls + 1) }
+        record.state.withLock { ($0.blocks, $0.keptCalls) = ($0.blocks + 1, $0.keptCalls + 1) }
         defer { record.release(1) }
         let (kept, kind) = try await capture(call, to: process)
         try changeAgenda { agenda throws(HubError) in try body(kept, kind, &agenda) }

@@ -6,7 +6,7 @@ internal import HubWire
 internal import Logging
 internal import Synchronization
 
-/// The clerk that keeps a hub's dead letters. A retry is its own send, in the snapshot that lacks the letter.
+/// The system process that keeps a hub's dead letters. A retry is its own send, in the snapshot that lacks the letter.
 distributed actor DeadLetterBox: Replicated, Journaled {
     enum Retry: String, Codable { case sent, missing, needsForce, full, erased }
 
@@ -65,9 +65,9 @@ distributed actor DeadLetterBox: Replicated, Journaled {
         func concerns(_ send: KeptSend) -> Bool {
             send.sender == child || (send.receiver.child == child && send.receiver.hub == hub)
         }
-        // A retry that was given up returns to this clerk in a parcel.
+        // A retry that was given up returns to this system process in a parcel.
         let open = ownRecord.state.withLock { $0.agenda.state.allSends }.filter {
-            concerns($0) || $0.receiver.kind.isClerk
+            concerns($0) || $0.receiver.kind.isSystem
         }
         guard open.isEmpty else { return open.named }
         box.erase { $0.decoded.flatMap { concerns($0) ? Parcel.bytes(of: .send($0.erased)) : nil } }

@@ -74,7 +74,7 @@ extension Records {
             (state.feeds.all[feed.id], state.feeds.current[child]) = (feed, feed)
             return feed.state.withLock { state in
                 state.feed = Feed(id: feed.id, source, mayBeUnlisted: mayBeUnlisted, isStoreShared: isStoreShared)
-                if state.feed.awaitsStore { state.releaseCalls = holdCalls(to: child) }
+                if state.feed.awaitsStore { state.releaseCalls = delayCalls(to: child) }
                 return (feed, state.feed.addReader(after: cursor, at: Clock.elapsed()))
             }
         }
@@ -106,11 +106,11 @@ extension Records {
         callbacks?.follow(feed.child, false)
     }
 
-    private func holdCalls(to child: ChildID) -> @Sendable () -> Void {
+    private func delayCalls(to child: ChildID) -> @Sendable () -> Void {
         let (id, sender) = (ProcessID(hub: hub, child: child), calls.sender)
-        sender.waiting.hold(id, true)
+        sender.waiting.delay(id, true)
         return {
-            sender.waiting.hold(id, false)
+            sender.waiting.delay(id, false)
             sender.changed(id)
         }
     }

@@ -5,7 +5,8 @@ internal import HubCore
 internal import HubWire
 internal import Synchronization
 
-/// The clerk that keeps what a stopped process still owes, all of it in its own record. See `Agenda+Stops.swift`.
+/// The system process that keeps what a stopped process still owes, all of it in its own record. See
+/// `Agenda+Stops.swift`.
 distributed actor Heir: Replicated {
     static var kind: ProcessKind { .heir }
     static var replication: CopyPace { .synchronous }

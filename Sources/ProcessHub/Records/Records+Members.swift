@@ -47,8 +47,8 @@ extension Records {
 
     private func pending(of child: ChildID) -> PendingWork? {
         instance(of: child).map { instance in
-            if let husk = instance.husk?.state {
-                return PendingWork((try? RecordContents(husk).library) ?? LibraryState())
+            if let stateOnly = instance.stateOnly?.state {
+                return PendingWork((try? RecordContents(stateOnly).library) ?? LibraryState())
             }
             return instance.info.record?.state.withLock { PendingWork($0.agenda.state) } ?? PendingWork()
         }

@@ -8,7 +8,7 @@ extension Records {
     func discardSends(of isReplaced: (ChildID) -> Bool) async throws {
         let end = Clock.elapsed().advanced(by: Limits.lastDeliveries)
         // An instance that is ending has yet to become an orphan.
-        while let busy = (hold.senders + endingSenders).first(where: isReplaced) {
+        while let busy = (deliveries.senders + endingSenders).first(where: isReplaced) {
             guard Clock.elapsed() < end else {
                 throw HubError(.deadlineExceeded, "\(busy) was stopped, but is still sending", outcome: .unknown)
             }

@@ -8,7 +8,7 @@ internal import Synchronization
 
 extension Records {
     func deliver(_ send: KeptSend, of child: ChildID, by end: Instant, for record: ProcessRecord) async {
-        let delivery = await hold.attempt(from: child, toHeir: send.receiver.kind == .heir) {
+        let delivery = await deliveries.attempt(from: child, toHeir: send.receiver.kind == .heir) {
             await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
         }
         let (wall, key) = (wall, ObjectIdentifier(record))
@@ -28,11 +28,11 @@ extension Records {
     func report(_ sends: [KeptSend], of child: ChildID, for record: ProcessRecord) async {
         // A dead letter has been reported once, and a call-back tells its sender instead.
         let isHeard = hooks.hears(.sendFailed)
-        let box = child.isClerk || allKnowClerks ? deadLetters(for: child) : nil
+        let box = child.isSystem || allRunSystemProcesses ? deadLetters(for: child) : nil
         for (index, send) in sends.enumerated() where send.then == nil {
             let sender = send.sender ?? child
             log(givenUp: send, of: child, isRateLimited: isHeard)
-            guard isHeard, child != .deadLetters, !send.receiver.kind.isClerk else { continue }
+            guard isHeard, child != .deadLetters, !send.receiver.kind.isSystem else { continue }
             hooks.tell(.sendFailed, FailedSend(send, from: ProcessID(hub: hub, child: sender), calls.codec))
             // The queue of hook calls is bounded.
             if (index + 1).isMultiple(of: Limits.sendsUnderWay) { await hooks.settled(atMost: Limits.hookTime) }
@@ -76,13 +76,13 @@ extension Records {
 
     /// A receiver that sleeps is told after this node's next send to it.
     private func tellToForget(_ send: EndedSend, of sender: ChildID?) async -> Delivery {
-        await hold.attempt(from: sender) { await tellIfAwake(send) }
+        await deliveries.attempt(from: sender) { await tellIfAwake(send) }
     }
 
     /// A restore may bring these sends back.
     private func tellToForget(_ sends: [EndedSend], of sender: ChildID) async {
-        let mark = hold.mark
-        for send in sends where hold.mark == mark { _ = await tellToForget(send, of: sender) }
+        let mark = deliveries.mark
+        for send in sends where deliveries.mark == mark { _ = await tellToForget(send, of: sender) }
     }
 
     private func tellIfAwake(_ send: EndedSend) async -> Delivery {

@@ -48,7 +48,7 @@ final class Records: Sendable {
     let hub: HubID
     let instances: Instances
     let alarms: Alarms
-    let hold = DeliveryHold()
+    let deliveries = DeliveryPause()
     let state = Mutex(State())
     let questions = Questions<RecordMessage>()
     let hooks: HookDispatcher
@@ -96,7 +96,7 @@ final class Records: Sendable {
 
     /// Whether a timer, a send or a commit is under way that began less than `time` ago.
     func isWorking(atMost time: Duration) -> Bool {
-        if hold.isOn { return false }
+        if deliveries.isOn { return false }
         let running = calls.table.instances().compactMap { $0.owner.shownHub == hub ? $0.info.record : nil }
         return (running + state.withLock { $0.orphans.values }).contains { $0.isWorking(atMost: time) }
     }
@@ -104,7 +104,7 @@ final class Records: Sendable {
     /// The hub ends on this node.
     func end() {
         alarms.end()
-        hold.end()
+        deliveries.end()
         let last = state.withLock { state in
             defer { state = State(isOver: true) }
             return state
@@ -195,7 +195,7 @@ extension Records: RecordKeeper {
     }
 
     private func touch(_ instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
-        await hold.untilOpen(instance.child)
+        await deliveries.untilOpen(instance.child)
         let isRun = await calls.server.runTurn(in: instance, of: nil, in: task, for: calls.callDeadline) {}
         record.change { $0.agenda.touched(isRun: isRun, at: Clock.elapsed()) }
     }
@@ -216,22 +216,22 @@ extension Records: RecordKeeper {
 
 extension Records {
     private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
-        await hold.untilOpen(instance.child)
+        await deliveries.untilOpen(instance.child)
         let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
-        let holds = instance.kind.isConcurrent ? 1 : 0
+        let blocks = instance.kind.isConcurrent ? 1 : 0
         var failed: KeptTimer?
         let isRun = await calls.server.runTurn(
             in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline
         ) {
             let began = wall
             let isDue = record.state.withLock { state in
-                state.holds += holds
+                state.blocks += blocks
                 return state.agenda.admit(timer: timer.name)
             }
             let error = isDue ? await call(timer, method, in: instance, at: began) : nil
             let end = wall
             failed = record.state.withLock { $0.agenda.fired(timer, error: error, began: began, at: end) }
-            record.release(holds)
+            record.release(blocks)
         }
         if !isRun { record.change { $0.agenda.notFired(timer.name, at: Clock.elapsed()) } }
         guard let failed else { return }

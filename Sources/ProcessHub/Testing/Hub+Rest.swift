@@ -13,8 +13,8 @@ extension Hub {
         return node.instances.hasEnded(id) ? nil : "an instance is starting or ending"
     }
 
-    package var childrenAndClerks: [RegistryEntry] {
-        children().filter { !$0.isUnlisted } + node.calls.table.listings(of: id).filter(\.kind.isClerk)
+    package var childrenAndSystemProcesses: [RegistryEntry] {
+        children().filter { !$0.isUnlisted } + node.calls.table.listings(of: id).filter(\.kind.isSystem)
     }
 
     /// Whether a lost node still counts as one that may have states, so that a second loss would be one too many.
@@ -75,7 +75,7 @@ package struct CopiedState: Sendable {
     /// Whether the copies have this state or a later one.
     package var isSaved: Bool {
         runtime.durability.driver.look {
-            $0.isSaved(flow.id, changed: changed) && (instance.kind.hasNoBody || $0.holdsLastSnapshot(of: flow.id))
+            $0.isSaved(flow.id, changed: changed) && (instance.kind.hasNoBody || $0.hasCopiedLastSnapshot(of: flow.id))
         }
     }
 

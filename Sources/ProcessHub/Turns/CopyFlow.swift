@@ -28,7 +28,7 @@ protocol CopyKeeper: AnyObject, Sendable {
     /// An instance has given its state for its copies, or has failed to.
     func took(_ result: Result<HandedState, SealFault>, of instance: Instance)
 
-    /// Gives a moving state its line; `nil` if it must not move.
+    /// Gives a moving state its lineage; `nil` if it must not move.
     func label(_ state: HandedState, of flow: FlowID) async -> HandedState?
 
     /// See ``DurabilityMachine/followsStop(_:)``. It waits for the first fence, and is `nil` if the task is cancelled.
@@ -135,7 +135,7 @@ final class CopyFlow: Sendable {
     // MARK: Replies
 
     /// Calls `go` with `nil` once the copies have all changes so far, or with the reason if that fails.
-    func afterHeld(by deadline: Instant?, _ go: @escaping @Sendable (CopyLoss?) -> Void) {
+    func afterCopied(by deadline: Instant?, _ go: @escaping @Sendable (CopyLoss?) -> Void) {
         let (ticket, verdict) = state.withLock { state in
             state.lastTicket += 1
             if state.verdict == nil {

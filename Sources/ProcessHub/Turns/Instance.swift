@@ -6,7 +6,7 @@ internal import Synchronization
 
 /// The node on which instances run.
 protocol InstanceHost: AnyObject, Sendable {
-    var holds: HoldBoard { get }
+    var bans: BanBoard { get }
     func perform(_ effect: InstanceEffect, for instance: Instance)
     /// Does work in the current task, and posts its result.
     func perform(_ work: InstanceEffect.Work, _ id: WorkID, for instance: Instance) async
@@ -67,8 +67,8 @@ final class Instance: Sendable {
     @exclusivity(unchecked) private(set) nonisolated(unsafe) var actor: any DistributedActor
     // As above.
     @exclusivity(unchecked) private(set) nonisolated(unsafe) var info: InstanceInfo
-    // As above. With a husk, `actor` stays a stand-in.
-    @exclusivity(unchecked) private(set) nonisolated(unsafe) var husk: Husk?
+    // As above. With a state-only instance, `actor` stays a stand-in.
+    @exclusivity(unchecked) private(set) nonisolated(unsafe) var stateOnly: StateOnly?
     private let shutdownNanoseconds: Int64
     /// The arguments of the calls from the wire that have no answer yet.
     let waitingBytes = Atomic(0)
@@ -88,8 +88,8 @@ final class Instance: Sendable {
         state.withLock { _ in (actor, self.info) = (process, info) }
     }
 
-    func embody(_ husk: Husk, _ order: StartOrder) {
-        state.withLock { _ in (self.husk, info) = (husk, InstanceInfo()) }
+    func embody(_ stateOnly: StateOnly, _ order: StartOrder) {
+        state.withLock { _ in (self.stateOnly, info) = (stateOnly, InstanceInfo()) }
         info.belong(to: self, order, as: order.child, order.activation)
     }
 
@@ -139,7 +139,7 @@ final class Instance: Sendable {
 
     private func facts(awaitsOwnStop: Bool) -> InstanceFacts {
         var facts = InstanceFacts(child: child, shutdown: shutdown)
-        let (hasCode, holds) = (husk == nil, owner.host.holds)
+        let (hasCode, bans) = (stateOnly == nil, owner.host.bans)
         if let copies, copies.hasState {
             facts.copies = copies.isSynchronous ? .synchronous : .atIntervals
             facts.isTemporary = copies.child.restart == .temporary
@@ -150,9 +150,9 @@ final class Instance: Sendable {
         facts.isPassive = role == .passive
         facts.hasRecord = info.record != nil
         facts.hasBody = hasCode && !kind.hasNoBody
-        facts.terminates = hasCode && !kind.hasNoEnd && holds.hold(on: .ending, of: self) == nil
+        facts.terminates = hasCode && !kind.hasNoEnd && bans.ban(on: .ending, of: self) == nil
         facts.hearsRole = hasCode && owner.signal.tells(.active)
-        facts.isHeld = holds.bars(self)
+        facts.isBanned = bans.bars(self)
         facts.awaitsOwnStop = awaitsOwnStop
         return facts
     }

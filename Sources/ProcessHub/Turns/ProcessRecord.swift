@@ -14,13 +14,13 @@ protocol RecordKeeper: AnyObject, Sendable {
     /// Gives the hidden instance of a move the journal of the instance that still serves.
     func catchUp(_ instance: Instance) async
     /// `nil` if the process can have none.
-    func heir(of child: ChildID) -> Clerk?
-    func deadLetters(for child: ChildID) -> Clerk
+    func heir(of child: ChildID) -> SystemTarget?
+    func deadLetters(for child: ChildID) -> SystemTarget
     func log(givenUp send: KeptSend, of child: ChildID, isRateLimited: Bool)
     /// Whether any member would start an heir now.
     var mayStartHeirs: Bool { get }
     /// - Returns: why the heir may not have them all.
-    func deliver(_ parcels: [KeptCall], to heir: Clerk) async -> String?
+    func deliver(_ parcels: [KeptCall], to heir: SystemTarget) async -> String?
     /// Whether the stores return a state that cannot be decoded.
     func isDamaged(_ child: ChildID) async -> Bool
     /// The record of a process's heir; empty if it has none.
@@ -52,8 +52,8 @@ final class ProcessRecord: Sendable {
         /// How much of the journal each target of a move has.
         var targets: [NodeName: JournalPosition] = [:]
         /// While it is above zero, the process's state and its record may disagree, and no snapshot is taken.
-        var holds = 0
-        /// Opens when `holds` is zero again.
+        var blocks = 0
+        /// Opens when `blocks` is zero again.
         fileprivate var released: Latch?
         /// Counts timers and sends. A state that was read before one of them does not belong to the record.
         var keptCalls = 0
@@ -199,11 +199,11 @@ extension ProcessRecord {
 
     func turnEnded(_ commit: Agenda.Commit?, in instance: Instance) {
         guard let commit else { return proceed() }
-        let ended: @Sendable (Bool) -> Void = { isHeld in
-            self.change { $0.agenda.ended(commit, isHeld: isHeld, at: Clock.elapsed()) }
+        let ended: @Sendable (Bool) -> Void = { isCopied in
+            self.change { $0.agenda.ended(commit, isCopied: isCopied, at: Clock.elapsed()) }
         }
         guard let copies = instance.copies, copies.hasState else { return ended(instance.isOwned) }
-        copies.afterHeld(by: nil) { loss in ended(loss == nil && instance.isOwned) }
+        copies.afterCopied(by: nil) { loss in ended(loss == nil && instance.isOwned) }
         if !copies.isSynchronous { copies.hurry() }
         proceed()
     }
@@ -260,19 +260,19 @@ extension ProcessRecord {
     /// Waits until the process's state and its record agree, or the task is cancelled.
     func untilReleased() async {
         _ = await state.withLock { state in
-            if state.holds > 0, state.released == nil { state.released = Latch() }
+            if state.blocks > 0, state.released == nil { state.released = Latch() }
             return state.released
         }?.waitUnlessCancelled()
     }
 
-    func hold() { state.withLock { $0.holds += 1 } }
+    func block() { state.withLock { $0.blocks += 1 } }
 
-    /// Ends what was added to `holds`.
-    func release(_ holds: Int) {
-        guard holds > 0 else { return }
+    /// Ends what was added to `blocks`.
+    func release(_ blocks: Int) {
+        guard blocks > 0 else { return }
         state.withLock { state in
-            state.holds -= holds
-            return state.holds == 0 ? state.released.take() : nil
+            state.blocks -= blocks
+            return state.blocks == 0 ? state.released.take() : nil
         }?.open()
     }
 }

@@ -51,10 +51,10 @@ struct IdleCommand: AsyncParsableCommand {
         let (start, cost) = (ContinuousClock.now, Self.processSeconds())
         try await Task.sleep(for: .seconds(seconds))
         let time = Double(start.duration(to: .now).wholeNanoseconds) / 1e9
-        let share = (Self.processSeconds() - cost) / time * 100
+        let fraction = (Self.processSeconds() - cost) / time * 100
         let agreed = all.allSatisfy { $0.members.count == all.count }
         screen.say(
-            "idle for \(Int(time)) s: \(String(format: "%.2f", share)) % of a core for all, views \(agreed ? "unchanged" : "changed")"
+            "idle for \(Int(time)) s: \(String(format: "%.2f", fraction)) % of a core for all, views \(agreed ? "unchanged" : "changed")"
         )
     }
 

@@ -87,4 +87,4 @@ struct TroubleTable {
     }
 }
 
-private func percent(_ share: Double) -> String { String(format: "%.0f %%", share * 100) }
+private func percent(_ fraction: Double) -> String { String(format: "%.0f %%", fraction * 100) }

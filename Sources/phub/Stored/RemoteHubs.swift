@@ -65,7 +65,7 @@ final class RemoteHubs: BackupSite {
         return answer.ids.map { ChildID($0) }
     }
 
-    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
         let answer: HoldAnswer? = try await askIfKnown(
             "hold", of: hub, ["step": .string(step.rawValue), "backup": json(backup)])
         if step == .begin {

@@ -8,7 +8,7 @@ struct CopySourceTests {
     private var now = Instant.zero
 
     @Test("a reply is released once every replica has the state")
-    func holds() {
+    func hasAcknowledged() {
         var source = CopySource(every: .zero, version: 0)
         source.choose(["b", "c"], present: ["b", "c"])
         #expect(source.next(at: now).takes)
@@ -17,17 +17,17 @@ struct CopySourceTests {
         #expect(source.took(0, at: now) == 1)
         let step = source.next(at: now)
         #expect(step.takes && step.receivers == ["b", "c"])
-        source.held(1, by: "b")
-        source.held(1, by: "c")
-        #expect(source.isHeld(0) && !source.isHeld(1))
+        source.acknowledged(1, by: "b")
+        source.acknowledged(1, by: "c")
+        #expect(source.isCopied(0) && !source.isCopied(1))
         #expect(source.took(1, at: now) == 2)
         #expect(source.next(at: now).receivers == ["b", "c"])
-        source.held(2, by: "c")
-        #expect(!source.isHeld(1))
-        source.held(1, by: "b")
-        #expect(!source.isHeld(1), "a late word of an earlier state")
-        source.held(2, by: "b")
-        #expect(source.isHeld(1))
+        source.acknowledged(2, by: "c")
+        #expect(!source.isCopied(1))
+        source.acknowledged(1, by: "b")
+        #expect(!source.isCopied(1), "a late word of an earlier state")
+        source.acknowledged(2, by: "b")
+        #expect(source.isCopied(1))
     }
 
     @Test("replies wait for an awaited silent replica, and their state counts as unconfirmed")
@@ -38,12 +38,12 @@ struct CopySourceTests {
         source.choose(["c"], present: ["c"], awaited: ["b"])
         let number = source.took(5, at: now)
         _ = source.next(at: now)
-        source.held(number, by: "c")
+        source.acknowledged(number, by: "c")
         _ = source.next(at: now)
-        #expect(!source.isHeld(5) && source.confirmed == 4)
+        #expect(!source.isCopied(5) && source.confirmed == 4)
         source.choose(["c"], present: ["c"])
         _ = source.next(at: now)
-        #expect(source.isHeld(5) && source.confirmed == 5)
+        #expect(source.isCopied(5) && source.confirmed == 5)
     }
 
     @Test("a previous host's replica gets no updates and is dismissed once the new one has the state")
@@ -54,7 +54,7 @@ struct CopySourceTests {
         let number = source.took(0, at: now)
         let step = source.next(at: now)
         #expect(step.receivers == ["b"] && step.dismissed == [])
-        source.held(number, by: "b")
+        source.acknowledged(number, by: "b")
         #expect(source.next(at: now).dismissed == ["c"])
     }
 
@@ -68,10 +68,10 @@ struct CopySourceTests {
             _ = source.took(version, at: now)
             #expect(source.next(at: now).receivers == (version == 0 ? ["b"] : []))
         }
-        source.held(1, by: "b")
+        source.acknowledged(1, by: "b")
         #expect(source.next(at: now).receivers == ["b"])
-        source.held(5, by: "b")
-        #expect(source.isHeld(4))
+        source.acknowledged(5, by: "b")
+        #expect(source.isCopied(4))
     }
 
     @Test("a snapshot is taken at most once per interval, and only if the state changed")
@@ -85,7 +85,7 @@ struct CopySourceTests {
         #expect(!source.next(at: now).takes && source.next(at: now).wake == later)
         #expect(source.next(at: later).takes)
         _ = source.took(1, at: later)
-        source.held(1, by: "b")
+        source.acknowledged(1, by: "b")
         #expect(!source.next(at: later.advanced(by: .seconds(1))).takes)
         #expect(source.next(isRestless: true, at: later.advanced(by: .seconds(1))).takes)
     }
@@ -97,13 +97,13 @@ struct CopySourceTests {
         _ = source.next(at: now)
         _ = source.took(3, at: now)
         _ = source.next(at: now)
-        source.held(1, by: "b")
+        source.acknowledged(1, by: "b")
         source.choose(["c"], present: ["b", "c"])
         let step = source.next(at: now)
-        #expect(step.receivers == ["c"] && step.dismissed.isEmpty && !source.isHeld(3))
-        source.held(1, by: "c")
-        #expect(source.next(at: now).dismissed == ["b"] && source.isHeld(3) && source.nodes == ["c"])
+        #expect(step.receivers == ["c"] && step.dismissed.isEmpty && !source.isCopied(3))
+        source.acknowledged(1, by: "c")
+        #expect(source.next(at: now).dismissed == ["b"] && source.isCopied(3) && source.nodes == ["c"])
         source.choose([], present: [])
-        #expect(source.isHeld(9) && source.next(at: now).isEmpty)
+        #expect(source.isCopied(9) && source.next(at: now).isEmpty)
     }
 }

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Flow")
 struct FlowTests {
-    private static let main = StateLine(StateLine.ID(epoch(1).stamp, number: 0, copies: 2), era: epoch(1).stamp)
+    private static let main = Lineage(Lineage.ID(epoch(1).stamp, number: 0, copies: 2), era: epoch(1).stamp)
 
     private static func epoch(_ time: UInt64) -> Epoch {
         Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1)))
@@ -17,7 +17,7 @@ struct FlowTests {
         (policy.hasState, policy.isSynchronous) = (true, true)
         let activating = Activating(Child(id: "c", kind: "k"), under: Self.epoch(3))
         var flow = Flow(BegunInstance(1, activating, turns: 0, fenced: nil), policy, at: .zero)
-        (flow.standing, flow.line) = (.serving, Self.main)
+        (flow.standing, flow.lineage) = (.serving, Self.main)
         return flow
     }
 
@@ -28,39 +28,39 @@ struct FlowTests {
         func copy(_ turns: UInt64, isNews: Bool, to holders: [NodeName]) -> UInt64? {
             let number = flow.source.took(turns, isNews: isNews, at: .zero)
             _ = flow.source.next(at: .zero)
-            for holder in holders { flow.source.held(number, by: holder) }
+            for holder in holders { flow.source.acknowledged(number, by: holder) }
             flow.noteConfirmed()
-            return flow.line?.confirmed?.turns
+            return flow.lineage?.confirmed?.turns
         }
         let turns = [
             copy(1, isNews: true, to: ["a", "b"]), copy(7, isNews: false, to: ["a", "b"]),
             copy(8, isNews: true, to: ["a", "b"]), copy(9, isNews: true, to: ["a"]),
         ]
         #expect(turns == [1, 1, 8, 8])
-        #expect(flow.branched(copies: 3, era: .zero).confirmed == flow.line?.confirmed)
+        #expect(flow.branched(copies: 3, era: .zero).confirmed == flow.lineage?.confirmed)
     }
 
     @Test("an instance without holders has answered all its turns")
     func alone() {
         var flow = flow()
         flow.noteConfirmed()
-        #expect(flow.line?.confirmed?.turns == .max)
+        #expect(flow.lineage?.confirmed?.turns == .max)
     }
 
     @Test("a merged state does not pass for the one that won, also when it changes its line before it is saved")
     func merged() {
-        func state(in line: StateLine) -> FoundCopy {
+        func state(in lineage: Lineage) -> FoundCopy {
             var state = HandedState(bytes: [1], gate: GateCopy(epoch: Self.epoch(2), version: 5, since: Self.epoch(2)))
-            state.line = line
+            state.lineage = lineage
             return FoundCopy(state: state, number: 1)
         }
-        let other = StateLine(StateLine.ID(Self.epoch(2).stamp, number: 0, copies: 1), era: .zero)
+        let other = Lineage(Lineage.ID(Self.epoch(2).stamp, number: 0, copies: 1), era: .zero)
         for found in [[state(in: Self.main)], [state(in: Self.main), state(in: other)]] {
             let choice = StateChoice(among: found)
             var flow = flow()
             flow.latest = choice.winner
-            let id = StateLine.ID(flow.epoch.stamp, number: 0, copies: 2)
-            flow.line = choice.line(id, under: flow.epoch, era: Self.main.era, silent: 0)
+            let id = Lineage.ID(flow.epoch.stamp, number: 0, copies: 2)
+            flow.lineage = choice.lineage(id, under: flow.epoch, era: Self.main.era, silent: 0)
             #expect(flow.branched(copies: 3, era: .zero).unchangedSince == (found.count == 1 ? found[0].mark : nil))
         }
     }

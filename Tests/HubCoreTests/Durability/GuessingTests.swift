@@ -70,8 +70,8 @@ struct GuessingTests {
         node.tell(.quorumChanged(false))
         let era = Stamp(time: 1 << 20, incarnation: Incarnation(rawValue: 11))
         node.hear(evacuated: [], era: era)
-        #expect(node.machine.flows[1]?.line?.era == fenced.line.era)
+        #expect(node.machine.flows[1]?.lineage?.era == fenced.lineage.era)
         node.tell(.quorumChanged(true))
-        #expect(node.machine.flows[1]?.line?.era == era)
+        #expect(node.machine.flows[1]?.lineage?.era == era)
     }
 }

@@ -7,27 +7,27 @@ import Testing
 @Suite("StateChoice")
 struct StateChoiceTests {
     private static let era = epoch(1).stamp
-    private static let main = StateLine(StateLine.ID(era, number: 0, copies: 2), era: era)
+    private static let main = Lineage(Lineage.ID(era, number: 0, copies: 2), era: era)
 
     private static func epoch(_ time: UInt64) -> Epoch {
         Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 1)))
     }
 
-    private func state(_ time: UInt64, turns: UInt64, in line: StateLine? = main) -> FoundCopy {
+    private func state(_ time: UInt64, turns: UInt64, in lineage: Lineage? = main) -> FoundCopy {
         let epoch = Self.epoch(time)
         var state = HandedState(bytes: [UInt8(turns)], gate: GateCopy(epoch: epoch, version: turns, since: epoch))
-        state.line = line
+        state.lineage = lineage
         return FoundCopy(state: state, number: turns)
     }
 
-    /// The line of an instance that starts under an epoch from these states, and has changed since unless told.
-    private func line(
+    /// The lineage of an instance that starts under an epoch from these states, and has changed since unless told.
+    private func lineage(
         _ time: UInt64, from states: [FoundCopy], silent: Int, copies: Int = 2, era: Stamp = era, isChanged: Bool = true
-    ) -> StateLine {
-        let id = StateLine.ID(Self.epoch(time).stamp, number: 0, copies: copies)
-        var line = StateChoice(among: states).line(id, under: Self.epoch(time), era: era, silent: silent)
-        if isChanged { line.unchangedSince = nil }
-        return line
+    ) -> Lineage {
+        let id = Lineage.ID(Self.epoch(time).stamp, number: 0, copies: copies)
+        var lineage = StateChoice(among: states).lineage(id, under: Self.epoch(time), era: era, silent: silent)
+        if isChanged { lineage.unchangedSince = nil }
+        return lineage
     }
 
     @Test("within a line the later epoch wins, whatever its turns")
@@ -39,37 +39,38 @@ struct StateChoiceTests {
 
     @Test("a complete fence continues the line, and so covers a write that was never acknowledged")
     func complete() {
-        let next = state(3, turns: 6, in: line(3, from: [state(2, turns: 5)], silent: 1))
-        #expect(next.state.line?.id == Self.main.id)
+        let next = state(3, turns: 6, in: lineage(3, from: [state(2, turns: 5)], silent: 1))
+        #expect(next.state.lineage?.id == Self.main.id)
         #expect(next.covers(state(2, turns: 9)))
     }
 
     @Test(
         "a guess does not cover what it missed, and the state with more turns goes on", arguments: [6, 20] as [UInt64])
     func guess(turns: UInt64) {
-        let guessed = state(3, turns: turns, in: line(3, from: [state(2, turns: 5)], silent: 2))
+        let guessed = state(3, turns: turns, in: lineage(3, from: [state(2, turns: 5)], silent: 2))
         let missed = state(2, turns: 9)
         #expect(guessed.covers(state(2, turns: 5)))
         let choice = StateChoice(among: [guessed, missed, state(2, turns: 5)])
         #expect(choice.winner == (turns > 9 ? guessed : missed))
         #expect(choice.losers == [turns > 9 ? missed : guessed])
 
-        let resolved = state(4, turns: 21, in: line(4, from: [guessed, missed], silent: 0))
+        let resolved = state(4, turns: 21, in: lineage(4, from: [guessed, missed], silent: 0))
         #expect(resolved.covers(guessed) && resolved.covers(missed))
         #expect(!state(5, turns: 10).covers(resolved), "a host that missed the resolution must not undo it")
     }
 
     @Test("turns that no holder confirmed do not win a fork", arguments: [4, 5, 6] as [UInt64])
     func unconfirmed(confirmed: UInt64) {
-        var line = Self.main
-        line.confirmed = state(2, turns: confirmed).mark
-        let cutOff = state(2, turns: 90, in: line)
-        let next = state(3, turns: 6, in: self.line(3, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(2).stamp))
+        var lineage = Self.main
+        lineage.confirmed = state(2, turns: confirmed).mark
+        let cutOff = state(2, turns: 90, in: lineage)
+        let next = state(
+            3, turns: 6, in: self.lineage(3, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(2).stamp))
         let choice = StateChoice(among: [cutOff, next])
         #expect(choice.winner == (confirmed <= 5 ? next : cutOff))
         #expect(choice.losers.count == 1)
 
-        let stranger = state(9, turns: 1, in: self.line(9, from: [], silent: 0, copies: 1, era: Self.epoch(8).stamp))
+        let stranger = state(9, turns: 1, in: self.lineage(9, from: [], silent: 0, copies: 1, era: Self.epoch(8).stamp))
         #expect(StateChoice(among: [cutOff, stranger]).winner == cutOff)
     }
 
@@ -77,23 +78,23 @@ struct StateChoiceTests {
     func manyWakes() {
         var last = state(2, turns: 5)
         for wake in 3...20 as ClosedRange<UInt64> {
-            last = state(wake, turns: last.turns + 1, in: line(wake, from: [last], silent: 0))
+            last = state(wake, turns: last.turns + 1, in: lineage(wake, from: [last], silent: 0))
         }
-        let guessed = state(30, turns: 6, in: line(30, from: [state(2, turns: 5)], silent: 2))
+        let guessed = state(30, turns: 6, in: lineage(30, from: [state(2, turns: 5)], silent: 2))
         #expect(StateChoice(among: [guessed, last]).winner == last)
     }
 
     @Test("a guess that changed nothing is no fork")
     func unchanged() {
-        let guessed = state(3, turns: 5, in: line(3, from: [state(2, turns: 5)], silent: 2, isChanged: false))
+        let guessed = state(3, turns: 5, in: lineage(3, from: [state(2, turns: 5)], silent: 2, isChanged: false))
         let choice = StateChoice(among: [guessed, state(2, turns: 9)])
         #expect(choice.winner == state(2, turns: 9))
         #expect(choice.losers.isEmpty)
     }
 
     @Test("a node that met nobody forks, also from states of a release without lines", arguments: [main, nil])
-    func otherRoster(stored: StateLine?) {
-        let fresh = state(9, turns: 1, in: line(9, from: [], silent: 0, copies: 1, era: Self.epoch(8).stamp))
+    func otherRoster(stored: Lineage?) {
+        let fresh = state(9, turns: 1, in: lineage(9, from: [], silent: 0, copies: 1, era: Self.epoch(8).stamp))
         let choice = StateChoice(among: [fresh, state(2, turns: 50, in: stored)])
         #expect(choice.winner?.turns == 50)
         #expect(choice.losers == [fresh])
@@ -101,16 +102,16 @@ struct StateChoiceTests {
 
     @Test("after members were given up, even a complete fence begins a new line")
     func newEra() {
-        let next = line(5, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(4).stamp)
+        let next = lineage(5, from: [state(2, turns: 5)], silent: 0, era: Self.epoch(4).stamp)
         #expect(!state(5, turns: 6, in: next).covers(state(2, turns: 9)))
     }
 
     @Test("a tombstone covers every earlier line, and so does the first state after it")
     func tombstone() {
-        let forked = state(3, turns: 50, in: line(3, from: [], silent: 2))
+        let forked = state(3, turns: 50, in: lineage(3, from: [], silent: 2))
         let stop = FoundCopy.erased(at: Self.epoch(4).stamp)
         #expect(StateChoice(among: [forked, stop]).winner == nil)
-        #expect(state(5, turns: 1, in: line(5, from: [stop], silent: 0)).covers(forked))
+        #expect(state(5, turns: 1, in: lineage(5, from: [stop], silent: 0)).covers(forked))
     }
 
     @Test("states of a release without lines are ordered by epoch")
@@ -148,13 +149,13 @@ struct StateChoiceTests {
 
     @Test("an instance that begins many lines still covers the lines of earlier instances")
     func manyLines() {
-        func mark(_ time: UInt64, _ number: UInt32) -> StateLine.Mark {
+        func mark(_ time: UInt64, _ number: UInt32) -> Lineage.Mark {
             let stamp = Stamp(time: time, incarnation: Incarnation(rawValue: 1))
-            return StateLine.Mark(StateLine.ID(stamp, number: number, copies: 2), Epoch(stamp), turns: .max)
+            return Lineage.Mark(Lineage.ID(stamp, number: number, copies: 2), Epoch(stamp), turns: .max)
         }
-        var line = StateLine(mark(2, 100).line, era: .zero)
-        line.name(mark(1, 0))
-        for number in 0..<100 as Range<UInt32> { line.name(mark(2, number)) }
-        #expect(line.earlier == (92..<100).reversed().map { mark(2, $0) } + [mark(1, 0)])
+        var lineage = Lineage(mark(2, 100).lineage, era: .zero)
+        lineage.name(mark(1, 0))
+        for number in 0..<100 as Range<UInt32> { lineage.name(mark(2, number)) }
+        #expect(lineage.earlier == (92..<100).reversed().map { mark(2, $0) } + [mark(1, 0)])
     }
 }

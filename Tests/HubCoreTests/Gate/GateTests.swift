@@ -307,12 +307,12 @@ struct GatePhaseTests {
     @Test("a gate adopts a higher epoch, with or without its history, and ignores a lower one")
     func takesEpoch() {
         var gate = Gate(epoch: epoch(2))
-        gate.take(epoch(1), as: .newLine)
+        gate.take(epoch(1), as: .newLineage)
         #expect(gate.epoch == epoch(2))
         gate.take(epoch(3), as: .unbroken)
         #expect((gate.epoch, gate.since) == (epoch(3), epoch(2)))
         #expect(gate.wire(1, request(1), .again(first: epoch(2), hint: epoch(3))) == .run)
-        gate.take(epoch(4), as: .newLine)
+        gate.take(epoch(4), as: .newLineage)
         #expect((gate.epoch, gate.since) == (epoch(4), epoch(4)))
         #expect(gate.wire(2, request(2), .again(first: epoch(3), hint: epoch(4))) == .refuse(.unknown))
     }

@@ -87,7 +87,7 @@ struct GateWindowTests {
         #expect(kept.wire(1, request(1), again(1, hint: 5)) == .refuse(.unknown))
         #expect(kept.wire(1, request(1), again(2, hint: 5)) == .run)
         #expect(kept.wire(2, request(2), again(5)) == .waiting)
-        var fresh = gate(.newLine)
+        var fresh = gate(.newLineage)
         #expect(fresh.since == epoch(5))
         #expect(fresh.wire(1, request(1), again(4, hint: 5)) == .refuse(.unknown))
         #expect(fresh.wire(1, request(1), again(5)) == .run)
@@ -215,7 +215,7 @@ struct GateWindowTests {
                         RememberedReply(request: request(3), reply: .whole(reply(3))),
                     ],
                     watermarks: [Watermark(caller: request(1).caller, sequence: 1)]))
-        var next = Gate(continuing: copy, under: epoch(2), as: .newLine)
+        var next = Gate(continuing: copy, under: epoch(2), as: .newLineage)
         #expect(next.copy()?.replies == copy.replies)
         #expect(next.wire(4, request(1), again(1, hint: 2)) == .refuse(.expired))
         #expect(next.wire(4, request(2), again(1, hint: 2)) == .refuse(.replyGone))

@@ -462,7 +462,7 @@ final class HubCluster {
                 doubled.append(instance.child)
             }
             node.instances[instance] = .made
-            if order.isHusk { node.husks.insert(instance) }
+            if order.isStateOnly { node.husks.insert(instance) }
             if order.finishesStop {
                 node.savingStops.append(instance)
                 continue

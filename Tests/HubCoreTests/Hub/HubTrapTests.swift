@@ -34,9 +34,9 @@ struct HubTrapTests {
         try trap(in: .starting)
     }
 
-    private func hold(on node: NodeName) -> Hold.Cause? {
-        for case .traps(.holdsChanged(let holds)) in cluster[node].notes.reversed() {
-            return holds.hold(of: "x", "ok")?.cause
+    private func ban(on node: NodeName) -> Ban.Cause? {
+        for case .traps(.bansChanged(let bans)) in cluster[node].notes.reversed() {
+            return bans.ban(of: "x", "ok")?.cause
         }
         return nil
     }
@@ -61,11 +61,11 @@ struct HubTrapTests {
         try trap(in: .starting)
         cluster.heal()
         cluster.run(.seconds(6))
-        #expect(hold(on: deaf) == .child)
+        #expect(ban(on: deaf) == .child)
         cluster.boot("d")
         cluster.view(of: ["a", "b", "c", "d"])
         cluster.run(.seconds(900))
-        #expect(hold(on: "d") == .child && cluster.hosts(of: "x").isEmpty)
+        #expect(ban(on: "d") == .child && cluster.hosts(of: "x").isEmpty)
         let start = cluster.start([Child(id: "x", kind: "ok")], on: "d", StartOptions(existing: .keep))
         cluster.run(.seconds(1))
         guard case .failed(.startFailed(let fault, _))? = cluster.answers[start]?["x"] else {
@@ -76,7 +76,7 @@ struct HubTrapTests {
         let restart = cluster.ask("d") { .restartAsked($0, "x", deadline: .seconds(10)) }
         cluster.run(.seconds(1))
         #expect(HubCluster.started(cluster.answers[restart]?["x"]) && cluster.runsOnceEverywhere(["x"]))
-        #expect(cluster.live.allSatisfy { hold(on: $0.name) == nil } && cluster.faults.isEmpty)
+        #expect(cluster.live.allSatisfy { ban(on: $0.name) == nil } && cluster.faults.isEmpty)
     }
 
     @Test(
@@ -95,16 +95,16 @@ struct HubTrapTests {
         #expect(cluster.hosts(of: "x").isEmpty && cluster.faults.isEmpty)
     }
 
-    @Test("a trap is forgiven after ten minutes of running", arguments: [(500, Hold.Cause.child), (700, .backoff)])
-    func steady(seconds: Int, cause: Hold.Cause) throws {
+    @Test("a trap is forgiven after ten minutes of running", arguments: [(500, Ban.Cause.child), (700, .backoff)])
+    func steady(seconds: Int, cause: Ban.Cause) throws {
         try trap(in: .serving)
         cluster.run(.seconds(seconds))
         try trap(in: .serving)
-        #expect(cluster.live.allSatisfy { hold(on: $0.name) == cause })
+        #expect(cluster.live.allSatisfy { ban(on: $0.name) == cause })
     }
 
     @Test("a husk takes the state of a held child off a leaving node, and its next instance gets that state")
-    func husk() throws {
+    func stateOnly() throws {
         let cluster = HubCluster()
         cluster.settings.handovers = ["cart"]
         for name in ["a", "b"] as [NodeName] { cluster.boot(name) }
@@ -115,10 +115,10 @@ struct HubTrapTests {
         cluster.view(of: ["a", "b"], draining: ["a"])
         cluster.post(.drainAsked(deadline: .seconds(10)), to: "a")
         cluster.run(.seconds(5))
-        let husk = try #require(cluster["b"].instances.keys.first)
-        #expect(cluster["b"].husks == [husk] && cluster.counts(of: "x") == [1])
+        let stateOnly = try #require(cluster["b"].instances.keys.first)
+        #expect(cluster["b"].husks == [stateOnly] && cluster.counts(of: "x") == [1])
         cluster.run(.seconds(15))
-        #expect(cluster["b"].husks == [husk] && cluster["b"].instances[husk] == nil)
+        #expect(cluster["b"].husks == [stateOnly] && cluster["b"].instances[stateOnly] == nil)
         #expect(cluster.counts(of: "x") == [1] && cluster.faults.isEmpty)
     }
 

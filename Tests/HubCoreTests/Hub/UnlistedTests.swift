@@ -28,10 +28,11 @@ struct UnlistedTests {
 
     @discardableResult
     private func wake(
-        _ id: ChildID, _ kind: ProcessKind = "cart", from node: NodeName, in cluster: HubCluster, guesses: Bool = true
+        _ id: ChildID, _ kind: ProcessKind = "cart", from node: NodeName, in cluster: HubCluster,
+        speculates: Bool = true
     ) -> UInt64 {
         var (child, options) = (Child(id: id, kind: kind), StartOptions(existing: .keep))
-        (child.idle, options.isGuess) = (.seconds(60), guesses)
+        (child.idle, options.isSpeculative) = (.seconds(60), speculates)
         return cluster.start([child], on: node, options)
     }
 
@@ -133,23 +134,23 @@ struct UnlistedTests {
     }
 
     @Test("a wrong guess reaches no reader, and a start that has waited for it goes on")
-    func wrongGuess() throws {
+    func wrongSpeculation() throws {
         let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
-        let guess = wake(id, "hang", from: "a", in: cluster)
+        let speculation = wake(id, "hang", from: "a", in: cluster)
         cluster.run(.milliseconds(20))
-        let start = wake(id, "ok", from: "a", in: cluster, guesses: false)
+        let start = wake(id, "ok", from: "a", in: cluster, speculates: false)
         cluster.run(.milliseconds(20))
         #expect(cluster.live.allSatisfy { $0.rows[id] ?? .gone == .gone })
-        cluster.post(.instanceFailed(try #require(cluster["b"].instances.keys.first), .wrongGuess), to: "b")
+        cluster.post(.instanceFailed(try #require(cluster["b"].instances.keys.first), .wrongSpeculation), to: "b")
         cluster.run(.milliseconds(20))
-        #expect(cluster.answers[guess]?[id] == .failed(.unknown))
+        #expect(cluster.answers[speculation]?[id] == .failed(.unknown))
         #expect(HubCluster.started(cluster.answers[start]?[id]) && cluster["b"].erased.isEmpty)
     }
 
     @Test("an entry from before the last sleep does not take the place of a guess")
     func staleEntry() throws {
         let (cluster, id) = (cluster(["a", "b"]), id(["b", "a"]))
-        wake(id, from: "a", in: cluster, guesses: false)
+        wake(id, from: "a", in: cluster, speculates: false)
         cluster.run(.milliseconds(50))
         let old = try #require(
             cluster["a"].machine.registry.peek(id).flatMap { cluster["a"].machine.registry.desiredEntry(of: $0) })
@@ -187,7 +188,7 @@ struct UnlistedTests {
     @Test("a guess that waits for the shares gives way to an earlier stop, so that the exchange before them ends")
     func guessAfterStop() {
         let (cluster, id) = (cluster(["a", "b"]), id(["c", "a", "b"]))
-        wake(id, from: "a", in: cluster, guesses: false)
+        wake(id, from: "a", in: cluster, speculates: false)
         cluster.run(.milliseconds(50))
         cluster.boot("c")
         cluster.view(of: ["a", "b", "c"])
@@ -202,12 +203,12 @@ struct UnlistedTests {
         // The node returns, and gets a call before it hears of the stop.
         cluster.renew("c")
         cluster.view(of: ["a", "b", "c"])
-        let guess = wake(id, from: "c", in: cluster)
+        let speculation = wake(id, from: "c", in: cluster)
         cluster.run(.milliseconds(10))
         cluster.heal()
         cluster.view(of: ["a", "b", "c"])
-        #expect(cluster.run(.seconds(1)) { cluster.answers[guess]?[id] == .failed(.unknown) })
-        wake(id, from: "c", in: cluster, guesses: false)
+        #expect(cluster.run(.seconds(1)) { cluster.answers[speculation]?[id] == .failed(.unknown) })
+        wake(id, from: "c", in: cluster, speculates: false)
         #expect(cluster.run(.seconds(1)) { cluster.runsOnceEverywhere([id]) })
         #expect(!cluster.live.flatMap(\.notes).contains { if case .sharesUnanswered = $0 { true } else { false } })
     }
@@ -237,7 +238,7 @@ struct UnlistedTests {
                 cluster.run(.microseconds(microseconds))
                 for (place, (number, id)) in wakes.enumerated() where cluster.answers[number]?[id] == .failed(.unknown)
                 {
-                    wakes[place].number = wake(id, from: "a", in: cluster, guesses: false)
+                    wakes[place].number = wake(id, from: "a", in: cluster, speculates: false)
                 }
             }
             #expect(cluster.run(.seconds(3)) { wakes.allSatisfy { cluster.finished[$0.number] != nil } }, "\(order)")

@@ -50,7 +50,7 @@ struct MoveWorld: Hashable {
         let blank = [HubCore.Copy?](repeating: nil, count: scope.nodes)
         nodes = Array(repeating: Node(read: blank, unread: blank.map { _ in [] }), count: scope.nodes)
         nodes[0].child = HostedChild(slot: Self.slot, epoch: mint(), cause: .start)
-        serve(nil, as: .newLine, at: 0)
+        serve(nil, as: .newLineage, at: 0)
         look(at: 0)
         for node in nodes.indices.dropFirst() { (nodes[node].read[0], nodes[node].unread[0]) = (nodes[0].shown, []) }
     }
@@ -132,7 +132,7 @@ extension MoveWorld {
         case .renew(let met):
             decline(at: node)
             let epoch = mint()
-            nodes[node].gate?.take(epoch, as: .newLine)
+            nodes[node].gate?.take(epoch, as: .newLineage)
             nodes[node].child?.epoch = epoch
             nodes[node].child?.turns = 0
             nodes[node].child?.met = met ?? .none
@@ -147,7 +147,7 @@ extension MoveWorld {
             }
         case .arrived: break
         case .activate(let isRestored):
-            serve(nodes[node].taken, as: isRestored ? .newLine : .unbroken, at: node)
+            serve(nodes[node].taken, as: isRestored ? .newLineage : .unbroken, at: node)
         }
     }
 
@@ -334,7 +334,7 @@ extension MoveWorld {
             nodes[node].child?.phase = .hidden
             nodes[node].child?.move = .arriving(move)
             send(.accepted(Self.id, move.id, isMade: true), from: node, to: move.source)
-        case (.starting, _): serve(child.state?.state, as: .newLine, at: node)
+        case (.starting, _): serve(child.state?.state, as: .newLineage, at: node)
         case (.hidden, .arriving(var move)):
             _ = move.took()
             nodes[node].child?.move = .arriving(move)

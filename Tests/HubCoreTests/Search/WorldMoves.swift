@@ -91,7 +91,7 @@ extension World {
     mutating func restore(_ host: Int) {
         let epoch = hosts[host].hidden?.gate.epoch ?? mint()
         if let alive = hosts[host].current, alive.gate.movedTo == nil, hosts[host].hidden == nil {
-            hosts[host].current?.gate.take(epoch, as: bug == .olderCopyExecutes ? .unbroken : .newLine)
+            hosts[host].current?.gate.take(epoch, as: bug == .olderCopyExecutes ? .unbroken : .newLineage)
         } else {
             let best = hosts[host].hidden ?? hosts[host].current
             hosts[host] = Host(current: restored(best, under: epoch), hidden: nil)
@@ -114,7 +114,7 @@ extension World {
                 gate: Gate(epoch: epoch, held: true, limits: World.limits(scope)),
                 applied: Array(repeating: 0, count: scope.calls))
         }
-        let continuation: Continuation = bug == .restoredExecutes ? .unbroken : .newLine
+        let continuation: Continuation = bug == .restoredExecutes ? .unbroken : .newLineage
         let gate = Gate(continuing: copy, under: epoch, as: continuation, limits: World.limits(scope))
         return Copy(gate: gate, applied: best.applied)
     }

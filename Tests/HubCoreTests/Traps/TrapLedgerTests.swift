@@ -18,41 +18,41 @@ struct TrapLedgerTests {
         return ledger
     }
 
-    private func hold(_ child: ChildID, _ ledger: TrapLedger, release: UInt64 = 1, isRecent: Bool = false) -> Hold? {
-        ledger.holds(on: Release(release)) { _ in isRecent }.hold(of: child, "k")
+    private func ban(_ child: ChildID, _ ledger: TrapLedger, release: UInt64 = 1, isRecent: Bool = false) -> Ban? {
+        ledger.bans(on: Release(release)) { _ in isRecent }.ban(of: child, "k")
     }
 
     @Test("one trap holds a process for its back-off, and two until it is forgiven, on their release only")
     func child() {
         var ledger = ledger([trap("x", at: 1)])
-        #expect(hold("x", ledger, isRecent: true)?.cause == .backoff && hold("x", ledger) == nil)
+        #expect(ban("x", ledger, isRecent: true)?.cause == .backoff && ban("x", ledger) == nil)
         _ = ledger.merge([trap("x", at: 5_000)])
-        #expect(hold("x", ledger)?.cause == .child)
-        #expect(hold("y", ledger) == nil && hold("x", ledger, release: 2) == nil)
+        #expect(ban("x", ledger)?.cause == .child)
+        #expect(ban("y", ledger) == nil && ban("x", ledger, release: 2) == nil)
         ledger.forgive("x")
         _ = ledger.merge([trap("x", at: 1), trap("x", at: 6_000)])
-        #expect(hold("x", ledger) == nil, "an old report does not undo the pardon")
+        #expect(ban("x", ledger) == nil, "an old report does not undo the pardon")
     }
 
     @Test("three processes of a kind that trap within ten minutes quarantine the kind")
     func kind() {
-        #expect(hold("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("z", at: 700)])) == nil)
-        #expect(hold("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("y", at: 3)])) == nil)
-        #expect(hold("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("z", at: 3, release: 2)])) == nil)
+        #expect(ban("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("z", at: 700)])) == nil)
+        #expect(ban("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("y", at: 3)])) == nil)
+        #expect(ban("w", ledger([trap("x", at: 1), trap("y", at: 2), trap("z", at: 3, release: 2)])) == nil)
         var ledger = ledger([trap("x", at: 1), trap("y", at: 2)])
         ledger.forgive(kind: "k")
         ledger.forgive("x")
         _ = ledger.merge([trap("z", at: 3)])
-        #expect(hold("w", ledger)?.cause == .kind)
+        #expect(ban("w", ledger)?.cause == .kind)
         ledger.forgive(kind: "k")
-        #expect(hold("w", ledger) == nil)
+        #expect(ban("w", ledger) == nil)
     }
 
     @Test("a hold bars the code that trapped, and a quarantine bars serving too")
     func code() throws {
-        let once = try #require(hold("x", ledger([trap("x", at: 1, in: .starting)]), isRecent: true))
+        let once = try #require(ban("x", ledger([trap("x", at: 1, in: .starting)]), isRecent: true))
         #expect(once.barsInstances && !once.barsServing && !once.bars(.saving))
-        let twice = try #require(hold("x", ledger([trap("x", at: 1, in: .ending), trap("x", at: 2, in: .ending)])))
+        let twice = try #require(ban("x", ledger([trap("x", at: 1, in: .ending), trap("x", at: 2, in: .ending)])))
         #expect(!twice.barsInstances && twice.barsServing && twice.bars(.ending))
     }
 

@@ -58,41 +58,41 @@ struct WakeMachineTests {
     @Test("a failure no longer stands when the members have changed")
     func failureAndMembers() {
         var waking = Waking()
-        _ = (waking.handle(.guessed(origin("a"))), waking.handle(.started(1, "a", "no quorum")))
+        _ = (waking.handle(.speculative(origin("a"))), waking.handle(.started(1, "a", "no quorum")))
         #expect(waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) != nil)
         _ = waking.handle(.membersChanged(["x", "y"]))
         #expect(waking.machine.failure(of: "a", hasOrigin: true, calledAt: .zero) == nil)
-        #expect(waking.handle(.guessed(origin("a"))) == ["start 2: new, 0 asleep"])
+        #expect(waking.handle(.speculative(origin("a"))) == ["start 2: new, 0 asleep"])
     }
 
     @Test("a large round holds the next back for longer, but not its last child")
     func largeRound() {
         var waking = Waking()
         let ids = (0..<40).map { ChildID("\($0)") }
-        for id in ["first"] + ids { _ = waking.handle(.guessed(origin(id))) }
+        for id in ["first"] + ids { _ = waking.handle(.speculative(origin(id))) }
         _ = waking.handle(.started(1, "first", "broken"))
-        #expect(waking.handle(.guessed(origin("late"))) == [])
+        #expect(waking.handle(.speculative(origin("late"))) == [])
         #expect(waking.machine.nextTick == Instant.zero.advanced(by: Limits.longestWakeRound))
         for id in ids.dropFirst() { _ = waking.handle(.located(2, id, Route(node: "b", epoch: .none))) }
         #expect(waking.machine.nextTick == Instant.zero.advanced(by: Limits.wakeRound))
     }
 
     @Test("a guess goes to the owner at once, and is looked up only if the owner turns it down")
-    func guess() {
+    func speculation() {
         var waking = Waking()
-        #expect(waking.handle(.guessed(origin("a"))) == ["start 1: new, 0 asleep"])
+        #expect(waking.handle(.speculative(origin("a"))) == ["start 1: new, 0 asleep"])
         #expect(waking.handle(.started(1, "a", nil)) == ["a: ended"])
-        #expect(waking.handle(.guessed(origin("a"))) == ["look up a"])
+        #expect(waking.handle(.speculative(origin("a"))) == ["look up a"])
         #expect(waking.handle(.started(1, "a", nil), .lookedUp("a", sleeper("a"))) == ["start 3: stored, 1 asleep"])
     }
 
     @Test("a child that has ended before its guess is answered is not started again without a call")
     func lateAnswer() throws {
         var waking = Waking()
-        _ = waking.handle(.guessed(origin("a")))
+        _ = waking.handle(.speculative(origin("a")))
         #expect(waking.handle(.started(1, "a", nil)) == ["a: ended"])
         #expect(try waking.tick() == [] && waking.machine.nextTick == nil)
-        #expect(waking.handle(.guessed(origin("a"))) == ["start 2: new, 0 asleep"])
+        #expect(waking.handle(.speculative(origin("a"))) == ["start 2: new, 0 asleep"])
     }
 
     @Test("a plain start that is answered with an unlisted route ends")
@@ -107,8 +107,8 @@ struct WakeMachineTests {
     func routes() throws {
         var waking = Waking()
         let (route, later) = (Route(node: "b", epoch: .none), Instant.zero.advanced(by: .milliseconds(500)))
-        _ = waking.handle(.membersChanged(["a", "b"]), .guessed(origin("x")))
-        #expect(waking.handle(.located(1, "x", route), .guessed(origin("x"))) == ["x: ended"])
+        _ = waking.handle(.membersChanged(["a", "b"]), .speculative(origin("x")))
+        #expect(waking.handle(.located(1, "x", route), .speculative(origin("x"))) == ["x: ended"])
         #expect(try waking.tick() == ["x: ended"])
         #expect(waking.machine.route(of: "x", calledAt: later) == route)
         #expect(waking.machine.route(of: "x", calledAt: later, isCast: true) == nil)

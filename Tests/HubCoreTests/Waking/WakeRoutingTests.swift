@@ -19,7 +19,7 @@ struct WakeRoutingTests {
     /// A machine whose guess has found `x` on `b`, under epoch 5.
     private var located: WakeMachine<String> {
         var (machine, effects) = (WakeMachine<String> { _ in false }, [WakeEffect<String>]())
-        machine.handle(.guessed(sleeper), at: .zero, into: &effects)
+        machine.handle(.speculative(sleeper), at: .zero, into: &effects)
         machine.handle(.located(1, "x", Route(node: "b", epoch: epoch(5))), at: .zero, into: &effects)
         return machine
     }
@@ -40,7 +40,7 @@ struct WakeRoutingTests {
         var request = WakeRequest("x", origin: origin, calledAt: .zero, facts, setup.settings().durability)
         change(&request)
         switch WakeMachine<String>(isListed: { _ in false }).admit(request) {
-        case .wakes(.guessed): return "guesses"
+        case .wakes(.speculative): return "guesses"
         case .wakes: return "searches"
         case .invalidID: return "invalidID"
         case let other: return "\(other)"
@@ -64,7 +64,7 @@ struct WakeRoutingTests {
     }
 
     @Test("a sleeper is guessed only if its owner's search comes before anything that users see")
-    func guesses() {
+    func speculates() {
         #expect(admission(of: sleeper) == "guesses")
         #expect(admission(of: nil) == "searches")
         #expect(admission(of: Child(id: "x", kind: "cart")) == "searches")

@@ -140,7 +140,7 @@ extension BuggyHub {
                     continue
                 }
                 machine.hub.decided.unwatch(slot, place)
-                machine.acknowledgements.hold(
+                machine.acknowledgements.awaitHolders(
                     .stopped(hosts: hosts, holders: 1), stamp, DesiredMark(mark), slot, place, &machine.hub)
             }
         }

@@ -7,7 +7,7 @@
 enum PlantedStateBug: String, CaseIterable, Sendable {
     /// An instance takes a new epoch without reading: the members' states never arrive.
     case nothingIsRead
-    /// States have no line, so a higher epoch is enough to replace one.
+    /// States have no lineage, so a higher epoch is enough to replace one.
     case higherEpochWins
     /// A directory forgets its roster, so that its node takes the members that it sees for all.
     case rosterIsForgotten
@@ -39,7 +39,7 @@ private final class BuggyState: Meddler {
             copy.number = 0
             return .received(.candidate(candidate, copy), from: peer)
         case (.higherEpochWins, .received(.candidate(let candidate, var copy), let peer)):
-            copy.state.line = nil
+            copy.state.lineage = nil
             return .received(.candidate(candidate, copy), from: peer)
         case (.rosterIsForgotten, .recalled(var stored)):
             if var roster = stored.roster {

@@ -9,14 +9,14 @@ import Testing
     private static func epoch(_ time: UInt64) -> Epoch {
         Epoch(Stamp(time: time, incarnation: Incarnation(rawValue: 9)))
     }
-    private static let mark = StateLine.Mark(StateLine.ID(epoch(2).stamp, number: 1, copies: 3), epoch(3), turns: 4)
+    private static let mark = Lineage.Mark(Lineage.ID(epoch(2).stamp, number: 1, copies: 3), epoch(3), turns: 4)
     private static let roster = RosterNews(
         own: Keeper("a", id: 1), era: epoch(1).stamp, keepers: [Keeper("a", id: 1), Keeper("b", id: 2)], retired: [3],
         replaced: [2])
 
     private static func copy(hasLine: Bool) -> FoundCopy {
         var state = HandedState(bytes: [7], gate: GateCopy(epoch: epoch(5), version: 6, since: epoch(4)))
-        if hasLine { state.line = StateLine(mark.line, era: epoch(1).stamp, earlier: [mark], unchangedSince: mark) }
+        if hasLine { state.lineage = Lineage(mark.lineage, era: epoch(1).stamp, earlier: [mark], unchangedSince: mark) }
         return FoundCopy(state: state, number: 8)
     }
 
@@ -129,7 +129,7 @@ import Testing
     @Test("what the holders confirmed travels with a state's line")
     func confirmed() throws {
         var copy = Self.copy(hasLine: true)
-        copy.state.line?.confirmed = Self.mark
+        copy.state.lineage?.confirmed = Self.mark
         let message = HubMessage.copy(.state("c", copy))
         #expect(try HubMessage.decode(message.encoded) == message)
         let mark = "000000000000000200000000000000090103010000000000000003000000000000000904"

@@ -58,12 +58,12 @@ struct AgendaTests {
         let shop = Receiver("shop", of: "hub", kind: "Shop")
         try agenda.send(KeptCall("saved()", []), to: shop, start: nil)
         let commit = agenda.turnEnds(at: .zero).commit
-        agenda.ended(try #require(commit), isHeld: true, at: .zero)
+        agenda.ended(try #require(commit), isCopied: true, at: .zero)
         let attempts = agenda.next(at: .zero, wall: 1, isInTurn: false).sends
         try agenda.send(KeptCall("unsaved()", []), to: shop, start: nil)
         agenda.publish([1])
 
-        let box = Clerk(Child(id: .deadLetters, kind: .deadLetters), of: "hub", for: "payer")
+        let box = SystemTarget(Child(id: .deadLetters, kind: .deadLetters), of: "hub", for: "payer")
         let letters = agenda.endInDoubt(keptBy: box)
         #expect(Set(letters.map(\.call.method)) == (isSynchronous ? ["saved()"] : ["saved()", "unsaved()"]))
         #expect(letters.allSatisfy { $0.abandoned == .unknown && $0.sender == "payer" })
@@ -156,10 +156,10 @@ struct AgendaTests {
         var (stopped, heir) = (Agenda(origin: .zero, AgendaSettings()), Agenda(origin: .zero, AgendaSettings()))
         let first = KeptSend(SendID(.zero, 0), to: receiver, call, start: nil)
         try stopped.send(call, to: receiver, start: nil)
-        let clerk = Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s")
-        stopped.send(Parcel(keys: nil).calls(with: [.send(first)]), to: clerk)
+        let target = SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s")
+        stopped.send(Parcel(keys: nil).calls(with: [.send(first)]), to: target)
         var parcel = Parcel(keys: nil)
-        parcel.bytes = (stopped.takeDebts(for: clerk, at: 1)?.1 ?? []).flatMap(Parcel.bytes(of:))
+        parcel.bytes = (stopped.takeDebts(for: target, at: 1)?.1 ?? []).flatMap(Parcel.bytes(of:))
         try heir.take(parcel, at: 1)
         #expect(heir.state.allSends.map(\.id.number) == [0, 1])
     }
@@ -168,15 +168,16 @@ struct AgendaTests {
     func stuckStop() throws {
         var agenda = Agenda(origin: .zero, AgendaSettings())
         try agenda.send(KeptCall("m()", []), to: Receiver("r", of: "h", kind: "k"), start: nil)
-        _ = agenda.postponesStop(heir: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
-        if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isHeld: true, at: .zero) }
+        _ = agenda.postponesStop(heir: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"))
+        if let commit = agenda.turnEnds(at: .zero).commit { agenda.ended(commit, isCopied: true, at: .zero) }
         // The receiver stops too, so the attempt gets no answer.
         let step = agenda.next(at: .zero, wall: 1, isInTurn: false)
         let second = Instant.zero.advanced(by: .seconds(1))
         #expect(step.sends.contains { $0.receiver.kind == "k" } && step.wake == second)
         #expect(!step.stops && agenda.next(at: second, wall: 1, isInTurn: false).stops)
         // The saved state has the send, so the heir gets it even if its answer comes now.
-        agenda.freeze(for: Clerk(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
+        agenda.freeze(
+            for: SystemTarget(Child(id: ChildID("s").heir, kind: .heir), of: "h", for: "s"), leavesKeys: false)
         agenda.delivered(try #require(step.sends.first), .committed, at: second, wall: 1)
         #expect(agenda.takeDebts(at: 1)?.1.count == 1 && agenda.state.sendCount == 0)
     }

@@ -28,7 +28,7 @@ enum Barrier {
     }
 }
 
-distributed actor Clerk: Handover {
+distributed actor SystemTarget: Handover {
     static var saving: CopyPace { .synchronous }
     private var count = 0
     init(_: NoArguments, actorSystem: HubActorSystem) { self.actorSystem = actorSystem }
@@ -64,16 +64,16 @@ struct BusySavingTests {
     func nextCall(caller: Int) async throws {
         let (first, second) = ("first of \(caller)", "second of \(caller)")
         try await Cluster.run(2) {
-            ($0.processes, $0.store) = ([Clerk.self], MemoryStore())
+            ($0.processes, $0.store) = ([SystemTarget.self], MemoryStore())
         } body: { cluster in
             defer { Barrier.named(second).open() }
-            try await cluster.hubs[0].start(Clerk.self, id: "c")
+            try await cluster.hubs[0].start(SystemTarget.self, id: "c")
             try await cluster.hubs[0].move("c", to: "b")
             let instance = try #require(cluster.nodes[1].calls.table.instance(ProcessID(hub: "h", child: "c")))
-            let clerk = try cluster.hubs[caller].process("c", as: Clerk.self)
-            let early = Task { try await withDeadline(.seconds(30)) { try await clerk.work(until: first) } }
+            let target = try cluster.hubs[caller].process("c", as: SystemTarget.self)
+            let early = Task { try await withDeadline(.seconds(30)) { try await target.work(until: first) } }
             await Barrier.named("\(first) began").wait()
-            let late = Task { try await clerk.work(until: second) }
+            let late = Task { try await target.work(until: second) }
             try await eventually { instance.readGate { $0.waitingCount } == 1 }
             Barrier.named(first).open()
             #expect(try await early.value == 1)
@@ -85,16 +85,16 @@ struct BusySavingTests {
     @Test("the last state of a cold move is accepted by a node whose call is waiting for the new instance")
     func coldMove() async throws {
         try await Cluster.run(2) {
-            ($0.processes, $0.store, $0.migration) = ([Clerk.self], Disk(isShared: false), .coldSwap)
+            ($0.processes, $0.store, $0.migration) = ([SystemTarget.self], Disk(isShared: false), .coldSwap)
         } body: { cluster in
             let (hub, id) = (cluster.hubs[0], ProcessID(hub: "h", child: "c"))
-            let clerk = try await hub.start(Clerk.self, id: "c")
+            let target = try await hub.start(SystemTarget.self, id: "c")
             try await hub.move("c", to: "b")
             let instance = try #require(cluster.nodes[1].calls.table.instance(id))
             Barrier.named("queued").open()
-            let running = Task { try await clerk.work(until: "cold") }
+            let running = Task { try await target.work(until: "cold") }
             await Barrier.named("cold began").wait()
-            let queued = Task { try await clerk.work(until: "queued") }
+            let queued = Task { try await target.work(until: "queued") }
             try await eventually { instance.readGate { $0.waitingCount } == 1 }
             let move = Task { try await hub.move("c", to: "a") }
             try await eventually { hub.node.calls.sender.waiting.processes.contains(id) }

@@ -127,7 +127,7 @@ extension RestoredSendsTests {
 
             // Release 1.0.0 reads only the first list of a batch.
             let batch = try #require(try await hub.backupSite.page(of: hub.id, after: nil).batches.first)
-            #expect(try StoredForm.states(in: batch).allSatisfy { !$0.child.isClerk })
+            #expect(try StoredForm.states(in: batch).allSatisfy { !$0.child.isSystem })
             #expect(try BackupEntry.entries(in: batch).count { $0.child.kind == .heir } == 2)
 
             try await hub.restore(from: file, options: overwrite)
@@ -149,7 +149,7 @@ extension RestoredSendsTests {
 
     @Test("the result of an attempt that was under way waits for the lease, which expires by itself")
     func underWay() async {
-        let (hold, began, time) = (DeliveryHold(), Clock.elapsed(), Duration.milliseconds(50))
+        let (hold, began, time) = (DeliveryPause(), Clock.elapsed(), Duration.milliseconds(50))
         let delivery = await hold.attempt(from: "a") {
             #expect(hold.take(.begin, of: 1, at: began.advanced(by: time - Limits.deliveryLease)))
             return .committed
@@ -210,7 +210,7 @@ extension RestoredSendsTests {
             try await account("young", hub).add(1)
             try await cluster.advance(by: .seconds(100))
             // Keeps these sends in their outboxes until the restore begins.
-            try await hub.backupSite.holdDeliveries(.begin, of: hub.id, for: 1)
+            try await hub.backupSite.pauseDeliveries(.begin, of: hub.id, for: 1)
             try await account("a", hub).pay(1, to: "z")
             try await account("new", hub).pay(10, to: "z")
             try await account("gone", hub).pay(20, to: "z")

@@ -38,8 +38,8 @@ struct WatchedSite: BackupSite {
         try await site.existing(among: ids, in: hub)
     }
 
-    func holdDeliveries(_ step: HoldStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
-        try await site.holdDeliveries(step, of: hub, for: backup)
+    func pauseDeliveries(_ step: PauseStep, of hub: HubID, for backup: UInt64) async throws -> [NodeName] {
+        try await site.pauseDeliveries(step, of: hub, for: backup)
     }
 
     func close(_ hub: HubID, for restore: UInt64, _ options: RestoreOptions) async throws -> Closing? {

@@ -14,7 +14,7 @@ private struct FakeShelf: Shelf {
     let label: String
 }
 
-private distributed actor Clerk: HubProcess {
+private distributed actor SystemTarget: HubProcess {
     static var dependencies: [any Any.Type] { [(any Shelf).self, Logbook.self] }
     private let log: Logbook
 
@@ -43,23 +43,23 @@ struct DependencyTests {
     func perNode() async throws {
         let log = Logbook()
         try await withTestCluster(nodes: 2) { hub, node in
-            hub.processes = [Clerk.self]
+            hub.processes = [SystemTarget.self]
             hub.dependencies[(any Shelf).self] = FakeShelf(label: node.rawValue)
             hub.dependencies[Logbook.self] = log
         } body: { cluster in
-            let clerk = try await cluster.hub.start(Clerk.self, id: "c")
+            let target = try await cluster.hub.start(SystemTarget.self, id: "c")
             let first = try cluster.host(of: "c")
-            #expect(try await clerk.label() == first.rawValue)
+            #expect(try await target.label() == first.rawValue)
             try await cluster.advance(by: .zero)
             try await cluster.leave(first)
             try await cluster.advance(by: .zero)
             let second = try cluster.host(of: "c")
-            #expect(try await clerk.label() == second.rawValue)
+            #expect(try await target.label() == second.rawValue)
             let expected = ["init \(first)", "run \(first)", "terminate \(first)", "init \(second)", "run \(second)"]
             #expect(log.lines.sorted() == expected.sorted())
             #expect(try cluster.hub.dependency((any Shelf).self).label == "caller")
 
-            let mistakes = try await clerk.mistakes()
+            let mistakes = try await target.mistakes()
             #expect(mistakes[0]?.contains("Swift.Int") == true)
             #expect(mistakes[1]?.contains("use context.dependency") == true)
         }
@@ -69,13 +69,13 @@ struct DependencyTests {
     func missing() async {
         let error = await hubError {
             try Hub("h", on: Node(name: "a")) {
-                $0.processes = [Clerk.self]
+                $0.processes = [SystemTarget.self]
                 $0.dependencies[Logbook.self] = Logbook()
                 $0.dependencies[FakeShelf.self] = FakeShelf(label: "under its own type")
             }
         }
         #expect(error?.code == .invalidConfiguration)
-        #expect(error?.message.wholeMatch(of: #/Clerk needs .*: \w+\.Shelf/#) != nil, "\(error?.message ?? "")")
+        #expect(error?.message.wholeMatch(of: #/SystemTarget needs .*: \w+\.Shelf/#) != nil, "\(error?.message ?? "")")
     }
 
     @Test("hooks that are awaited and hooks that are not get the dependencies of their own hub")

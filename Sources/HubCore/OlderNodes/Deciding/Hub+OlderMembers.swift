@@ -39,14 +39,16 @@ extension HubMachine {
 }
 
 extension Registry {
-    /// Whether the node is known to check a guessed specification.
-    func takesGuesses(_ name: NodeName) -> Bool {
+    /// Whether the node is known to check a speculative specification.
+    func takesSpeculativeStarts(_ name: NodeName) -> Bool {
         let named = peers.indices.filter { peers[$0].name == name }
-        return !named.isEmpty && named.allSatisfy { peers[$0].takesGuesses == true }
+        return !named.isEmpty && named.allSatisfy { peers[$0].takesSpeculativeStarts == true }
     }
 
     /// Whether a member runs a release that finds only listed children.
-    var needsAllListed: Bool { peers.indices.contains { peers[$0].isMember && peers[$0].takesGuesses == false } }
+    var needsAllListed: Bool {
+        peers.indices.contains { peers[$0].isMember && peers[$0].takesSpeculativeStarts == false }
+    }
 
     /// The other members whose release answers ``HubMessage/sought(_:_:)``. A node of 1.0 answers no search.
     var searchedMembers: [NodeName] {

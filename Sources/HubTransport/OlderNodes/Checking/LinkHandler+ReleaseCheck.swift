@@ -9,7 +9,7 @@ extension LinkHandler {
     private static let inquiries = MachineEnvelope(.other(2))
 
     func needsReleaseCheck(_ greeting: Greeting) -> Bool {
-        greeting.lane == .main && handshake.ownFeatures.subtracting(greeting.features).contains(.clerks)
+        greeting.lane == .main && handshake.ownFeatures.subtracting(greeting.features).contains(.systemProcesses)
             && !host.checkedPeers.contains(greeting)
     }
 

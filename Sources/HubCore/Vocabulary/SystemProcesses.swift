@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-// A *clerk* is a process that the library runs for a hub. It is placed, copied, fenced and backed up like any other, but
-// users' lists, hooks, interceptors and distributions do not see it.
+// A *system process* is a process that the library runs for a hub. It is placed, copied, fenced and backed up like any
+// other, but users' lists, hooks, interceptors and distributions do not see it.
 
 extension ProcessKind {
     /// Keeps what a stopped process still owes.
@@ -10,17 +10,17 @@ extension ProcessKind {
     package static let standIn = heir
     package static let deadLetters: ProcessKind = "$hub.DeadLetters"
 
-    package var isClerk: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
+    package var isSystem: Bool { rawValue.utf8.first == 0x24 && (self == .heir || self == .deadLetters) }
 }
 
 extension ChildID {
     package static let deadLetters: ChildID = "$hub.dead-letters"
     private static let heirPrefix = "$hub.heir:"
 
-    package var isClerk: Bool { rawValue.utf8.first == 0x24 && (self == .deadLetters || isHeir) }
+    package var isSystem: Bool { rawValue.utf8.first == 0x24 && (self == .deadLetters || isHeir) }
     package var isHeir: Bool { rawValue.utf8.starts(with: Self.heirPrefix.utf8) }
 
-    /// The id of the clerk that keeps what this process owes once it is stopped.
+    /// The id of the system process that keeps what this process owes once it is stopped.
     package var heir: ChildID {
         let id = Self.heirPrefix + rawValue
         guard id.utf8.count > Limits.nameBytes else { return ChildID(id) }

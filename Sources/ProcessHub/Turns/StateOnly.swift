@@ -3,11 +3,11 @@
 internal import HubCore
 internal import Synchronization
 
-/// The state of a process whose code must not run: it is stopped, or has trapped while an instance was made or asked for
-/// its state.
+/// The state of a process whose code must not run: it is stopped, or has trapped while an instance was made or asked
+/// for its state.
 ///
-/// An instance with a husk is copied, stored and moved like any other. It takes no calls.
-final class Husk: Sendable {
+/// A state-only instance is copied, stored and moved like any other. It takes no calls.
+final class StateOnly: Sendable {
     /// The kind that was stored with the state. The instance has another if no code on this node knows it.
     let kind: ProcessKind?
     private let kept = Mutex<HandedState?>(nil)

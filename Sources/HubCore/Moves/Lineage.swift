@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// Where a state comes from. The states of one line follow each other, so a later one may replace an earlier one.
+/// Where a state comes from. The states of one lineage follow each other, so a later one may replace an earlier one.
 ///
 /// ``StateChoice`` has the rules.
-package struct StateLine: Hashable, Sendable {
+package struct Lineage: Hashable, Sendable {
     package var id: ID
-    /// The era of the roster in which the line began.
+    /// The era of the roster in which the lineage began.
     package var era: Stamp
-    /// The lines that this one took over from, the most useful first.
+    /// The lineages that this one took over from, the most useful first.
     package var earlier: [Mark]
     /// Set while the state is still the one at this mark, and so adds nothing to it.
     package var unchangedSince: Mark?
@@ -23,11 +23,11 @@ package struct StateLine: Hashable, Sendable {
     }
 
     package struct ID: Hashable, Sendable {
-        /// The epoch in which the line began, or the era for a line that began with no state.
+        /// The epoch in which the lineage began, or the era for a lineage that began with no state.
         package var stamp: Stamp
-        /// Tells apart the lines that began in one epoch.
+        /// Tells apart the lineages that began in one epoch.
         package var number: UInt32
-        /// How many nodes hold a state of this line before a synchronous call is acknowledged.
+        /// How many nodes hold a state of this lineage before a synchronous call is acknowledged.
         package var copies: UInt16
 
         package init(_ stamp: Stamp, number: UInt32, copies: Int) {
@@ -36,20 +36,20 @@ package struct StateLine: Hashable, Sendable {
             self.copies = UInt16(clamping: copies)
         }
 
-        /// The line of states from a release without lines.
+        /// The lineage of states from a release without lineages.
         package static let zero = ID(.zero, number: 0, copies: 0)
-        /// The line of tombstones.
+        /// The lineage of tombstones.
         package static let stop = ID(.zero, number: 1, copies: 0)
     }
 
-    /// A place in a line. It stands for the states of that line up to there.
+    /// A place in a lineage. It stands for the states of that lineage up to there.
     package struct Mark: Hashable, Sendable {
-        package var line: ID
+        package var lineage: ID
         package var epoch: Epoch
         package var turns: UInt64
 
-        package init(_ line: ID, _ epoch: Epoch, turns: UInt64) {
-            self.line = line
+        package init(_ lineage: ID, _ epoch: Epoch, turns: UInt64) {
+            self.lineage = lineage
             self.epoch = epoch
             self.turns = turns
         }

@@ -14,9 +14,9 @@ extension Instances {
         async -> Result<Value, SealFault>
     {
         do {
-            if instance.husk != nil { throw holds.refusal(ofHusk: instance.id, instance.kind.kind) }
-            if let hold = holds.hold(on: site.code, of: instance) {
-                throw HubError(hold, site.name, outcome: .notExecuted)
+            if instance.stateOnly != nil { throw bans.refusal(ofStateOnly: instance.id, instance.kind.kind) }
+            if let ban = bans.ban(on: site.code, of: instance) {
+                throw HubError(ban, site.name, outcome: .notExecuted)
             }
             return .success(try await code(site, of: instance).run(as: turn, body))
         } catch {
@@ -44,10 +44,10 @@ extension Instances {
         return await calls.deadlines.within(Limits.handoverTime, body) ?? .failure(late)
     }
 
-    /// Applies a hub's new holds to its calls and instances.
-    func enforce(_ holds: Holds, of hub: HubID) {
-        holdStandbysLonger(of: hub)
-        calls.holds.replace(with: holds, of: hub)
+    /// Applies a hub's new bans to its calls and instances.
+    func enforce(_ bans: Bans, of hub: HubID) {
+        banStandbysLonger(of: hub)
+        calls.bans.replace(with: bans, of: hub)
         for instance in calls.table.instances() where instance.owner.shownHub == hub {
             instance.post(.changed)
             replaceIfThawed(instance)
@@ -56,13 +56,13 @@ extension Instances {
     }
 
     /// Lets the active instance try first. If its standbys started with it, one bug would end all their nodes at once.
-    private func holdStandbysLonger(of hub: HubID) {
-        let holds = calls.holds[hub]
-        guard !holds.isEmpty else { return }
-        calls.holds.replace(with: holds, of: hub.ofCopies)
+    private func banStandbysLonger(of hub: HubID) {
+        let bans = calls.bans[hub]
+        guard !bans.isEmpty else { return }
+        calls.bans.replace(with: bans, of: hub.ofCopies)
         let action: @Sendable () -> Void = {
-            guard self.calls.holds[hub.ofCopies] == holds else { return }
-            self.calls.holds.replace(with: Holds(), of: hub.ofCopies)
+            guard self.calls.bans[hub.ofCopies] == bans else { return }
+            self.calls.bans.replace(with: Bans(), of: hub.ofCopies)
             for instance in self.calls.table.instances() {
                 instance.post(.changed)
                 self.replaceIfThawed(instance)
@@ -71,10 +71,11 @@ extension Instances {
         _ = calls.deadlines.add(.action(action), at: Clock.elapsed().advanced(by: Limits.trapRound))
     }
 
-    /// Makes the husk of a standby fail after its hold, so that it is made again. The hub replaces other husks.
+    /// Makes the state-only instance of a standby fail after its ban, so that it is made again. The hub replaces other
+    /// state-only instances.
     func replaceIfThawed(_ instance: Instance) {
-        guard instance.husk != nil, instance.owner.hub.isOfCopies,
-            calls.holds.vacancy(of: instance.id, instance.kind.kind) == nil
+        guard instance.stateOnly != nil, instance.owner.hub.isOfCopies,
+            calls.bans.banOnInstances(of: instance.id, instance.kind.kind) == nil
         else { return }
         instance.post(.replaced(.failed("its hold has ended")))
     }

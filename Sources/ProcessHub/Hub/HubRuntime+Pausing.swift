@@ -3,13 +3,13 @@
 internal import HubCore
 internal import Logging
 
-// Has every member hold back its deliveries for a backup. ``DeliveryLeases`` says why that is enough.
+// Has every member pause its deliveries for a backup. ``DeliveryLeases`` says why that is enough.
 
 extension HubRuntime {
-    var hold: DeliveryHold { handler.records.hold }
+    var deliveries: DeliveryPause { handler.records.deliveries }
 
     /// - Returns: the members of an earlier release, which go on delivering.
-    func holdDeliveries(_ step: DeliveryLeases.Step, for backup: UInt64) async throws(HubError) -> [NodeName] {
+    func pauseDeliveries(_ step: DeliveryLeases.Step, for backup: UInt64) async throws(HubError) -> [NodeName] {
         _ = try ownStorage
         try await whenInformed()
         let lease = StoredState(child: ChildID(step.rawValue), version: [], value: Array(String(backup).utf8))
@@ -31,12 +31,12 @@ extension HubRuntime {
         guard let step = DeliveryLeases.Step(rawValue: lease.child.rawValue),
             let backup = UInt64(String(decoding: lease.value, as: UTF8.self))
         else { throw HubError(.notStored, StoreInquiry.unknownTopic, outcome: .notExecuted) }
-        if step != .end, hold.mark.phase != .open { throw HubError(restoring: id) }
+        if step != .end, deliveries.mark.phase != .open { throw HubError(restoring: id) }
         if step != .end, isPartitioned {
             let why = "hub \(id) has no quorum here, so a backup cannot hold back its deliveries"
             throw HubError(.partitioned, why, outcome: .notExecuted)
         }
-        guard hold.take(step, of: backup) else {
+        guard deliveries.take(step, of: backup) else {
             if step == .begin { throw HubError(.overloaded, "other backups are under way", outcome: .notExecuted) }
             let why = "the members changed, or a page took over \(Limits.deliveryLease)"
             throw HubError(.notStored, "the backup's hold on deliveries has lapsed: \(why)", outcome: .notExecuted)
@@ -49,7 +49,7 @@ extension HubRuntime {
     func membersWillChange(to new: [Member]) {
         let old = Set(members.map(\.incarnation))
         if Set(new.map(\.incarnation)) == old { return }
-        hold.dropLeases()
+        deliveries.dropLeases()
         showMark(to: new.filter { !old.contains($0.incarnation) }.map(\.name))
     }
 }
@@ -57,9 +57,12 @@ extension HubRuntime {
 // MARK: - Stops during a backup
 
 extension HubRuntime {
-    /// Lets a child deliver to its heir although a backup holds deliveries back. If that fails, it waits for the backup.
+    /// Lets a child deliver to its heir although a backup holds deliveries back. If that fails, it waits for the
+    /// backup.
     func exemptFromBackup(_ child: ChildID) async {
-        guard let backups = hold.leases.backups(at: Clock.elapsed()), !hold.leases.isFreed(child) else { return }
+        guard let backups = deliveries.leases.backups(at: Clock.elapsed()), !deliveries.leases.isFreed(child) else {
+            return
+        }
         let name = Array(String(backups).utf8)
         do {
             var states: [StoredState] = []
@@ -82,8 +85,8 @@ extension HubRuntime {
 
     func answer(pin question: StoreInquiry) throws(HubError) {
         if let first = question.states.first, let backups = UInt64(String(decoding: first.version, as: UTF8.self)) {
-            if question.topic == .free { return hold.free(first.child, for: backups) }
-            if hold.pin(question.states.map { ($0.child, $0.value) }, for: backups) { return }
+            if question.topic == .free { return deliveries.free(first.child, for: backups) }
+            if deliveries.pin(question.states.map { ($0.child, $0.value) }, for: backups) { return }
         }
         throw HubError(.overloaded, "a state cannot be kept for the backup", outcome: .notExecuted)
     }
@@ -91,7 +94,9 @@ extension HubRuntime {
     /// Call this after the page was read: a process is pinned before it changes.
     func putPinned(into page: inout Listing, after last: ChildID?) {
         let next = page.next
-        let pinned = hold.leases.pinned(at: Clock.elapsed()).filter { $0.key > last ?? "" && $0.key <= next ?? $0.key }
+        let pinned = deliveries.leases.pinned(at: Clock.elapsed()).filter {
+            $0.key > last ?? "" && $0.key <= next ?? $0.key
+        }
         if pinned.isEmpty { return }
         page.all.removeAll { pinned[$0.child.id] != nil }
         for entry in pinned.values.flatMap({ (try? BackupEntry.entries(in: $0)) ?? [] }) {

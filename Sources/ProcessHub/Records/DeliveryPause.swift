@@ -4,8 +4,8 @@ internal import HubCore
 internal import HubTransport
 internal import Synchronization
 
-/// Holds back a hub's deliveries on this node, as its ``DeliveryLeases`` and its ``RestoreMark`` say.
-final class DeliveryHold: Sendable {
+/// Pauses a hub's deliveries on this node, as its ``DeliveryLeases`` and its ``RestoreMark`` say.
+final class DeliveryPause: Sendable {
     private struct State {
         var leases = DeliveryLeases()
         var mark = RestoreMark()
@@ -15,7 +15,7 @@ final class DeliveryHold: Sendable {
         var changed = Latch()
         var isOver = false
 
-        func holds(_ sender: ChildID, toHeir: Bool) -> Bool {
+        func isPaused(_ sender: ChildID, toHeir: Bool) -> Bool {
             if mark.phase(of: sender) != .open { return true }
             return leases.end(after: Clock.elapsed()) != nil && !(toHeir && leases.isFreed(sender))
         }
@@ -30,12 +30,12 @@ final class DeliveryHold: Sendable {
 
     /// Makes an attempt of a send, or of the notice to forget one. Every such call must go through here.
     ///
-    /// An attempt that was held back is reported as missed, because the commit that allowed it may be too old by then.
+    /// An attempt that was paused is reported as missed, because the commit that allowed it may be too old by then.
     func attempt(from sender: ChildID?, toHeir: Bool = false, _ deliver: () async -> Delivery) async -> Delivery {
         let (sender, why) = (sender ?? "", "a backup or a restore held it back")
         var delivery: Delivery?
         let isFree = state.withLock { state in
-            if state.holds(sender, toHeir: toHeir) { return false }
+            if state.isPaused(sender, toHeir: toHeir) { return false }
             state.attempts[sender, default: 0] += 1
             return true
         }
@@ -46,15 +46,15 @@ final class DeliveryHold: Sendable {
                 state.attempts[sender] = left > 0 ? left : nil
             }
         }
-        await wait { $0.holds(sender, toHeir: toHeir) }
+        await wait { $0.isPaused(sender, toHeir: toHeir) }
         return delivery ?? (state.withLock { $0.isOver } ? .impossible(why, .notExecuted) : .missed(why, .notExecuted))
     }
 
     func untilOpen(_ child: ChildID) async { await wait { $0.mark.phase(of: child) != .open } }
     func whileOpening() async { await wait { $0.mark.phase == .opening } }
 
-    private func wait(while isHeld: (State) -> Bool) async {
-        while let changed = state.withLock({ !$0.isOver && isHeld($0) ? $0.changed : nil }) { await changed.wait() }
+    private func wait(while isPaused: (State) -> Bool) async {
+        while let changed = state.withLock({ !$0.isOver && isPaused($0) ? $0.changed : nil }) { await changed.wait() }
     }
 
     private func change(_ body: (inout State) -> Void) {

@@ -6,32 +6,32 @@ internal import HubWire
 internal import Synchronization
 
 extension Records {
-    func heir(of child: ChildID) -> Clerk? {
-        guard !child.isClerk, keepsStates, allKnowClerks else { return nil }
+    func heir(of child: ChildID) -> SystemTarget? {
+        guard !child.isSystem, keepsStates, allRunSystemProcesses else { return nil }
         var start = Child(Heir.self, id: child.heir, child.rawValue)
         if hasStore { start.idle = Limits.heirIdle }
-        return Clerk(start, of: hub, for: child)
+        return SystemTarget(start, of: hub, for: child)
     }
 
     var mayStartHeirs: Bool { callbacks?.takesChildren() == true }
 
     func isDamaged(_ child: ChildID) async -> Bool { await callbacks?.isDamaged(child) == true }
 
-    func deadLetters(for child: ChildID) -> Clerk {
+    func deadLetters(for child: ChildID) -> SystemTarget {
         var start = Child(DeadLetterBox.self, id: .deadLetters, NoArguments())
         if hasStore { start.idle = Limits.deadLettersIdle }
-        return Clerk(start, of: hub, for: child)
+        return SystemTarget(start, of: hub, for: child)
     }
 
     private var hasStore: Bool { callbacks?.durability.storage != nil }
     private var keepsStates: Bool { hasStore || callbacks?.durability.settings.hasReplicas == true }
 
     /// No interceptor sees the call.
-    func call(_ call: KeptCall, of clerk: Clerk, starts: Bool = true, by end: Instant) async throws -> [UInt8] {
-        var (id, frame) = (ProcessID(hub: hub, child: clerk.start.id), CallFrame())
-        if starts { id = ProcessID(id, origin: ChildOrigin(clerk.start)) }
+    func call(_ call: KeptCall, of target: SystemTarget, starts: Bool = true, by end: Instant) async throws -> [UInt8] {
+        var (id, frame) = (ProcessID(hub: hub, child: target.start.id), CallFrame())
+        if starts { id = ProcessID(id, origin: ChildOrigin(target.start)) }
         frame.bound(at: end)
-        let method = calls.sender.method(call.method, of: clerk.start.kind)
+        let method = calls.sender.method(call.method, of: target.start.kind)
         return try await calls.sender.callRemotely(id, method, call.arguments, frame)
     }
 
@@ -60,7 +60,7 @@ extension Records {
 
     func inherit(into record: ProcessRecord, of instance: Instance, by end: Instant?) async throws(HubError) {
         var memory: [RecordChange] = []
-        if !instance.child.isClerk, let flow = instance.copies, let keeper = instance.owner.copies {
+        if !instance.child.isSystem, let flow = instance.copies, let keeper = instance.owner.copies {
             // Without a store, the members that knew of the stop may all have been replaced.
             let isListed = calls.table[ProcessID(hub: hub, child: instance.child.heir)] != nil
             guard let followsStop = isListed ? true : await keeper.followsStop(flow) else {
@@ -72,12 +72,12 @@ extension Records {
         record.state.withLock { $0.agenda.inherit(memory, at: wall) }
     }
 
-    func deliver(_ parcels: [KeptCall], to heir: Clerk) async -> String? {
+    func deliver(_ parcels: [KeptCall], to heir: SystemTarget) async -> String? {
         guard parcels.isEmpty || mayStartHeirs else { return "no member takes processes" }
         let end = Clock.elapsed().advanced(by: Limits.stopStep)
         for parcel in parcels {
             await callbacks?.exemptFromBackup(heir.sender)
-            let delivery = await hold.attempt(from: heir.sender, toHeir: true) {
+            let delivery = await deliveries.attempt(from: heir.sender, toHeir: true) {
                 do { _ = try await call(parcel, of: heir, by: end) } catch { return .missed("\(error)", .unknown) }
                 return .committed
             }

@@ -4,7 +4,7 @@
 ///
 /// A process may hold as much as is still free. So one gets half, two get a third each, and the same is left for all
 /// others. After Choudhury and Hahne, "Dynamic Queue Length Thresholds for Shared-Memory Packet Switches" (1998).
-package enum MemoryShare {
+package enum MemoryQuota {
     /// - Parameters:
     ///   - bytes: the arguments of an arriving call.
     ///   - held: those of the process's other calls.

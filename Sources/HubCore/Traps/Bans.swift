@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /// Keeps a process, or all processes of a kind, from running the code that trapped.
-package struct Hold: Equatable, Sendable {
+package struct Ban: Equatable, Sendable {
     package enum Cause: Equatable, Sendable {
         /// The process trapped once, and its node needs time to come back. → child, or none
         case backoff
@@ -31,7 +31,7 @@ package struct Hold: Equatable, Sendable {
     /// keeps its copies and moves with a deploy.
     package var barsServing: Bool { cause != .backoff || code.contains(.serving) }
 
-    /// Whether no actor may be made. The state is then kept by a husk.
+    /// Whether no actor may be made. The state is then kept by a state-only instance.
     package var barsInstances: Bool { !code.isDisjoint(with: [.starting, .saving]) }
 
     package func bars(_ sort: TrapSite.Code) -> Bool { sort == .serving ? barsServing : code.contains(sort) }
@@ -49,26 +49,26 @@ package struct Hold: Equatable, Sendable {
     }
 }
 
-/// The holds that apply on the nodes of one release.
-package struct Holds: Equatable, Sendable {
-    var children: [ChildID: Hold] = [:]
-    var kinds: [ProcessKind: Hold] = [:]
+/// The bans that apply on the nodes of one release.
+package struct Bans: Equatable, Sendable {
+    var children: [ChildID: Ban] = [:]
+    var kinds: [ProcessKind: Ban] = [:]
 
     package init() {}
 
     package var isEmpty: Bool { children.isEmpty && kinds.isEmpty }
 
     /// The quarantines, oldest first.
-    package var quarantines: [Hold] {
+    package var quarantines: [Ban] {
         (kinds.values + children.values.filter { $0.cause != .backoff }).sorted {
             ($0.last.stamp, $0.cause == .kind ? 1 : 0) < ($1.last.stamp, $1.cause == .kind ? 1 : 0)
         }
     }
 
-    package func hold(of child: ChildID, _ kind: ProcessKind) -> Hold? {
+    package func ban(of child: ChildID, _ kind: ProcessKind) -> Ban? {
         let own = children[child].flatMap { $0.last.kind == kind ? $0 : nil }
-        guard var hold = kinds[kind] else { return own }
-        hold.code.formUnion(own?.code ?? [])
-        return hold
+        guard var ban = kinds[kind] else { return own }
+        ban.code.formUnion(own?.code ?? [])
+        return ban
     }
 }

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// While no instance of a child may be made, a state-only instance keeps its state copied and movable. A child without a
+// state waits.
+
+extension Hosting {
+    /// Makes a queued child wait if it may have no instance, and has no state for a state-only instance.
+    ///
+    /// - Returns: whether it waits.
+    mutating func deferBanned(_ place: UInt32, _ slot: Slot, _ hub: inout HubContext) -> Bool {
+        guard let ban = hub.ban(of: slot), ban.barsInstances, !hub.settings.handovers.contains(ban.last.kind),
+            let child = children[place], hub.stops[hub.registry.id(of: slot)] == nil
+        else { return false }
+        if child.arriving == nil { waitOutBan(place, &hub) } else { declineAfterFailure(place, child, &hub) }
+        return true
+    }
+
+    /// The sweep at the end of the ban restarts the child.
+    mutating func waitOutBan(_ place: UInt32, _ hub: inout HubContext) {
+        let (now, settings) = (hub.now, hub.settings.restarts)
+        children.change(place) { child in
+            child.isStateOnly = true
+            // Without a failure, it would count as a takeover that is still under way.
+            if child.history.failures == 0 { _ = child.history.failed(at: now, settings) }
+        }
+        rest(place, until: now, &hub)
+    }
+
+    mutating func isBanned(_ place: UInt32, _ hub: inout HubContext) -> Bool {
+        guard !hub.traps.bans.isEmpty, let child = children[place], child.phase == .waiting, child.isStateOnly else {
+            return false
+        }
+        return hub.barsInstances(of: child.slot.slot)
+    }
+
+    /// Whether the child has a state-only instance and may have an instance again.
+    mutating func isThawed(_ slot: Slot, _ hub: inout HubContext) -> Bool {
+        guard !hub.traps.isEmpty, hub.drain == nil, let place = children.place(of: slot), let child = children[place]
+        else { return false }
+        return child.isStateOnly && child.phase == .active && child.move == nil && !hub.barsInstances(of: slot)
+    }
+
+    /// Keeps the state of a state-only instance that ends for the next instance.
+    ///
+    /// - Returns: whether the state is that of such a state-only instance.
+    mutating func keep(_ state: HandedState, ofStateOnly instance: InstanceID, _ hub: inout HubContext) -> Bool {
+        guard let (place, _) = find(instance, &hub), let child = children[place], child.isStateOnly, child.isToRestart
+        else {
+            return false
+        }
+        children.change(place) { [now = hub.now] in $0.state = KeptState(state, since: now) }
+        return true
+    }
+}
