@@ -161,7 +161,7 @@ struct CallBook {
     }
 
     /// Whether an increment is in the history of a state, or in one that was merged into it.
-    private func keeps(_ state: State, _ increment: State) -> Bool {
+    func keeps(_ state: State, _ increment: State) -> Bool {
         contains(state, increment) || origins(of: [state]).contains(increment)
     }
 
