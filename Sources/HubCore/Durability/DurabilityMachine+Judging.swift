@@ -244,7 +244,11 @@ extension DurabilityMachine {
             close(number)
             return change(id) { machine, flow in
                 flow.fence = nil
-                guard isOwn else { return machine.outdate(&flow) }
+                // An instance that has saved nothing has no state to compare. But if another has run and stopped since
+                // its last fence, it lacks the keys and receipts of that one.
+                let last = flow.fencedEpoch
+                let hasMissedStop = last != .none && fence.found.contains { $0.isErased && $0.epoch > last }
+                guard isOwn, !hasMissedStop else { return machine.outdate(&flow) }
                 flow.failed = fence.failed.subtracting([machine.node])
                 machine.serve(&flow, fenced, isRepeated: fence.reach != nil, isGuess: isGuess)
             }

@@ -77,6 +77,7 @@ extension DurabilityMachine {
     mutating func serve(_ flow: inout Flow, _ fenced: Fenced, isRepeated: Bool, isGuess: Bool) {
         for peer in flow.source.nodes where !isReached(peer, flow.reach) { flow.source.linked(peer, isNew: true) }
         (flow.standing, flow.reach, flow.wasInDoubt) = (.serving, fenced.reach, false)
+        flow.fencedEpoch = flow.epoch
         if !isRepeated {
             flow.lineage = fenced.lineage
             if !flow.isLatestSafe, fenced.lineage.id != flow.latest?.mark.lineage { flow.lineage?.unchangedSince = nil }

@@ -25,6 +25,8 @@ struct Flow: Sendable {
     var policy: CopyPolicy
     let began: Instant
     var epoch: Epoch
+    /// The epoch of the last fence that was decided for it, or `.none`.
+    var fencedEpoch = Epoch.none
     var standing = Standing.fencing
     var fence: UInt64?
     /// It was renewed or declared dead, so its own state is no reason not to wait for missing keepers.

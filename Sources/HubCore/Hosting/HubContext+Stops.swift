@@ -53,16 +53,17 @@ extension HubContext {
         return StopScope(instances: instances, states: max(fenced.stamp.time, erased))
     }
 
-    /// Whether a later instance has finished the child's stop.
+    /// Whether a later instance has finished the child's stop. A renewed epoch counts only once its fence is decided.
     func isTakenOver(_ child: HostedChild) -> Bool {
-        registry.scope(of: child.slot.slot).map { $0.states > child.epoch.stamp.time } ?? false
+        let epoch = max(child.firstEpoch, child.lastFenced)
+        return registry.scope(of: child.slot.slot).map { $0.states > epoch.stamp.time } ?? false
     }
 
     /// Whether a later instance may have run the stopped child, while this node was cut off or paused.
     func mayHaveReplaced(_ child: HostedChild) -> Bool {
         if isTakenOver(child) { return true }
         return child.isSuspended || isHalted || view?.standing == .unsure || child.epoch.stamp < runBegan
-            || child.epoch < child.outranker
+            || child.epoch < child.outranker || (child.isUnfenced && child.epoch != child.firstEpoch)
     }
 
     /// Whether a failed start is retried like a restart. This node may be cut off from where the entity lives, and a
