@@ -24,6 +24,7 @@ struct RenewalTests {
             for effect in effects {
                 switch effect {
                 case .continueWork: tell(.workContinued)
+                case .store(let ticket, .saveFence): tell(.storeAnswered(ticket, .done))
                 case .store(let ticket, .loadStates): tell(.storeAnswered(ticket, .states(stored)))
                 case .recovered(_, .run(_, _, let fenced)):
                     tell(.began(BegunInstance(1, activating, turns: 0, fenced: fenced)))
