@@ -115,6 +115,7 @@ extension Hosting {
         children.change(place) { child in
             child.phase = .waiting
             child.restartAt = instant
+            child.isSuspended = false
         }
         wake(place, at: instant, &hub)
         show(place, &hub)

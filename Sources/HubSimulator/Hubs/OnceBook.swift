@@ -74,8 +74,8 @@ struct OnceBook {
         for (call, debt) in debts.sorted(by: { $0.key < $1.key }) where debt.hub == hub.id && !debt.isGivenUp {
             guard let maker = states[debt.maker], let receiver = states[debt.receiver] else { continue }
             let (isOwed, isDone) = (calls.contains(maker, debt.increment), calls.has(receiver, executed: call))
-            // A merge keeps the timers of both states.
-            if isDone, !isOwed, timers.contains(call), calls.keeps(maker, debt.increment) { continue }
+            // A merge keeps the timers and sends of both states.
+            if isDone, !isOwed, calls.keeps(maker, debt.increment) { continue }
             if isOwed != isDone, isDone || (debt.madeAt + Self.patience <= now && !late.contains(call)) {
                 let words = isOwed ? "is owed and was never executed" : "was executed, and its cause is undone"
                 return hub.complain(.lost, "call \(call) from \(debt.maker) to \(debt.receiver) \(words)")
