@@ -35,13 +35,7 @@ public final class PostgresServer: Sendable {
     public init(fast: Bool = true, tls: (certificate: URL, key: URL)? = nil) async throws {
         port = Int(try EtcdServer.freePorts(1)[0])
         folder = URL(filePath: "/tmp/postgres-\(UUID().uuidString)")
-        let settings =
-            [
-                "listen_addresses=127.0.0.1", "port=\(port)", "unix_socket_directories=",
-                "dynamic_shared_memory_type=mmap",
-            ]
-            + (fast ? ["fsync=off"] : []) + (tls == nil ? [] : ["ssl=on"])
-        options = settings.flatMap { ["-c", $0] }
+        options = Self.options(port: port, (fast ? ["fsync=off"] : []) + (tls == nil ? [] : ["ssl=on"]))
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         try give(folder)
         try write(Self.password, to: "password")
@@ -52,6 +46,30 @@ public final class PostgresServer: Sendable {
             try write(String(contentsOf: tls.key, encoding: .utf8), to: "data/server.key")
         }
         try await start()
+    }
+
+    /// A base backup of another server. Once it is started, it is a standby of that one.
+    public init(copying primary: PostgresServer) async throws {
+        port = Int(try EtcdServer.freePorts(1)[0])
+        folder = URL(filePath: "/tmp/postgres-\(UUID().uuidString)")
+        options = Self.options(port: port, ["fsync=off"])
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        try give(folder)
+        try await run(
+            "pg_basebackup", "-d", primary.address(), "-D", "data", "-R", "-c", "fast", "-N", "-C", "-S", "s\(port)")
+    }
+
+    /// Starts a base backup, and returns once it has replayed the log up to a time and accepts writes.
+    public func recover(to time: String) async throws {
+        let file = "data/postgresql.auto.conf"
+        let settings = try String(contentsOf: folder.appending(path: file), encoding: .utf8)
+        try write(settings + "recovery_target_time = '\(time)'\nrecovery_target_action = promote\n", to: file)
+        try await start()
+        let end = ContinuousClock.now + .seconds(60)
+        while try execute("select pg_is_in_recovery()") != "f" {
+            guard ContinuousClock.now < end else { throw failure }
+            try await Task.sleep(for: .milliseconds(50))
+        }
     }
 
     deinit { end() }
@@ -150,6 +168,13 @@ public final class PostgresServer: Sendable {
 extension PostgresServer {
     /// The server refuses to run as root.
     private static let user = getuid() == 0 ? "nobody" : nil
+
+    private static func options(port: Int, _ more: [String]) -> [String] {
+        let usual = [
+            "listen_addresses=127.0.0.1", "port=\(port)", "unix_socket_directories=", "dynamic_shared_memory_type=mmap",
+        ]
+        return (usual + more).flatMap { ["-c", $0] }
+    }
 
     private static func folder(of program: String, also others: [String]) -> String? {
         let path = (ProcessInfo.processInfo.environment["PATH"] ?? "").split(separator: ":").map(String.init)
