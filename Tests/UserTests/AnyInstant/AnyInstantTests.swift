@@ -74,19 +74,19 @@ struct AnyInstantTests {
             let primary = try await PostgresServer()
             let (standby, recovered) = try await (PostgresServer(copying: primary), PostgresServer(copying: primary))
             let restores = Restores(use(primary.address()))
-            let begun = Atomic(0)
+            let begun = Logbook()
             try await standby.start()
             try await restores.run(nodes: 3) { cluster in
                 let load = Task {
                     for token in 0... {
                         try await Relay.begin(token, in: cluster.hub)
-                        begun.store(token + 1, ordering: .relaxed)
+                        begun.add("\(token)")
                     }
                 }
                 defer { load.cancel() }
-                try await GuideCluster.until { begun.load(ordering: .relaxed) > 24 }
+                try await GuideCluster.until { begun.lines.count > 24 }
                 // The standby is asynchronous, so it is sure to have only what it has replayed.
-                let certain = 0..<begun.load(ordering: .relaxed)
+                let certain = 0..<begun.lines.count
                 let position = try primary.execute("select pg_current_wal_lsn()")
                 let time = try primary.execute("select clock_timestamp()")
                 let dump = primary.folder.appending(path: "dump").path
