@@ -30,14 +30,14 @@ package struct Reply: Codable, Sendable {
     package func result<Output: Decodable, Refusal: Decodable>(or _: Refusal.Type) -> Result<Output, CallError<Refusal>>
     {
         guard let fault else {
-            return Result { try Wire.decode(Output.self, at: "result", in: body) }
+            return Result { try Wire.decode(Output.self, at: "result", inAnswer: body) }
                 .mapError { _ in .answerLost(code: "undecodableResult") }
         }
         switch fault.outcome {
         case .notExecuted: return .failure(.notExecuted(code: fault.code))
         case .unknown: return .failure(.unknown(code: fault.code))
         case .executed:
-            let refusal = try? Wire.decode(Refusal.self, at: "error", "value", in: body)
+            let refusal = try? Wire.decode(Refusal.self, at: "error", "value", inAnswer: body)
             return .failure(refusal.map { .refused($0) } ?? .answerLost(code: fault.code))
         }
     }

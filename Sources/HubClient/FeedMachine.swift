@@ -40,10 +40,10 @@ package struct FeedMachine<Value: Codable & Sendable, Event: Codable & Sendable>
     private mutating func apply(_ name: String, _ json: Data) throws {
         switch name {
         case "snapshot":
-            let snapshot = try Wire.decode(Placed<Value>.self, in: json)
+            let snapshot = try Wire.decode(Placed<Value>.self, inAnswer: json)
             (request.after, state) = (snapshot.cursor, LiveState(value: snapshot.value))
         case "event" where request.after != nil:
-            let event = try Wire.decode(Placed<Event>.self, in: json)
+            let event = try Wire.decode(Placed<Event>.self, inAnswer: json)
             guard var value = state.value.take() else { return }
             live.apply(&value, event.value)
             (request.after, state) = (event.cursor, LiveState(value: value))

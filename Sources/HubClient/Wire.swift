@@ -48,20 +48,85 @@ package enum Wire {
         }
     }
 
+    /// Encodes a request, which may have no number that is not finite.
     package static func encode(_ value: some Encodable) throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.dateEncodingStrategy = .millisecondsSince1970
-        return try encoder.encode(value)
+        let json = try encoder.encode(value)
+        guard respellNaN(in: json, quoted: true).count == json.count else {
+            throw EncodingError.invalidValue(Decimal.nan, .init(codingPath: [], debugDescription: "not a number"))
+        }
+        return json
+    }
+
+    /// Encodes an answer or an event, in which such numbers are `"NaN"`, `"Infinity"` and `"-Infinity"`.
+    package static func encode(answer: some Encodable) throws -> Data {
+        let encoder = encoder
+        encoder.nonConformingFloatEncodingStrategy = .convertToString(
+            positiveInfinity: "Infinity", negativeInfinity: "-Infinity", nan: "NaN")
+        // The built-in strategy refuses a date that is not finite.
+        encoder.dateEncodingStrategy = .custom { try ($0.timeIntervalSince1970 * 1_000).encode(to: $1) }
+        return respellNaN(in: try encoder.encode(answer), quoted: true)
     }
 
     /// Decodes the value at a path of keys.
     package static func decode<Value: Decodable>(_ type: Value.Type, at path: String..., in json: Data) throws -> Value
     {
+        try decode(at: path, in: json, with: decoder)
+    }
+
+    /// Decodes what ``encode(answer:)`` has written.
+    package static func decode<Value: Decodable>(_ type: Value.Type, at path: String..., inAnswer json: Data) throws
+        -> Value
+    {
+        let decoder = decoder
+        decoder.nonConformingFloatDecodingStrategy = .convertFromString(
+            positiveInfinity: "Infinity", negativeInfinity: "-Infinity", nan: "NaN")
+        do {
+            return try decode(at: path, in: json, with: decoder)
+        } catch DecodingError.typeMismatch(let type, _) where type == Decimal.self {
+            decoder.allowsJSON5 = true
+            return try decode(at: path, in: respellNaN(in: json, quoted: false), with: decoder)
+        }
+    }
+
+    private static var encoder: JSONEncoder {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        encoder.dateEncodingStrategy = .millisecondsSince1970
+        return encoder
+    }
+
+    private static var decoder: JSONDecoder {
         let decoder = JSONDecoder()
         decoder.dateDecodingStrategy = .millisecondsSince1970
-        guard let last = path.last else { return try decoder.decode(type, from: json) }
+        return decoder
+    }
+
+    private static func decode<Value: Decodable>(at path: [String], in json: Data, with decoder: JSONDecoder) throws
+        -> Value
+    {
+        guard let last = path.last else { return try decoder.decode(Value.self, from: json) }
         return try decoder.decode(Part<Value>.self, from: json, configuration: (path.dropLast(), last)).value
+    }
+
+    /// Adds or removes the quotes of each `NaN`. Foundation writes and reads that of a `Decimal` only without them,
+    /// which is not JSON.
+    private static func respellNaN(in json: Data, quoted: Bool) -> Data {
+        let (bare, text) = (Array("NaN".utf8), Array(#""NaN""#.utf8))
+        guard json.range(of: Data(bare)) != nil else { return json }
+        let (bytes, old, new) = (Array(json), quoted ? bare : text, quoted ? text : bare)
+        var (result, index, isInText) = ([UInt8](), 0, false)
+        while index < bytes.count {
+            if !isInText, bytes[index] == old[0], bytes[index...].starts(with: old) {
+                result += new
+                index += old.count
+                continue
+            }
+            if bytes[index] == UInt8(ascii: "\"") { isInText.toggle() }
+            let next = min(bytes.count, index + (bytes[index] == UInt8(ascii: "\\") ? 2 : 1))
+            result += bytes[index..<next]
+            index = next
+        }
+        return Data(result)
     }
 
     /// Percent-encodes the bytes that are not `plain`, which must include the percent sign.

@@ -99,7 +99,7 @@ struct JSONObject: Encodable {
 
     /// One line, since JSON escapes the line breaks in texts.
     func encoded() throws(HubError) -> Data {
-        guard let json = try? Wire.encode(self) else {
+        guard let json = try? Wire.encode(answer: self) else {
             throw HubError(.unencodableResult, "the value has no JSON form", outcome: .executed)
         }
         guard json.count <= ClientLimits.answerBytes else {

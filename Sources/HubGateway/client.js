@@ -380,5 +380,8 @@ function randomName() {
 /** @this {Record<string, unknown>} @param {string} key @param {unknown} value */
 function withDatesAsNumbers(key, value) {
     const original = this[key];
-    return original instanceof Date ? original.getTime() : value;
+    const plain = original instanceof Date ? original.getTime() : value;
+    // JSON would make it null, which an optional input takes for no value.
+    if (typeof plain === "number" && !Number.isFinite(plain)) throw new RangeError(key);
+    return plain;
 }

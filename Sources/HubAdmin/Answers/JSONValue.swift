@@ -50,7 +50,8 @@ extension JSONValue {
         switch value {
         case .string(let value): self = .string(value)
         case .integer(let value): self = .integer(value)
-        case .double(let value): self = value.isFinite ? .number(value) : .string("\(value)")
+        case .double(let value) where value.isFinite: self = .number(value)
+        case .double(let value): self = .string(value.isNaN ? "NaN" : value > 0 ? "Infinity" : "-Infinity")
         case .bool(let value): self = .bool(value)
         case .list(let values): self = .array(values.map(JSONValue.init))
         case .map(let values): self = .object(values.mapValues(JSONValue.init))
