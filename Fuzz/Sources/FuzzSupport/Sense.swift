@@ -20,6 +20,7 @@ package func expectSense(of type: FrameType, in payload: UnsafeRawBufferPointer)
     case .incarnation: expectSense(IncarnationNotice.self, payload)
     case .goodbye: expectSense(Goodbye.self, payload)
     case .waitProbe: expectSense(WaitProbe.self, payload)
+    case .replyPart: break  // It has no envelope.
     }
 }
 

@@ -68,6 +68,8 @@ package struct Features: OptionSet, Hashable, Sendable {
     package static let batchedCopies = Features(rawValue: 1 << 5)
     /// The node saves a stop with the state, and signals wakes to readers. Releases before 1.2 do neither.
     package static let savedStops = Features(rawValue: 1 << 6)
+    /// The node reads a result from several frames.
+    package static let largeResults = Features(rawValue: 1 << 10)
 }
 
 /// What a connection is for.

@@ -39,7 +39,8 @@ package enum Limits {
 
     // Values.
     package static let valueDepth = 512
-    package static let valueElements = 1 << 20
+    /// More than the gateway's 8 MiB of JSON can hold.
+    package static let valueElements = 5 << 20
     package static let valueBytes = 256 << 20
 
     // Calls.
@@ -78,7 +79,12 @@ package enum Limits {
     package static let traceBytes = 2 << 10
     /// The encoded arguments of a call: the frame size minus the largest envelope.
     package static let argumentBytes = frameBytes - (4 << 10)
-    package static let resultBytes = frameBytes - (4 << 10)
+    /// A thrown error, and a result in one frame.
+    package static let framedResultBytes = frameBytes - (4 << 10)
+    /// A result in several frames. It has room for the gateway's 8 MiB of JSON, where `0.1,` is nine bytes of CBOR.
+    package static let resultBytes = 20 << 20
+    /// Such a result is not queued behind more than this, so that small replies always have room.
+    package static let largeResultQueueBytes = outboundBytes - resultBytes - (4 << 20)
     package static let redirectsBeforeWaiting = 3
     /// Retries of an idempotent call, as a new request, after an unknown outcome.
     package static let repeatedRequests = 3

@@ -49,6 +49,7 @@ final class OutboundQueue: Sendable {
     }
 
     var isClosed: Bool { state.withLock { $0.isClosed } }
+    var count: Int { state.withLock { $0.count } + taken.load(ordering: .relaxed) }
     /// Everything that was queued is written.
     var isIdle: Bool { state.withLock { $0.isEmpty } && taken.load(ordering: .relaxed) == 0 }
 

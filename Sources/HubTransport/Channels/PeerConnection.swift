@@ -67,6 +67,9 @@ package final class PeerConnection: Sendable {
 
     package var isOpen: Bool { !outbound.isClosed }
 
+    /// The bytes that wait to be written to the main connection.
+    package var queuedBytes: Int { outbound.count }
+
     /// Queues what `body` writes: whole frames, or nothing if it returns `false`.
     ///
     /// `body` runs under the lock of the lane, so it must be quick and must not send. Methods are numbered on

@@ -31,6 +31,21 @@ extension ReplyEnvelope: Envelope {
     }
 }
 
+extension ByteWriter {
+    /// Appends the frames of a reply. Only a peer with ``Features/largeResults`` reads more than one.
+    package mutating func reply(_ result: [UInt8], _ envelope: ReplyEnvelope, stream: UInt64) throws(WireFault) {
+        guard result.count > Limits.framedResultBytes else {
+            return try frame(.reply, stream: stream, envelope, payload: result)
+        }
+        for start in stride(from: 0, to: result.count, by: Limits.bulkChunkBytes) {
+            try frame(.replyPart, stream: stream) { writer in
+                result[start...].prefix(Limits.bulkChunkBytes).withUnsafeBytes { writer.raw($0) }
+            }
+        }
+        try frame(.reply, stream: stream, envelope)
+    }
+}
+
 /// The caller of this request no longer waits for it.
 package struct CancelEnvelope: Equatable, Sendable {
     package var request: RequestID

@@ -30,6 +30,8 @@ package enum FrameType: UInt8, Equatable, Sendable, CaseIterable {
     case goodbye = 15
     /// Looks for a deadlock behind the call of this stream id.
     case waitProbe = 0xC1
+    /// The next bytes of a result that is too large for one frame. Its other parts and its `reply` follow at once.
+    case replyPart = 0xC2
 
     /// Types that a receiver skips if it does not know them; every other unknown type ends the connection.
     package static let skippable: ClosedRange<UInt8> = 0xC0...0xFE

@@ -246,7 +246,7 @@ extension CallServer {
             return .failure(.described(type: remote.typeName, text: remote.message))
         default:
             let form = call.instance.kind.errors.encoded(error, with: codec)
-            if let form, form.bytes.count <= Limits.resultBytes {
+            if let form, form.bytes.count <= Limits.framedResultBytes {
                 return .failure(.thrown(type: form.name), payload: form.bytes)
             }
             let remote = call.instance.kind.described(error, logger)
@@ -285,6 +285,12 @@ extension CallServer {
         }
         switch call.origin {
         case .session(let session):
+            var answer = answer
+            if case .result(let bytes) = answer, bytes.count > Limits.framedResultBytes,
+                let refusal = session.refusal(ofResult: bytes.count, to: call.place)
+            {
+                answer = .error(refusal)
+            }
             if !session.send(answer, epoch: epoch, stream: call.stream) { meters.count(.droppedAnswer) }
         case .loopback: sender.answered(call.stream, answer, epoch, from: nil)
         }

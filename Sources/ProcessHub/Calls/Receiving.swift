@@ -34,6 +34,7 @@ extension CallDriver {
         case .call: try server.serve(stream: stream, payload: payload, wantsAnswer: true, of: session)
         case .cast: try server.serve(stream: stream, payload: payload, wantsAnswer: false, of: session)
         case .reply: try replied(stream, payload, session)
+        case .replyPart: try session.add(part: payload, of: stream)
         case .error: try failed(stream, payload, session)
         case .cancel: if let call = session.call(stream) { server.cancel(call) }
         case .waitProbe:
@@ -50,7 +51,8 @@ extension CallDriver {
     ) throws(WireFault) {
         var reader = ByteReader(payload)
         let envelope = try ReplyEnvelope(from: &reader)
-        sender.answered(stream, .result(Array(reader.rest())), envelope.epoch, from: session.connection)
+        let result = session.result(endingWith: reader.rest(), of: stream)
+        sender.answered(stream, .result(result), envelope.epoch, from: session.connection)
     }
 
     private func failed(

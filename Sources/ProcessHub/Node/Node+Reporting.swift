@@ -17,7 +17,7 @@ extension Node {
             // The oldest give way if the answer does not fit into a frame.
             while true {
                 let bytes = try encoded(samples)
-                if bytes.count <= Limits.resultBytes { return bytes }
+                if bytes.count <= Limits.framedResultBytes { return bytes }
                 samples.removeFirst(samples.count / 4 + 1)
             }
         case .past(let id, let hasEvents):

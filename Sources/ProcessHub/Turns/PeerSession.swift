@@ -19,10 +19,14 @@ final class PeerSession: Sendable {
         var methods: [Method] = []
         var otherMethods: [UInt32: Method] = [:]
         var calls: [UInt64: WireCall] = [:]
+        /// The beginning of the large result that is arriving.
+        var parts: (stream: UInt64, bytes: [UInt8]) = (0, [])
     }
 
     let connection: PeerConnection
     private let state = Mutex(State())
+    /// Spares small replies the lock.
+    private let hasParts = Atomic(false)
 
     init(_ connection: PeerConnection) {
         self.connection = connection
@@ -67,6 +71,43 @@ final class PeerSession: Sendable {
         state.withLock { $0.calls[stream] }
     }
 
+    /// - Throws: ``WireFault`` if the result is too large, or the one before it is incomplete.
+    func add(part: UnsafeRawBufferPointer, of stream: UInt64) throws(WireFault) {
+        let fits = state.withLock { state in
+            let count = state.parts.bytes.count
+            guard count == 0 || state.parts.stream == stream, count + part.count <= Limits.resultBytes else {
+                return false
+            }
+            state.parts.stream = stream
+            state.parts.bytes += part
+            return true
+        }
+        guard fits else { throw WireFault(.overLimit, at: 0) }
+        hasParts.store(true, ordering: .relaxed)
+    }
+
+    /// The whole result of a reply that ends with these bytes.
+    func result(endingWith end: UnsafeRawBufferPointer, of stream: UInt64) -> [UInt8] {
+        guard hasParts.load(ordering: .relaxed) else { return Array(end) }
+        hasParts.store(false, ordering: .relaxed)
+        var parts = state.withLock { exchange(&$0.parts, with: (0, [])) }
+        guard parts.stream == stream else { return Array(end) }
+        parts.bytes += end
+        return parts.bytes
+    }
+
+    /// Why a result that needs several frames cannot be sent now.
+    func refusal(ofResult bytes: Int, to place: String) -> HubError? {
+        guard connection.features.contains(.largeResults) else {
+            let why = "the result has \(bytes) bytes, and \(connection.peer) runs a release that reads"
+            return HubError(.tooLarge, "\(place): \(why) \(Limits.framedResultBytes)", outcome: .executed)
+        }
+        guard connection.queuedBytes > Limits.largeResultQueueBytes else { return nil }
+        // An unknown outcome has a read repeated.
+        let why = "\(place): too many large results are on their way to \(connection.peer)"
+        return HubError(.overloaded, why, outcome: .unknown)
+    }
+
     /// Sends a reply. If it cannot be queued, it is dropped, and the caller times out with an unknown outcome.
     ///
     /// - Returns: whether the reply was queued.
@@ -76,7 +117,7 @@ final class PeerSession: Sendable {
             do {
                 switch answer {
                 case .result(let bytes):
-                    try writer.frame(.reply, stream: stream, ReplyEnvelope(epoch: epoch), payload: bytes)
+                    try writer.reply(bytes, ReplyEnvelope(epoch: epoch), stream: stream)
                 case .failure(let failure, let payload):
                     try writer.frame(
                         .error, stream: stream, ErrorEnvelope(failure, epoch: epoch), payload: payload)

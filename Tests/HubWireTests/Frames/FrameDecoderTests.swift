@@ -102,7 +102,7 @@ import Testing
 
     @Test("frame type numbers are stable across versions")
     func numbers() {
-        #expect(FrameType.allCases.map(\.rawValue) == Array(1...15) + [0xC1])
+        #expect(FrameType.allCases.map(\.rawValue) == Array(1...15) + [0xC1, 0xC2])
         #expect(FrameType.allCases.filter(\.precedesAdmission) == [.hello, .refusal])
     }
 

@@ -156,11 +156,15 @@ struct RemoteCallTests {
             let large = await failure { try await bench.take([UInt8](repeating: 1, count: 1 << 20)) }
             #expect(large?.code == .tooLarge)
             #expect(large?.outcome == .notExecuted)
-            let result = await failure { try await bench.fill(bytes: 1 << 20) }
+            let result = await failure { try await bench.fill(bytes: Limits.resultBytes) }
             #expect(result?.code == .tooLarge)
             #expect(result?.outcome == .executed)
             #expect(try await bench.take([UInt8](repeating: 1, count: 1_000_000)) == 1_000_000)
-            #expect(try await bench.fill(bytes: 1_000_000).count == 1_000_000)
+            // Its head takes five bytes.
+            for size in [Limits.framedResultBytes - 5, Limits.framedResultBytes - 4, (2 << 20) - 5, 3_000_000] {
+                async let (one, other) = (bench.fill(bytes: size), bench.fill(bytes: size + 1))
+                #expect(try await [one.count, other.count] == [size, size + 1])
+            }
         }
     }
 
