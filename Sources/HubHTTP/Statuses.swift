@@ -9,7 +9,8 @@ extension HubError.Code {
         case .unknownProcess: .notFound
         case .alreadyStarted, .wrongKind, .processStopped, .stale, .rolledBack, .deadlock: .conflict
         case .tooLarge: .contentTooLarge
-        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused:
+        case .startFailed, .undecodableResult, .unencodableResult, .expired, .replyGone, .keyReused,
+            .unsavableState:
             .unprocessableContent
         case .overloaded, .partitioned, .nodeNotRunning, .nodeStopped, .noOwner, .cancelled, .connectionLost,
             .notStored, .trapped, .quarantined:

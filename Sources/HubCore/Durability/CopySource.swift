@@ -53,6 +53,10 @@ package struct CopySource: Equatable, Sendable {
     private var takeFrom = Instant(nanoseconds: .min)
     /// Until when the first snapshot of a synchronous process waits for a call.
     private var callAwaitedUntil = Instant(nanoseconds: .min)
+    /// No snapshot is asked for before this time, because the last one has failed.
+    private var retryFrom = Instant(nanoseconds: .min)
+    /// The version that is known to be unsavable.
+    private var unsavable: UInt64?
     private var holders: [Holder] = []
 
     /// - Parameters:
@@ -93,6 +97,9 @@ package struct CopySource: Equatable, Sendable {
 
     /// Whether every wanted holder has acknowledged at least this version.
     package func isCopied(_ version: UInt64) -> Bool { copiedVersion.map { $0 >= version } ?? false }
+
+    /// The version of the last snapshot; `nil` if the copies need a new one.
+    var takenVersion: UInt64? { taken?.version }
 
     /// The highest version that every wanted holder has acknowledged; `nil` if one has no copy.
     var copiedVersion: UInt64? { least { $0.version } }
@@ -140,7 +147,7 @@ extension CopySource {
     /// - Parameter isNews: whether it differs from the previous snapshot.
     /// - Returns: the snapshot's number.
     package mutating func took(_ version: UInt64, isNews: Bool = true, at now: Instant) -> UInt64 {
-        isTaking = false
+        (isTaking, retryFrom, unsavable) = (false, Instant(nanoseconds: .min), nil)
         stopAwaitingCall()
         takeFrom = version < hurried ? now : now.advanced(by: interval)
         if isNews || version != taken?.version { lastNumber += 1 }
@@ -154,6 +161,11 @@ extension CopySource {
         isTaking = false
         let isHurried = hurried > taken?.version ?? 0
         takeFrom = now.advanced(by: isHurried ? Limits.copyRetry : max(interval, Limits.copyRetry))
+    }
+
+    /// Snapshots keep failing, and each attempt may cost the encoding of a large state.
+    mutating func cannotTake(isLasting: Bool, at now: Instant) {
+        (retryFrom, unsavable) = (now.advanced(by: Limits.unsavableRetry), isLasting ? version : nil)
     }
 
     /// The turns so far are copied without waiting for the interval.
@@ -225,13 +237,14 @@ extension CopySource {
     }
 
     private mutating func take(_ step: inout Step, _ isRestless: Bool, at now: Instant) {
-        let due: Instant
+        var due: Instant
         if let taken, taken.version >= version {
             guard isRestless else { return }
             due = max(takeFrom, taken.at.advanced(by: Limits.copyIdle))
         } else {
             due = max(takeFrom, callAwaitedUntil)
         }
+        due = max(due, unsavable == version && !isRestless ? retryFrom.advanced(by: Limits.unchangedRetry) : retryFrom)
         if due <= now {
             isTaking = true
             step.takes = true

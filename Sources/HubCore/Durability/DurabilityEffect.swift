@@ -17,6 +17,8 @@ package enum DurabilityEffect: Sendable {
     case expectSnapshots(FlowID, Bool)
     /// Send these replies, or fail them.
     case release(FlowID, [Ticket], CopyLoss?)
+    /// An instance whose state cannot be saved goes on, or will be restarted for this reason.
+    case judged(FlowID, revertsFor: String?)
     /// Run the kind's `resolveConflict` for each of `theirs`, and report with ``DurabilityEvent/merged(_:_:)``.
     indirect case merge(UInt64, Child, mine: HandedState, theirs: [HandedState])
     /// Look up these children in the registry, and report with ``DurabilityEvent/described(_:)``.
@@ -53,6 +55,8 @@ package enum CopyLoss: Equatable, Sendable {
     case ended
     case partitioned
     case notStored(String)
+    /// The state cannot be saved, and the process returns to its last saved one.
+    case reverted(String)
 }
 
 /// Where and why a request stopped.
@@ -119,6 +123,7 @@ package enum DurabilityNote: Equatable, Sendable {
     case tooFewNodes(processes: Int)
     case repaired(copied: Int)
     case repairFailed(String)
+    case unsavable(ChildID, why: String, reverts: Bool)
     /// Pass ``SavingEvent/doubted`` to the hub's machine.
     case storeDoubted
 }

@@ -46,6 +46,8 @@ package enum DurabilityEvent: Sendable {
     case changed(FlowID, UInt64)
     /// A snapshot, or `nil` if none could be taken. `changed` is as above.
     case took(FlowID, HandedState?, changed: UInt64, isLast: Bool)
+    /// A snapshot has failed, although the instance was not busy. A lasting fault is answered with `judged`.
+    indirect case notTaken(FlowID, SealFault, changed: UInt64, mayRevert: Bool)
     /// The instance's kind has no `run()`, so its state changes only in turns.
     case hasNoBody(FlowID)
     /// A send waits for the next snapshot, which is therefore taken ahead of the kind's interval.

@@ -17,6 +17,7 @@ extension DurabilityMachine {
         guard let sealing = flow.sealing.take() else { return }
         var state = sealing.state
         flow.handed = nil
+        if flow.unsavable?.reverts == true { return effects.append(.labelled(sealing.ticket, nil)) }
         if flow.standing == .serving, state.gate.epoch == flow.epoch {
             // Replies that wait for copies are sent before the move.
             if flow.policy.isSynchronous { took(state, changed: state.gate.version, isLast: false, &flow) }

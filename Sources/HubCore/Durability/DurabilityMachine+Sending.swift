@@ -269,8 +269,10 @@ extension DurabilityMachine {
         if flow.policy.hasState { flow.source.turnEnded(min(changed, state?.gate.version ?? .max)) }
         // A snapshot can be overtaken by a renewal, or by the final one.
         guard var state, state.gate.epoch == flow.epoch, !flow.isEnded || isLast,
-            flow.latest?.epoch != flow.epoch || flow.turns <= state.gate.version
+            flow.latest?.epoch != flow.epoch || flow.turns <= state.gate.version,
+            flow.unsavable?.reverts != true || state.gate.version <= flow.turns
         else { return flow.source.notTaken(at: now) }
+        if flow.unsavable?.reverts == false { flow.unsavable = nil }
         guard flow.standing == .serving else {
             if isLast { flow.last = state }
             return flow.source.notTaken(at: now)
@@ -324,7 +326,9 @@ extension DurabilityMachine {
         for peer in step.dismissed where !flow.policy.hasState || isReached(peer, flow.reach) {
             send(.dropped([flow.child.id]), to: peer)
         }
+        failUnsavable(&flow)
         release(&flow)
+        restartIfReverting(&flow)
         guard step.takes else { return }
         if flow.policy.hasState, !flow.isEnded { return effects.append(.snapshot(flow.id)) }
         let nothing = HandedState(
@@ -380,7 +384,7 @@ extension DurabilityMachine {
         effects.append(.release(flow.id, ready, nil))
     }
 
-    private mutating func remind(_ flow: inout Flow) {
+    mutating func remind(_ flow: inout Flow) {
         if flow.standing == .outdated { failReplies(&flow, .ended) }
         guard !flow.isEnded else { return }
         if flow.remindAt <= now {

@@ -31,6 +31,9 @@ extension DurabilityMachine {
         guard placement.hasQuorum else { return ViewDoubt.noQuorum.awaited }
         if case .outranked = flow.standing { return "a new epoch, or the end of a later instance" }
         if flow.standing == .outdated { return "its restart from a later state" }
+        if let unsavable = flow.unsavable, unsavable.turns != nil {
+            return "a state that can be saved: \(unsavable.why)"
+        }
         let lagging = flow.source.lagging
         if let fence = flow.fence.flatMap({ fences.open[$0] }),
             flow.standing != .serving || lagging.contains(where: { !isReached($0, flow.reach) })

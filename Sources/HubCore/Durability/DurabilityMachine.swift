@@ -137,6 +137,8 @@ package struct DurabilityMachine: Machine {
         case .changed(let id, let turns): change(id) { $1.source.turnEnded(turns) }
         case .took(let id, let state, let turns, let isLast):
             change(id) { $0.took(state, changed: turns, isLast: isLast, &$1) }
+        case .notTaken(let id, let fault, let turns, let mayRevert):
+            change(id) { $0.notTaken(fault, changed: turns, mayRevert: mayRevert, &$1) }
         case .hasNoBody(let id): flows[id]?.policy.isRestless = false
         case .hurried(let id): change(id) { $1.source.hurry() }
         case .altered(let id): change(id) { $1.source.renewed() }

@@ -50,6 +50,8 @@ struct Flow: Sendable {
     var sealing: Sealing?
     /// The state that was given to a move, if no snapshot has been taken since. It is saved when the instance ends.
     var handed: HandedState?
+    /// `nil` unless the last snapshot has failed.
+    var unsavable: Unsavable?
 
     var source: CopySource
     /// How much of a journal each holder was sent. The entry of this node is for those that were sent nothing yet.

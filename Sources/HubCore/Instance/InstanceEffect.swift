@@ -76,6 +76,7 @@ package indirect enum InstanceEffect: Sendable {
     package enum Warning: Sendable {
         case abandoned(unfinished: String)
         case stopNotSaved
+        case lastStateLost(String)
         case debtsNotPassedOn(String)
         case notMerged(String)
         case notHandedOver(String)

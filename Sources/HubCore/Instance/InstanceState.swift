@@ -42,6 +42,8 @@ package struct InstanceState: Sendable {
         case opening(StartingState)
         /// working
         case roleChange
+        /// over. Its state cannot be saved, and a turn that began now might be reverted too.
+        case verdict
         /// turns. It stays reachable while they run, because they may need their call-backs.
         case lingering(InstanceEnd)
         /// turns, cancelledTurns, rival, taking, copies, working, debts
@@ -66,6 +68,7 @@ package struct InstanceState: Sendable {
 
         var isMove: Bool { if case .move = purpose { true } else { false } }
         var isSnapshot: Bool { if case .snapshot = purpose { true } else { false } }
+        var isVerdict: Bool { if case .verdict = purpose { true } else { false } }
         var isLingering: Bool { if case .lingering = purpose { true } else { false } }
 
         var isTaking: Bool {
@@ -77,7 +80,7 @@ package struct InstanceState: Sendable {
 
         var barsBody: Bool {
             switch (purpose, stage) {
-            case (.snapshot, _), (.move, .turns), (.merge, .turns): false
+            case (.snapshot, _), (.verdict, _), (.move, .turns), (.merge, .turns): false
             default: true
             }
         }
@@ -192,6 +195,7 @@ package struct InstanceState: Sendable {
         case (.snapshotAsked(let reader), .serving) where !pauses.contains { $0.isMove || $0.isLingering }:
             pause(.snapshot(reader: reader), until: step.after(Limits.pauseLimit))
         case (.snapshotAsked(let reader), _): step.add(.snapshot(.failure(.busy), reader: reader))
+        case (.stateKept, .serving): lift(where: \.isVerdict, &step)
         case (.seal(let order), .serving):
             lift(where: { $0.isMove || $0.isSnapshot }, &step)
             pause(.move(order), until: step.after(order.retention))
@@ -491,7 +495,14 @@ extension InstanceState {
         case (.end, .rival):
             if fault != .busy { step.add(.warn(.notMerged(fault.text))) }
             return copyLastState(&step)
-        case (.end, _): return terminate(isLastStateCopied: false, &step)
+        case (.end, _):
+            let isLoss = step.facts.copies == .atIntervals && end?.stop == nil && fault != .busy
+            if isLoss { step.add(.warn(.lastStateLost(fault.text))) }
+            return terminate(isLastStateCopied: false, &step)
+        case (.snapshot(nil), _) where fault.isLasting && step.facts.copies == .synchronous:
+            step.add(.snapshot(.failure(fault), reader: nil))
+            pauses[0].purpose = .verdict
+            return wait(for: .over, until: step.after(Limits.pauseLimit))
         case (.snapshot(let reader), _): step.add(.snapshot(.failure(fault), reader: reader))
         case (.move(let order), _): step.add(.report(.notSealed(order.instance, fault)))
         case (.merge(let order), _): step.effects += [.warn(.notMerged(fault.text)), .report(.took(order.instance))]

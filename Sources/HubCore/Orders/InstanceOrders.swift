@@ -109,6 +109,8 @@ package enum SealFault: Error, Equatable, Sendable {
     case noState(String)
     /// The state exceeds the size limit. Carries its size in bytes.
     case tooLarge(Int)
+    /// The state cannot be encoded; the text says why.
+    case unencodable(String)
 }
 
 /// An order to stop an instance on this node.
@@ -153,9 +155,18 @@ extension SealFault {
     /// No fence vouches for the instance, so its state must not replace another.
     static let mayBeOutdated = SealFault.noState("it may be outdated")
 
+    /// Whether the state itself is the cause, so that no attempt succeeds until it changes.
+    package var isLasting: Bool {
+        switch self {
+        case .tooLarge, .unencodable: true
+        case .busy, .bodyRuns, .noState: false
+        }
+    }
+
     /// A description for operators.
     package var text: String {
         switch self {
+        case .unencodable(let reason): "its state cannot be encoded: \(reason)"
         case .busy: "a call to it ran, or waited for replicas or the store, for too long"
         case .bodyRuns: "its run() did not end in time after it was cancelled"
         case .noState(let reason): "its state could not be captured: \(reason)"

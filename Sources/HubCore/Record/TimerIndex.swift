@@ -75,6 +75,8 @@ package struct TimerIndex: Equatable, Sendable {
     /// The last sweep found no hint before this time.
     private var floor: UInt64 = 0
     private var sweeps = 0
+    /// A look has left overdue hints to the next sweep, which should not wait for its time.
+    package var isBehind = false
 
     package init() {}
 
@@ -84,10 +86,22 @@ package struct TimerIndex: Equatable, Sendable {
         return min(looked ?? now, now)...now
     }
 
+    /// The same without the times that are overdue, as after an outage of the store. A sweep works those off at the
+    /// pace of their timers, while the looks keep the others on time.
+    package mutating func lookAhead(at wall: WallTime) -> ClosedRange<UInt64> {
+        let times = look(at: wall)
+        guard times.upperBound - times.lowerBound > Limits.lateHintMilliseconds else { return times }
+        (isBehind, floor) = (true, min(floor, times.lowerBound))
+        return times.upperBound - Limits.lateHintMilliseconds...times.upperBound
+    }
+
+    package var hasSwept: Bool { sweeps > 0 }
+
     package mutating func didLook(at times: ClosedRange<UInt64>) { looked = times.upperBound + 1 }
 
-    /// The order in which the next sweep visits its times. The first goes back in growing steps, so that the timers of
-    /// an outage do not wait behind the tombstones of an earlier release, or of a store that cannot delete.
+    /// The order in which the next sweep visits its times if the index begins with many tombstones: those of an earlier
+    /// release, or of a store that cannot delete. The first goes back in growing steps, so that the timers of an outage
+    /// do not wait behind them.
     package func parts(of times: ClosedRange<UInt64>) -> [ClosedRange<UInt64>] {
         var (parts, end, step) = ([ClosedRange<UInt64>](), times.upperBound, Limits.sweptAgainMilliseconds)
         while sweeps == 0, end - times.lowerBound > step {
@@ -117,6 +131,7 @@ package struct TimerIndex: Equatable, Sendable {
         package var entries = 0
         /// Whether a process was asked to wake. That may have failed.
         package var hasWoken = false
+        package var tombstones = 0
 
         package init() {}
 

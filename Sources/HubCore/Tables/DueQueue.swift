@@ -4,7 +4,7 @@ internal import HeapModule
 
 /// Elements ordered by due time. Entries cannot be cancelled, so the caller must check whether a due
 /// element is still relevant.
-package struct DueQueue<Element: Equatable & Sendable>: Equatable, Sendable {
+package struct DueQueue<Element: Sendable>: Sendable {
     private var entries = Heap<Entry>()
     private var added: UInt64 = 0
 
@@ -14,6 +14,7 @@ package struct DueQueue<Element: Equatable & Sendable>: Equatable, Sendable {
         var order: UInt64
         var element: Element
 
+        static func == (left: Self, right: Self) -> Bool { (left.at, left.order) == (right.at, right.order) }
         static func < (left: Self, right: Self) -> Bool { (left.at, left.order) < (right.at, right.order) }
     }
 
@@ -31,6 +32,10 @@ package struct DueQueue<Element: Equatable & Sendable>: Equatable, Sendable {
         guard let next, next <= now else { return nil }
         return entries.removeMin().element
     }
+}
 
-    package static func == (left: Self, right: Self) -> Bool { left.entries.unordered == right.entries.unordered }
+extension DueQueue: Equatable where Element: Equatable {
+    package static func == (left: Self, right: Self) -> Bool {
+        left.entries.unordered.elementsEqual(right.entries.unordered) { $0 == $1 && $0.element == $1.element }
+    }
 }

@@ -91,6 +91,7 @@ extension HubError {
             case keyReused
             case fellBehind
             case rewound
+            case unsavableState
         }
 
         private let wrapped: Wrapped
@@ -202,5 +203,8 @@ extension HubError {
         public static let fellBehind = Code(.fellBehind)
         /// The process has lost the event that a reader's cursor names, in a crash or by being started anew.
         public static let rewound = Code(.rewound)
+        /// This call, or one that was to be saved with it, made the state too large or too deeply nested, or its
+        /// encoding threw. The process has returned to its last saved state.
+        public static let unsavableState = Code(.unsavableState)
     }
 }

@@ -11,6 +11,16 @@ extension Limits {
     package static let timerBytes = 16 << 20
     /// How many timers of a kind with concurrent turns run side by side.
     package static let firingTimers = 16
+    /// A timer that is later than this is overdue, and a node fires this many of those of one kind at a time.
+    package static let overdue: Duration = .seconds(1)
+    package static let overdueTimers = 16
+    /// A sweep wakes this many sleepers at a time, and waits while more overdue timers than that do.
+    package static let sweptSleepers = 256
+    /// The longest such wait, so that the slow timers of one kind cannot keep all others asleep.
+    package static let backlogPatience: Duration = .seconds(10)
+    package static let backlogLook: Duration = .milliseconds(20)
+    /// The first sweep goes through the index in order unless it meets more tombstones than this.
+    package static let sweptTombstones = 4_096
     package static let timerBackOff: ClosedRange<Duration> = .seconds(1) ... .seconds(300)
     package static let shortestPeriod: Duration = .milliseconds(1)
     /// How soon a timer notices that the system's time was changed, and how often the store's index is read.

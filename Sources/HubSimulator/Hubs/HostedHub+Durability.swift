@@ -102,6 +102,7 @@ extension HostedHub {
         case .store(let ticket, let request): askStore(request, for: ticket)
         case .continueWork: later(.durability(.workContinued), after: storeChance.within(0...100_000))
         case .snapshot(let number): post(.snapshotAsked(reader: nil), to: number)
+        case .judged: break
         case .expectSnapshots(let number, let expects): instances[number]?.flow?.expectsSnapshots = expects
         case .describe(let children): describe(children)
         case .startStandbys(let orders): for order in orders { startStandby(order) }

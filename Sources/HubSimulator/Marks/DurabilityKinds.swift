@@ -55,6 +55,8 @@ extension DurabilityEffect {
         case .release(_, _, let loss): loss == nil ? .release : .loss
         case .merge: .merge
         case .fenced, .tell(.directoryWentBack), .tell(.storeDoubted): nil
+        // Every simulated state can be saved.
+        case .judged, .tell(.unsavable): nil
         case .outranked: .outranked
         case .outdated: .outdated
         case .wake: .wake

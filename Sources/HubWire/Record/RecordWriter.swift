@@ -20,6 +20,8 @@ package struct RecordWriter: Sendable {
     package var keptUntil = Instant(nanoseconds: .min)
     /// The journal has a state or changes of another version, which are to be migrated only once.
     package var isOutdated = false
+    /// The process's state could not be written anew, and that is not tried again until the journal has this size.
+    private var retryBytes = 0
 
     package init(_ agenda: Agenda, isJournaled: Bool, leastJournalBytes: Int = Limits.leastJournalBytes) {
         self.agenda = agenda
@@ -56,13 +58,16 @@ package struct RecordWriter: Sendable {
         for change in agenda.changes?.dropFirst(unsaved.changes) ?? [] { unsaved.bytes += change.roughSize }
         unsaved.changes = agenda.changes?.count ?? 0
         let total = size + unsaved.bytes
+        if total < retryBytes { return false }
         if total > Limits.stateBytes || (isOutdated && now >= keptUntil) { return true }
         return now >= keptUntil && total - baseBytes > max(baseBytes, isJournaled ? leastJournalBytes : 0)
     }
 
     /// Drops changes that the next snapshot will not use, because it writes the record anew.
     package mutating func dropUnusedChanges(at now: Instant) {
-        if isFull(at: now), unsaved.bytes > max(baseBytes, Limits.unsavedChangeBytes) { forgetJournal() }
+        if retryBytes == 0, isFull(at: now), unsaved.bytes > max(baseBytes, Limits.unsavedChangeBytes) {
+            forgetJournal()
+        }
     }
 
     /// A snapshot that needs nothing from the process; `nil` if it must give its state.
@@ -71,8 +76,25 @@ package struct RecordWriter: Sendable {
         return try append(agenda.changes ?? [], gate)
     }
 
-    package mutating func snapshot(of state: RecordContents.Encoded, with gate: GateCopy, at now: Instant)
-        throws(WireFault) -> HandedState
+    /// Appends to a journal that is full, because the process's state cannot be encoded or is too large. The journal's
+    /// changes were acknowledged, and a later one may mend the state.
+    ///
+    /// - Returns: `nil` if there is no journal, or it would be too large itself.
+    package mutating func snapshotWithoutState(with gate: GateCopy) throws(WireFault) -> HandedState? {
+        guard isJournaled, journal != nil else { return nil }
+        var longer = self
+        guard let state = try longer.append(agenda.changes ?? [], gate), state.byteCount <= Limits.stateBytes else {
+            return nil
+        }
+        // Half of what is left at most, because sizes are rough until they are written.
+        longer.retryBytes = min(2 * state.byteCount, (state.byteCount + Limits.stateBytes) / 2)
+        self = longer
+        return state
+    }
+
+    /// - Throws: ``SealFault`` if the record would be too large. The journal stays as it is then.
+    package mutating func snapshot(of state: RecordContents.Encoded, with gate: GateCopy, at now: Instant) throws
+        -> HandedState
     {
         let own = RecordChange.state(version: state.version, state.bytes)
         guard isJournaled || !agenda.state.isEmpty else {
@@ -80,17 +102,19 @@ package struct RecordWriter: Sendable {
             return labelled(HandedState(bytes: state.bytes, stateVersion: state.version, gate: gate))
         }
         let isSame = lastState.map { $0 == state } ?? false
-        defer { lastState = isJournaled || journal == nil ? nil : state }
         // Appending pays only if the library's part is most of the record, or the process's own has not changed.
         if !isJournaled, journal != nil, isSame || state.bytes.count * 4 < baseBytes, !isFull(at: now),
             let appended = try append((isSame ? [] : [own]) + (agenda.changes ?? []), gate)
         {
+            lastState = state
             return appended
         }
         var record = try RecordForm.record(of: [own] + agenda.state.asChanges, gate: gate)
+        guard record.byteCount <= Limits.stateBytes else { throw SealFault.tooLarge(record.byteCount) }
         record.isJournal = isJournaled
-        isOutdated = false
+        (isOutdated, retryBytes) = (false, 0)
         keep(record)
+        lastState = isJournaled || journal == nil ? nil : state
         return labelled(record)
     }
 
@@ -116,7 +140,7 @@ package struct RecordWriter: Sendable {
     ///   - merged: the process's own state, as its kind has merged it.
     ///   - states: the winner, and then the others.
     package static func merge(_ states: [HandedState], as merged: RecordContents.Encoded, with gate: GateCopy)
-        throws(WireFault) -> HandedState
+        throws -> HandedState
     {
         var (library, initialTimers) = (nil as LibraryState?, [String]())
         for state in states {

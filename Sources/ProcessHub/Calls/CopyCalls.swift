@@ -35,6 +35,7 @@ extension HubError {
             case .ended: (.processStopped, "the process ended before its state was replicated")
             case .partitioned: (.partitioned, "its side of the cluster lost quorum before its state was replicated")
             case .notStored(let why): (.notStored, why)
+            case .reverted(let why): (.unsavableState, "the process returns to its last saved state, because \(why)")
             }
         self.init(code, "\(call): executed, but its changes may be lost: \(why)", outcome: .unknown)
     }

@@ -80,7 +80,7 @@ extension CallSender {
             } catch let error as EncodedError {
                 throw decoded(error)
             } catch var error as HubError {
-                let isOpen = error.outcome == .unknown && error.code != .trapped && error.code != .expired
+                let isOpen = error.outcome == .unknown && ![.trapped, .expired, .unsavableState].contains(error.code)
                 if isInDoubt, error.outcome == .notExecuted, error.code != .keyReused { error.outcome = .unknown }
                 guard isOpen, !isOver, Clock.elapsed().advanced(by: pause) < end,
                     (try? await Task.sleep(for: pause)) != nil
@@ -126,6 +126,7 @@ extension CallSender {
         } catch let error as HubError {
             let why = "\(error.code): \(error.message)".capped(bytes: Limits.shownBytes)
             if isOver { return .impossible(why, error.outcome) }
+            if error.code == .unsavableState { return .threw(why) }
             if error.outcome == .notExecuted, [.refused, .undecodableArguments].contains(error.code) {
                 return .threw(why)
             }

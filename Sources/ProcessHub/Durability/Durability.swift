@@ -267,9 +267,13 @@ extension Durability: CopyKeeper {
     func took(_ result: Result<HandedState, SealFault>, of instance: Instance) {
         guard let flow = instance.copies else { return }
         if instance.kind.hasNoBody { flow.hasNoBody() }
-        flow.took(try? result.get())
-        guard case .failure(let fault) = result, fault != .busy else { return }
-        log.fault("could not snapshot a process's state for replication", flow.child.id, fault.text)
+        switch result {
+        case .success(let state):
+            instance.info.record?.state.withLock { $0.unsavedTimers = [:] }
+            flow.took(state)
+        case .failure(.busy): flow.took(nil)
+        case .failure(let fault): flow.notTaken(fault)
+        }
     }
 
     func label(_ state: HandedState, of flow: FlowID) async -> HandedState? {
@@ -319,6 +323,8 @@ extension Durability {
         case .expectSnapshots(let flow, let expects):
             instance(flow)?.copies?.expectsSnapshots.store(expects, ordering: .relaxed)
         case .release(let flow, let tickets, let loss): instance(flow)?.copies?.release(tickets, loss)
+        case .judged(let flow, nil): instance(flow)?.post(.stateKept)
+        case .judged(let flow, let why?): if let instance = instance(flow) { instances.reverts(instance, for: why) }
         case .merge(let number, let child, let mine, let theirs): merge(theirs, into: mine, of: child, as: number)
         case .describe(let children): standbys.describe(children)
         case .startStandbys(let orders): standbys.start(orders)

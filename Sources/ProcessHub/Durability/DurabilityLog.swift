@@ -53,6 +53,10 @@ final class DurabilityLog: Sendable {
             logger.notice(
                 "too few nodes for all copies: more are created when nodes join",
                 metadata: ["processes": "\(processes)"])
+        case .unsavable(let child, let why, reverts: true):
+            fault("a process cannot be saved, and returns to its last saved state", child, why)
+        case .unsavable(let child, let why, reverts: false):
+            fault("a process cannot be saved, and its latest changes are only in memory", child, why)
         case .storeDoubted: break
         case .repaired(let copied): logger.info("stored states are replicated", metadata: ["copied": "\(copied)"])
         case .repairFailed(let why):

@@ -14,6 +14,9 @@ public struct HubConfiguration: Sendable {
     public var undeclaredChildren = UndeclaredChildren.keep
     /// The restart backoff for children that fail on this node.
     public var restarts = RestartSettings()
+    /// How many overdue timers of one kind this node fires at a time, as after an outage; 16 by default. A timer is
+    /// overdue if it is more than a second late, or has failed.
+    public var overdueTimers = Limits.overdueTimers
 
     /// Names the version of the processes' code. A quarantine applies only on nodes of the release that trapped. By
     /// default, each build of the executable is a release.
@@ -91,6 +94,10 @@ public struct HubConfiguration: Sendable {
         }
         guard restarts.trapWait >= .zero else {
             throw HubError(.invalidConfiguration, "restarts.trapWait must be 0 or more", outcome: .notExecuted)
+        }
+        guard overdueTimers >= 1 else {
+            throw HubError(
+                .invalidConfiguration, "overdueTimers must be at least 1, not \(overdueTimers)", outcome: .notExecuted)
         }
         guard minimumMembers >= 1 else {
             throw HubError(

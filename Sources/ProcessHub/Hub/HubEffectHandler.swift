@@ -65,7 +65,7 @@ final class HubEffectHandler: Sendable {
                 if case .setAside(let entry) = note { dispatcher.tell(.stateSetAside, SetAsideState(entry)) }
                 if case .storeDoubted = note { state.post(.saving(.doubted)) }
             })
-        let records = Records(hub, instances, dispatcher, logger)
+        let records = Records(hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers)
         self.records = records
         let durability = Durability(hub, settings, storage, instances, records, logger, callbacks)
         let claimant = configuration.authority.map { authority in

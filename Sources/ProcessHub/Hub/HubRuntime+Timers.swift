@@ -41,11 +41,12 @@ extension HubRuntime {
 
     private func sweepRepeatedly() async {
         var (pause, failures) = (Duration.zero, 0)
-        while (try? await Task.sleep(for: pause)) != nil {
+        while (try? await rest(for: pause)) != nil {
             do {
                 (pause, failures) = (try await sweepIndex() ?? Limits.clockLook, 0)
             } catch {
                 if Task.isCancelled { return }
+                if error is CancellationError { continue }
                 (pause, failures) = (Limits.clockLook, failures + 1)
                 guard failures % 20 == 1 else { continue }
                 logger.error(
@@ -54,12 +55,20 @@ extension HubRuntime {
         }
     }
 
+    /// The pause between two sweeps, which a look may cut short.
+    private func rest(for pause: Duration) async throws {
+        let end = Clock.elapsed().advanced(by: pause)
+        repeat {
+            try await Task.sleep(for: min(max(.zero, Clock.elapsed().duration(to: end)), Limits.clockLook))
+        } while !state.withLock({ exchange(&$0.index.isBehind, with: false) }) && Clock.elapsed() < end
+    }
+
     /// Visits the hints that have become due.
     ///
     /// - Returns: when the next one is, and whether a process was woken.
     func lookAtIndex() async throws -> (next: WallTime?, hasWoken: Bool) {
         guard readsIndex else { return (nil, false) }
-        let times = state.withLock { $0.index.look(at: calls.wall) }
+        let times = state.withLock { $0.index.lookAhead(at: calls.wall) }
         let pass = try await visit(times)
         state.withLock { $0.index.didLook(at: times) }
         return (pass.next.map { Int64(clamping: $0.multipliedFullWidth(by: 1_000_000).low) }, pass.hasWoken)
@@ -71,29 +80,47 @@ extension HubRuntime {
     func sweepIndex() async throws -> Duration? {
         guard readsIndex else { return nil }
         let (times, began) = (state.withLock { $0.index.sweep(at: calls.wall) }, Clock.elapsed())
-        var pass = TimerIndex.Pass()
-        for part in state.withLock({ $0.index.parts(of: times) }) { pass.add(earlier: try await visit(part)) }
+        let tombstones = state.withLock { $0.index.hasSwept } ? Int.max : Limits.sweptTombstones
+        var pass = try await visit(times, isPaced: true, tombstones: tombstones)
+        if pass.tombstones > tombstones {
+            pass = TimerIndex.Pass()
+            for part in state.withLock({ $0.index.parts(of: times) }) {
+                pass.add(earlier: try await visit(part, isPaced: true))
+            }
+        }
         return state.withLock { $0.index.didSweep(times, pass, took: began.duration(to: Clock.elapsed())) }
     }
 
-    /// - Parameter isAll: whether to act on the hints of other members too.
-    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false) async throws -> TimerIndex.Pass {
+    /// - Parameters:
+    ///   - isAll: whether to act on the hints of other members too.
+    ///   - isPaced: whether to wake sleepers only as fast as this node fires overdue timers.
+    ///   - tombstones: it gives up when it has read more than these.
+    func visit(_ times: ClosedRange<UInt64>, isAll: Bool = false, isPaced: Bool = false, tombstones: Int = .max)
+        async throws -> TimerIndex.Pass
+    {
         var (pass, last) = (TimerIndex.Pass(), StoredForm.hints(from: times.lowerBound))
         // Most looks find nothing, so the first page is small.
         var limit = Limits.firstHints
-        while let storage, pass.next == nil, !isOver,
+        while let storage, pass.next == nil, pass.tombstones <= tombstones, !isOver,
             let page = try await storage.page(of: StoredForm.hints(of: id), after: last, limit: limit)
         {
             (last, limit) = (page.last?.key.child ?? last, Limits.storePage)
             let entries = page.map { StoredForm.hint(in: StoredState($0)) }
             pass.entries += entries.count
+            pass.tombstones += entries.count { $0.hint == nil }
             pass.next = entries.first { $0.time > times.upperBound && ($0.hint != nil || !isAll) }?.time
             var due = entries.compactMap { $0.time <= times.upperBound ? $0.hint : nil }
             pass.first = pass.first ?? due.first?.time
             if storage.isShared, !isAll, case let (members, wall) = (members, calls.wall) {
                 due.removeAll { !TimerIndex.isOwn($0, on: calls.name, among: members, at: wall) }
             }
-            if !due.isEmpty, try await visit(due, in: storage) { pass.hasWoken = true }
+            let step = isPaced ? Limits.sweptSleepers : Limits.storePage
+            for first in stride(from: 0, to: due.count, by: step) {
+                if isPaced { try await handler.records.overdue.untilFew() }
+                // The hub may have begun to leave meanwhile.
+                if isPaced, !readsIndex { throw CancellationError() }
+                if try await visit(Array(due[first...].prefix(step)), in: storage) { pass.hasWoken = true }
+            }
         }
         return pass
     }
@@ -124,6 +151,7 @@ extension HubRuntime {
             if case .remove(let version) = verdict { remove(hint, version) }
             if verdict == .wake, let newest { due.append(newest) }
         }
+        due.sort { $0.copy.state.due ?? 0 < $1.copy.state.due ?? 0 }
         await wake(due, atMost: Limits.shortestSleep)
         if !replacements.isEmpty {
             let records = replacements.map(storage.writer.record)

@@ -20,7 +20,7 @@ extension Instances {
             }
             return .success(try await code(site, of: instance).run(as: turn, body))
         } catch {
-            return .failure(.noState(Self.text(of: error)))
+            return .failure(error as? SealFault ?? .noState(Self.text(of: error)))
         }
     }
 

@@ -164,6 +164,7 @@ extension Instances {
         } else if plan.record.isJournaled {
             _ = await takeState(of: instance)  // The journal begins with the state that the initializer made.
         }
+        if order.cause == .restart { await resumeAfterRevert(instance) }
         if owner.signal.tells(order.role) { await tellRole(to: instance, as: turn) }
         return .made(start)
     }

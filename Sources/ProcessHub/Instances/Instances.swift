@@ -15,6 +15,7 @@ final class Instances: Sendable {
         var starts: [Instance] = []
         /// Those that are hidden or ending.
         var offDuty: [ProcessID: [Instance]] = [:]
+        var reverts: [ProcessID: Revert] = [:]
     }
 
     let calls: CallDriver

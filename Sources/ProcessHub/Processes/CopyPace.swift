@@ -11,6 +11,6 @@ public struct CopyPace: Hashable, Sendable {
     }
 
     /// Each reply waits until all copies have the state, so acknowledged calls survive a node failure. This adds a
-    /// round trip to the slowest copy to each call. `withLocal` does not wait.
+    /// round trip to the slowest copy to each call.
     public static let synchronous = CopyPace(interval: .zero, isSynchronous: true)
 }

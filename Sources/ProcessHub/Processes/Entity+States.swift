@@ -16,18 +16,19 @@ extension Entity {
 
     private func takeState(with codec: Codec) async throws -> HandedState {
         undoChangeOutsideCalls()
-        guard try isBlank(codec) else { return try await snapshot(with: codec) }
+        guard isBlank(codec) else { return try await snapshot(with: codec) }
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
         return HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
     }
 
     /// Whether nothing would be lost by forgetting the entity.
-    private func isBlank(_ codec: Codec) throws -> Bool {
+    private func isBlank(_ codec: Codec) -> Bool {
         guard let info = id.info, let cell = info.entity, cell.state.withLock({ $0.isUntouched && $0.mayBeBlank }),
             let fresh = freshState
         else { return false }
         let isBlank =
-            try info.record?.state.withLock { $0.agenda.isBlank } != false && codec.encode(state) == codec.encode(fresh)
+            info.record?.state.withLock { $0.agenda.isBlank } != false
+            && (try? codec.encode(state) == codec.encode(fresh)) == true
         cell.state.withLock { $0.isUntouched = isBlank }
         return isBlank
     }

@@ -3,6 +3,7 @@
 public import Distributed
 public import HubCore
 internal import HubWire
+internal import Logging
 internal import Synchronization
 
 /// A process that keeps its state when it moves to another node: during a deploy, when nodes join or leave, or on
@@ -171,18 +172,35 @@ extension Handover {
                     continue
                 }
             }
-            let kept = id.info?.record?.state.withLock { $0.keptCalls } ?? 0
-            let unknown = id.info?.entity?.state.withLock { $0.unknown } ?? []
-            let bytes = try codec.encode(try await prepareHandoverState(), keeping: unknown)
-            let own = (version: UInt64(Self.stateVersion), bytes: bytes)
-            guard let record = id.info?.record else {
-                return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
+            do {
+                if let state = try await wholeSnapshot(with: codec, gate) { return state }
+            } catch let fault as SealFault {
+                guard let record = id.info?.record else { throw fault }
+                let (isHeld, longer) = try record.state.withLock {
+                    $0.blocks > 0 ? (true, nil) : (false, try $0.writer.snapshotWithoutState(with: gate))
+                }
+                if isHeld { continue }
+                guard let longer else { throw fault }
+                actorSystem.calls.logger.warning(
+                    "a journal keeps growing, because its process's state cannot be saved whole",
+                    metadata: ["process": "\(Escaped("\(id)"))", "why": "\(Escaped(fault.text))"])
+                return longer
             }
-            let state = try record.state.withLock { state in
-                state.blocks > 0 || state.keptCalls != kept
-                    ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
-            }
-            if let state { return state }
+        }
+    }
+
+    /// - Returns: `nil` if a timer or a send has come between the state and the record.
+    private func wholeSnapshot(with codec: Codec, _ gate: GateCopy) async throws -> HandedState? {
+        let kept = id.info?.record?.state.withLock { $0.keptCalls } ?? 0
+        let unknown = id.info?.entity?.state.withLock { $0.unknown } ?? []
+        let bytes = try codec.encode(state: try await prepareHandoverState(), keeping: unknown)
+        let own = (version: UInt64(Self.stateVersion), bytes: bytes)
+        guard let record = id.info?.record else {
+            return HandedState(bytes: own.bytes, stateVersion: own.version, gate: gate)
+        }
+        return try record.state.withLock { state in
+            state.blocks > 0 || state.keptCalls != kept
+                ? nil : try state.writer.snapshot(of: own, with: gate, at: Clock.elapsed())
         }
     }
 

@@ -48,6 +48,7 @@ final class Records: Sendable {
     let hub: HubID
     let instances: Instances
     let alarms: Alarms
+    let overdue: OverdueTimers
     let deliveries = DeliveryPause()
     let state = Mutex(State())
     let questions = Questions<RecordMessage>()
@@ -60,12 +61,13 @@ final class Records: Sendable {
     var calls: CallDriver { instances.calls }
     var callbacks: HubCallbacks? { state.withLock { $0.callbacks } }
 
-    init(_ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger) {
+    init(_ hub: HubID, _ instances: Instances, _ hooks: HookDispatcher, _ logger: Logger, overdueTimers: Int) {
         self.hub = hub
         self.instances = instances
         self.hooks = hooks
         self.logger = logger
         alarms = Alarms(instances.calls)
+        overdue = OverdueTimers(places: overdueTimers, instances.calls.deadlines)
     }
 
     func bind(_ callbacks: HubCallbacks) { state.withLock { $0.callbacks = callbacks } }
@@ -104,6 +106,7 @@ final class Records: Sendable {
     /// The hub ends on this node.
     func end() {
         alarms.end()
+        overdue.end()
         deliveries.end()
         let last = state.withLock { state in
             defer { state = State(isOver: true) }
@@ -167,7 +170,7 @@ extension Records: RecordKeeper {
         guard let instance = work.instance else { return }
         warn(of: step.warnings, instance)
         if step.stops { instance.info.requestStop(always: true) }
-        for timer in step.timers { inTask { await self.fire(timer, in: instance, for: record, $0) } }
+        for timer in step.timers { fire(timer, in: instance, for: record) }
         if step.touches { inTask { await self.touch(instance, for: record, $0) } }
         if work.compacts { Task.detached { await self.compact(instance, for: record) } }
     }
@@ -215,6 +218,21 @@ extension Records: RecordKeeper {
 // MARK: - Timers
 
 extension Records {
+    private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord) {
+        let kind = instance.kind.kind
+        guard timer.isOverdue(at: wall), !kind.isSystem else {
+            return inTask { await self.fire(timer, in: instance, for: record, $0) }
+        }
+        // It may wait for its turn as long as a call does.
+        let limit = calls.callDeadline + (timer.deadline ?? calls.callDeadline)
+        overdue.add(of: kind, due: timer.next, limit: limit) { done in
+            self.inTask {
+                await self.fire(timer, in: instance, for: record, $0)
+                done()
+            }
+        }
+    }
+
     private func fire(_ timer: KeptTimer, in instance: Instance, for record: ProcessRecord, _ task: TurnHandle) async {
         await deliveries.untilOpen(instance.child)
         let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
@@ -224,11 +242,11 @@ extension Records {
             in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline
         ) {
             let began = wall
-            let isDue = record.state.withLock { state in
+            var (isDue, error) = record.state.withLock { state in
                 state.blocks += blocks
-                return state.agenda.admit(timer: timer.name)
+                return state.admit(timer)
             }
-            let error = isDue ? await call(timer, method, in: instance, at: began) : nil
+            if isDue { error = await call(timer, method, in: instance, at: began) }
             let end = wall
             failed = record.state.withLock { $0.agenda.fired(timer, error: error, began: began, at: end) }
             record.release(blocks)

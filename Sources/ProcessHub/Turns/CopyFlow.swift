@@ -51,6 +51,8 @@ final class CopyFlow: Sendable {
         var lastTicket: Ticket = 0
         /// The answer to all later replies, once the machine has no more.
         var verdict: CopyLoss??
+        /// Why the instance is about to be restarted from its last saved state.
+        var revertsFor: String?
     }
 
     let id: FlowID
@@ -61,6 +63,8 @@ final class CopyFlow: Sendable {
     let hasState: Bool
     /// See ``DurabilityEffect/expectSnapshots(_:_:)``.
     let expectsSnapshots = Atomic(false)
+    /// The state that the instance began with is unsavable too, so a restart would not help.
+    let beganUnsavable = Atomic(false)
     private let isStill = Atomic(false)
     /// The turns that had finished when the state changed last, and when the last snapshot was taken.
     private let changedTurns = Atomic<UInt64>(0)
@@ -108,9 +112,18 @@ final class CopyFlow: Sendable {
     ///   - handed: `nil` if no snapshot could be taken.
     ///   - isLast: the instance is ending.
     func took(_ handed: HandedState?, isLast: Bool = false) {
-        if let handed { takenTurns.max(handed.gate.version, ordering: .relaxed) }
+        if let handed {
+            takenTurns.max(handed.gate.version, ordering: .relaxed)
+            beganUnsavable.store(false, ordering: .relaxed)
+        }
         post(.took(id, handed, changed: changed, isLast: isLast))
     }
+
+    func notTaken(_ fault: SealFault) {
+        post(.notTaken(id, fault, changed: changed, mayRevert: !beganUnsavable.load(ordering: .relaxed)))
+    }
+
+    func reverts(for why: String) { state.withLock { $0.revertsFor = why } }
 
     /// The kind has turned out to have no `run()`.
     func hasNoBody() { if !isStill.exchange(true, ordering: .relaxed) { post(.hasNoBody(id)) } }
@@ -125,9 +138,10 @@ final class CopyFlow: Sendable {
 
     /// Answers the waiting replies and all later ones, after the instance has ended.
     func end(_ loss: CopyLoss?) {
-        let left = state.withLock { state in
+        let (left, loss) = state.withLock { state in
+            let loss = loss.map { state.revertsFor.map(CopyLoss.reverted) ?? $0 }
             state.verdict = .some(loss)
-            return exchange(&state.waiters, with: [])
+            return (exchange(&state.waiters, with: []), loss)
         }
         for waiter in left { waiter.go(loss) }
     }

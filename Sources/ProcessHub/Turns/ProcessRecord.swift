@@ -60,6 +60,10 @@ final class ProcessRecord: Sendable {
         /// Whether nothing that is added now could take effect.
         var isClosed = false
         var isCompacting = false
+        /// The last timers that have fired since the last snapshot, with their times.
+        var unsavedTimers: [String: WallTime] = [:]
+        /// Those that a predecessor was reverted with. Their next attempt fails without running.
+        var revertedTimers: [String: (due: WallTime, why: String)] = [:]
         /// When a timer is set to call ``ProcessRecord/proceed()``.
         var wake: Instant?
 
@@ -75,6 +79,19 @@ final class ProcessRecord: Sendable {
         var agenda: Agenda {
             _read { yield writer.agenda }
             _modify { yield &writer.agenda }
+        }
+
+        /// Call this in the timer's turn.
+        ///
+        /// - Returns: whether to call its method, or why it has failed already.
+        mutating func admit(_ timer: KeptTimer) -> (isDue: Bool, error: String?) {
+            guard agenda.admit(timer: timer.name) else { return (false, nil) }
+            if let (due, why) = revertedTimers.removeValue(forKey: timer.name), due == timer.due {
+                return (false, "its changes were dropped: \(why)".capped(bytes: Limits.shownBytes))
+            }
+            if unsavedTimers.count >= 2 * Limits.firingTimers { unsavedTimers = [:] }
+            if agenda.settings.isSynchronous { unsavedTimers[timer.name] = timer.due }
+            return (true, nil)
         }
     }
 

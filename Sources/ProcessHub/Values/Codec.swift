@@ -50,8 +50,22 @@ package struct Codec: Sendable {
         try decoder.decode(bytes, growingTo: fresh, encoder)
     }
 
-    func encode(_ value: some Encodable, keeping unknown: [ValueTree.Entry]) throws -> [UInt8] {
-        try decoder.restoring(unknown, to: encoder.encode(value))
+    /// Encodes a process's state, with the stored properties that its type lacks.
+    func encode(state: some Encodable, keeping unknown: [ValueTree.Entry]) throws(SealFault) -> [UInt8] {
+        let bytes: [UInt8]
+        do {
+            bytes = try decoder.restoring(unknown, to: encoder.encode(state))
+        } catch {
+            let why =
+                switch (error as? ValueError)?.reason {
+                case .tooDeep?: "it is nested more than \(Limits.valueDepth) levels deep, or too deep for the stack"
+                case .tooLarge?, .tooManyElements?: "it has more than \(Limits.stateBytes) bytes"
+                default: "\(error)" + ((error as? ValueError)?.cause.map { ": \(type(of: $0))" } ?? "")
+                }
+            throw .unencodable(why.capped(bytes: Limits.shownBytes))
+        }
+        guard bytes.count <= Limits.stateBytes else { throw .tooLarge(bytes.count) }
+        return bytes
     }
 
     func decodePrefix<T: Decodable>(_ type: T.Type, from bytes: [UInt8], at offset: inout Int) throws -> T {

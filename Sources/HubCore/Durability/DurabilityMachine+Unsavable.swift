@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// An instance whose snapshots fail.
+//
+// It *reverts* if its state cannot be encoded or is too large, and no reply has shown a turn that the last snapshot
+// lacks: it is restarted, and its successor recovers as after a crash. Any other instance keeps its state, because only
+// its memory has all that it has acknowledged. Either way, the replies that would need a snapshot fail with the reason.
+
+/// What a flow knows since its snapshots began to fail.
+struct Unsavable: Sendable {
+    let since: Instant
+    var why = ""
+    /// The turns of the last state that is taken to be unsavable; `nil` while the failure may still pass.
+    var turns: UInt64?
+    var reverts = false
+    var toldAt: Instant?
+
+    var loss: CopyLoss { reverts ? .reverted(why) : .notStored(why) }
+}
+
+extension DurabilityMachine {
+    /// - Parameter mayRevert: `false` if the saved state is known to be unsavable itself.
+    mutating func notTaken(_ fault: SealFault, changed: UInt64, mayRevert: Bool, _ flow: inout Flow) {
+        took(nil, changed: changed, isLast: false, &flow)
+        if flow.unsavable?.reverts == true { return }
+        var unsavable = flow.unsavable ?? Unsavable(since: now)
+        defer {
+            flow.unsavable = unsavable
+            if fault.isLasting { effects.append(.judged(flow.id, revertsFor: unsavable.reverts ? fault.text : nil)) }
+        }
+        guard flow.standing == .serving, fault.isLasting || unsavable.since.duration(to: now) >= Limits.snapshotPatience
+        else { return }
+        (unsavable.why, unsavable.turns) = (fault.text, changed)
+        // Without a new turn there is no call to blame, and a restart could follow on a restart for ever.
+        unsavable.reverts =
+            fault.isLasting && mayRevert && flow.policy.isSynchronous && changed > flow.turns
+            && flow.acknowledged <= flow.turns
+        flow.source.cannotTake(isLasting: fault.isLasting, at: now)
+        guard unsavable.reverts || unsavable.toldAt.map({ $0.duration(to: now) >= Limits.unsavableReminder }) ?? true
+        else { return }
+        unsavable.toldAt = now
+        effects.append(.tell(.unsavable(flow.child.id, why: fault.text, reverts: unsavable.reverts)))
+    }
+
+    /// Fails the replies that no snapshot covers.
+    mutating func failUnsavable(_ flow: inout Flow) {
+        guard let unsavable = flow.unsavable, let turns = unsavable.turns else { return }
+        let (taken, last) = (flow.source.takenVersion, unsavable.reverts ? UInt64.max : turns)
+        func fails(_ turns: UInt64) -> Bool { turns <= last && taken.map { turns > $0 } ?? true }
+        let failed = flow.replies.compactMap { fails($0.turns) ? $0.ticket : nil }
+        if failed.isEmpty { return }
+        flow.source.answersFailed()
+        flow.replies.removeAll { fails($0.turns) }
+        effects.append(.release(flow.id, failed, unsavable.loss))
+    }
+
+    /// Has the hub restart an instance that reverts, once the calls before the unsavable one have their answers.
+    mutating func restartIfReverting(_ flow: inout Flow) {
+        guard flow.unsavable?.reverts == true, flow.replies.isEmpty else { return }
+        remind(&flow)
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Lets the overdue timers of a hub's instances fire a few at a time, the oldest first.
+///
+/// After an outage, they would all ask for the same connections or services at once, and time out together. Each kind
+/// has its own places, so that slow timers delay only those of their kind.
+package struct TimerBacklog<Waiter: Sendable>: Sendable {
+    private struct Lane: Sendable {
+        var firing = 0
+        /// Ordered by ``WallTime``.
+        var waiting = DueQueue<Waiter>()
+    }
+
+    private let places: Int
+    private var lanes: [ProcessKind: Lane] = [:]
+    /// The timers that wait for a place.
+    package private(set) var count = 0
+
+    package init(places: Int) { self.places = places }
+
+    /// - Returns: the waiter, if it has a place at once.
+    package mutating func add(_ waiter: Waiter, of kind: ProcessKind, due: WallTime) -> Waiter? {
+        guard lanes[kind]?.firing ?? 0 >= places else {
+            lanes[kind, default: Lane()].firing += 1
+            return waiter
+        }
+        lanes[kind]?.waiting.add(waiter, at: Instant(nanoseconds: due))
+        count += 1
+        return nil
+    }
+
+    /// A timer gives up its place.
+    ///
+    /// - Returns: the waiter that takes it.
+    package mutating func fired(of kind: ProcessKind) -> Waiter? {
+        guard let next = lanes[kind]?.waiting.popDue(at: Instant(nanoseconds: .max)) else {
+            lanes[kind]?.firing -= 1
+            return nil
+        }
+        count -= 1
+        return next
+    }
+}
+
+extension KeptTimer {
+    /// Whether it needs a place in the ``TimerBacklog``. One that has failed does, because it may have failed in a
+    /// crowd. An expiry never does: a call that overtook it would revive its entity.
+    package func isOverdue(at wall: WallTime) -> Bool {
+        name != Self.expiryName && (failures.count > 0 || due.later(by: Limits.overdue) < wall)
+    }
+}

@@ -1,0 +1,53 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+/// Runs a hub's ``TimerBacklog``. A timer that waits has no task, and holds no turn of its process.
+final class OverdueTimers: Sendable {
+    /// Begins to fire a timer, and calls its argument when that has ended.
+    typealias Firing = @Sendable (_ done: @escaping @Sendable () -> Void) -> Void
+
+    private struct Waiter {
+        /// A method that ignores its cancellation keeps its place no longer than this.
+        let limit: Duration
+        let fire: Firing
+    }
+
+    /// `nil` once the hub has ended.
+    private let backlog: Mutex<TimerBacklog<Waiter>?>
+    private let deadlines: Deadlines
+
+    init(places: Int, _ deadlines: Deadlines) {
+        backlog = Mutex(TimerBacklog(places: places))
+        self.deadlines = deadlines
+    }
+
+    func add(of kind: ProcessKind, due: WallTime, limit: Duration, _ fire: @escaping Firing) {
+        let waiter = Waiter(limit: limit, fire: fire)
+        if let next = backlog.withLock({ $0?.add(waiter, of: kind, due: due) }) { begin(next, of: kind) }
+    }
+
+    func end() { backlog.withLock { $0 = nil } }
+
+    /// Waits until few timers do, so that a backlog stays in the store instead of filling the memory.
+    func untilFew() async throws {
+        let end = Clock.elapsed().advanced(by: Limits.backlogPatience)
+        while backlog.withLock({ $0?.count ?? 0 }) > Limits.sweptSleepers, Clock.elapsed() < end {
+            try await Task.sleep(for: Limits.backlogLook)
+        }
+    }
+
+    private func begin(_ waiter: Waiter, of kind: ProcessKind) {
+        let ended = Promise<Void>()
+        let leave: @Sendable () -> Void = {
+            guard ended.fulfill(()), let next = self.backlog.withLock({ $0?.fired(of: kind) }) else { return }
+            self.begin(next, of: kind)
+        }
+        let timer = deadlines.add(.action(leave), at: Clock.elapsed().advanced(by: waiter.limit))
+        waiter.fire { [deadlines] in
+            deadlines.cancel(timer)
+            leave()
+        }
+    }
+}
