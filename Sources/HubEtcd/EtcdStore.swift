@@ -146,23 +146,26 @@ extension EtcdStore {
     private func write(
         _ batch: ArraySlice<StoredRecord>, _ lease: String?, to client: EtcdClient
     ) async throws -> [StoredRecord.Key] {
-        let versions = batch.map { (key: keys.key($0.key), end: VersionedValue.end(of: $0.version)) }
+        let (witnesses, records) = (batch.filter(\.isWitness), batch.filter { !$0.isWitness })
+        // They are nearly always out of date, so the transaction expects that.
+        let stale = witnesses.map { EtcdCondition.isGreater(keys.key($0.key), VersionedValue.end(of: $0.version)) }
+        let versions = records.map { (key: keys.key($0.key), end: VersionedValue.end(of: $0.version)) }
         let owners = batch.compactMap(fence)
         // Comparing a missing key's value always fails. Guess which keys exist; a failure returns the actual ones.
-        var existing = Set(batch.filter { $0.key.part != .child }.map { keys.key($0.key) })
+        var existing = Set(records.filter { $0.key.part != .child }.map { keys.key($0.key) })
         if hints.hasOwners.load(ordering: .relaxed) { existing.formUnion(owners.map(\.key)) }
         while true {
             let transaction = EtcdTransaction(
-                compare: (versions + owners).map { existing.contains($0) ? .isLess($0, $1) : .isAbsent($0) },
-                success: batch.map { put($0, lease) }, failure: (versions + owners).map { .find($0.key) })
+                compare: (versions + owners).map { existing.contains($0) ? .isLess($0, $1) : .isAbsent($0) } + stale,
+                success: records.map { put($0, lease) }, failure: (versions + owners).map { .find($0.key) })
             let answer: EtcdTransaction.Answer = try await client.send("kv/txn", transaction)
-            if answer.hasSucceeded { return [] }
+            if answer.hasSucceeded { return witnesses.map(\.key) }
             let found = Set(answer.entries.map(\.key))
             if found == existing { break }
             existing = found
             if !owners.isEmpty { hints.hasOwners.store(owners.contains { found.contains($0.key) }, ordering: .relaxed) }
         }
-        if batch.count == 1 { return batch.map(\.key) }
+        if batch.count == 1 { return records.map(\.key) }
         let middle = batch.startIndex + batch.count / 2
         return try await write(batch[..<middle], lease, to: client) + write(batch[middle...], lease, to: client)
     }

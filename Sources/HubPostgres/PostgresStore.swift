@@ -121,6 +121,16 @@ extension PostgresStore: SetupChecking {
     package func risks() async throws -> [String] { try await Standbys.risks(askedThrough: database.driver) }
 }
 
+extension PostgresStore: TimeTelling {
+    package func time() async throws -> UInt64 {
+        let statement = "select int8send((1000 * extract(epoch from clock_timestamp()))::bigint)"
+        guard let bytes = try await database.driver.rows(of: statement, []).first?.first, bytes.count == 8 else {
+            throw PostgresFailure("the driver returned no time")
+        }
+        return bytes.reduce(0) { $0 << 8 | UInt64($1) }
+    }
+}
+
 extension HubStore where Self == PostgresStore {
     /// A store in PostgreSQL, through a driver of your choice.
     public static func postgres(_ driver: any PostgresDriver) -> PostgresStore { PostgresStore(driver) }

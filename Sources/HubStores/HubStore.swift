@@ -116,6 +116,9 @@ public struct StoredRecord: Hashable, Sendable {
     /// store may delete a tombstone after 30 days.
     public let value: [UInt8]
 
+    /// Whether the hub writes it only to see it refused, so that a store may leave it unwritten.
+    package var isWitness: Bool { value == StoreMark.witnessValue && key.hub.rawValue.hasSuffix(StoreMark.hubSuffix) }
+
     /// Creates a record without checking the sizes of its version and value.
     public init(key: Key, version: [UInt8], value: [UInt8]) {
         self.key = key

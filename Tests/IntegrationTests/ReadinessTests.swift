@@ -42,6 +42,19 @@ private final class BreakingStore: Sendable {
 
 @Suite("Readiness", .live)
 struct ReadinessTests {
+    @Test("a node with another store is not ready, says why, and reads nothing there")
+    func otherStore() async throws {
+        let stores = Mutex([MemoryStore()] + Array(repeating: MemoryStore(), count: 2))
+        try await AdminCluster.run(["a", "b", "c"], configure: { $0.store = stores.withLock { $0.removeFirst() } }) {
+            cluster in
+            try await ask(until: { $0.text.contains("its store is not the one that the members use (b, c)") }) {
+                try await cluster.send(.GET, "/ready")
+            }
+            #expect(try await cluster.send(.GET, "/ready").status == 503)
+            await #expect(throws: HubError.self) { try await cluster.hubs[0].stored() }
+        }
+    }
+
     @Test("a node that alone cannot use the store is not ready, and says why")
     func cannotSave() async throws {
         let store = BreakingStore()

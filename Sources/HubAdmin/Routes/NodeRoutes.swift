@@ -34,6 +34,9 @@ struct NodeRoutes: Sendable {
         if node.awaitsNameServer {
             throw AdminFault(.serviceUnavailable, "notReady", "the node is alone, and its DNS names have no address")
         }
+        if let why = node.hubs.lazy.compactMap(\.misfit).first {
+            throw AdminFault(.serviceUnavailable, "notReady", "the node hosts nothing, because \(why)")
+        }
         guard node.hubs.allSatisfy(\.isInformed) else {
             throw AdminFault(.serviceUnavailable, "notReady", "the node has not yet synchronized with the members")
         }

@@ -6,8 +6,11 @@ extension HubContext {
     /// Whether this node is in service. A joining or unsure node is not.
     @inline(__always)
     var serves: Bool {
-        mutating get { view?.standing == .serving && (registry.isReady) && !isHalted }
+        mutating get { view?.standing == .serving && registry.isReady && !isHalted && isFit }
     }
+
+    /// See ``FitnessWatch``.
+    var isFit: Bool { !awaitsVerdict && !stranding.isUnfit }
 
     /// Whether this node may send requests, which it also does while leaving.
     @inline(__always)
@@ -38,6 +41,7 @@ extension HubContext {
         if !isPastMargin() { return .silent }
         if risk == .resuming { return nil }
         if drain != nil || view?.standing == .leaving { return .leaving }
+        if !isFit { return .unfit }
         if now < failoverFrom { return .changed }
         if !formerMembers.areBack(at: now) { return .formerMembers }
         return awaitsFirstReports() ? (registry.isViewPartial ? .partial : .unreported) : nil
@@ -63,7 +67,7 @@ extension HubContext {
 
     /// Whether a member has reported its copies, there are no other members, or the wait timed out.
     mutating func hasHeard() -> Bool {
-        registry.isReady && (registry.exchangedMembers > 0 || isConfirmed())
+        registry.isReady && !awaitsVerdict && (registry.exchangedMembers > 0 || isConfirmed())
     }
 
     /// How many nodes must hold a desired record before it is acknowledged: a majority, so at least two if there are
@@ -83,7 +87,7 @@ extension HubContext {
     var isEvacuating: Bool {
         mutating get {
             stranding.isOwn && !isPartitioned && candidates.leavesOutStranded
-                && (stranding.isAside || now >= stranding.movesFrom)
+                && (stranding.isAside || stranding.isUnfit || now >= stranding.movesFrom)
         }
     }
 

@@ -27,6 +27,8 @@ struct HubContext: Equatable, Sendable {
     var quorum: QuorumWatch
     var isAuthorityLost = false
     var stranding = Stranding()
+    /// See ``FitnessWatch/isWaiting``.
+    var awaitsVerdict = false
     var drain: Drain?
     var formerMembers = FormerMembers()
     /// Activations older than this belong to an incarnation that was declared dead.
@@ -81,7 +83,7 @@ struct Intake: Equatable, Sendable {
         case .sought(_, let children), .listed(_, let children), .follows(let children): children.count
         case .signals(let signals, _): signals.count
         case .operation(.abandoned), .move, .lacking, .cluster, .load, .declares, .copy, .traps, .record, .stranded,
-            .saving, .share, .unknown:
+            .saving, .fitness, .share, .unknown:
             1
         }
     }

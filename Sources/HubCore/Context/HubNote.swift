@@ -47,6 +47,7 @@ package enum HubNote: Equatable, Sendable {
     /// Wakes have waited too long for these members to say what they run, and go on.
     case sharesUnanswered(by: [NodeName])
     case saving(SavingNote)
+    indirect case fitness(FitnessNote)
     /// The child is about to leave this node, or to be taken over by it.
     case redistributed(ChildID, to: NodeName)
     /// A member's load from 0 to 1, and its previous value.

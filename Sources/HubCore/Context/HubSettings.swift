@@ -29,6 +29,8 @@ package struct HubSettings: Sendable {
     package var hasReplicas = false
     /// Whether all members use one store, so that a stop on any of them erases the only copy of a state.
     package var sharesStore = false
+    /// `nil` if the node compares nothing with the members.
+    package var fitness: FitnessSettings?
     /// The kinds whose states replicas or a store keep; `nil` if the hub has neither.
     package var savedKinds: Set<ProcessKind>?
     /// The kinds that only their hosts list while members stay the same. They need a shared store, no replicas and
@@ -75,7 +77,7 @@ extension HubSettings: Hashable {
             && left.confirmation == right.confirmation && left.minimumMembers == right.minimumMembers
             && left.registry == right.registry && left.hasReplicas == right.hasReplicas && left.release == right.release
             && left.sharesStore == right.sharesStore && left.entities == right.entities
-            && left.savedKinds == right.savedKinds
+            && left.savedKinds == right.savedKinds && left.fitness == right.fitness
             && left.unlisted == right.unlisted
     }
 

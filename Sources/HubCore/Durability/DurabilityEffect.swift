@@ -126,6 +126,8 @@ package enum DurabilityNote: Equatable, Sendable {
     case unsavable(ChildID, why: String, reverts: Bool)
     /// Pass ``SavingEvent/doubted`` to the hub's machine.
     case storeDoubted
+    /// See ``WriteMarks``.
+    case storeWentBack
 }
 
 // MARK: - The store

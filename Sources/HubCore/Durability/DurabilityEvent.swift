@@ -18,6 +18,8 @@ package enum DurabilityEvent: Sendable {
     case sizeChanged(Int)
     /// See ``SavingNote/storeAway(_:)``.
     case storeAway(Bool)
+    /// See ``WriteMarks``. It comes before the answers to all later writes.
+    case storeWentBack
     case linkUp(NodeName)
     /// It may be lost, duplicated, delayed or reordered.
     case received(CopyMessage, from: NodeName)

@@ -12,7 +12,7 @@ struct StoreHealth: Sendable {
 }
 
 extension DurabilityMachine {
-    static let storeAway = "this node cannot reach the store, and has stepped aside"
+    static let storeAway = "this node cannot reach the members' store, and has stepped aside"
 
     /// Asks for something that a start or a reply waits for.
     mutating func askStore(_ ticket: StoreTicket, _ request: StoreRequest) {
@@ -41,6 +41,20 @@ extension DurabilityMachine {
     private mutating func watchStore(from start: Instant) {
         if exchange(&storeHealth.isWatched, with: true) { return }
         due.add(.storeHealth, at: start.advanced(by: Limits.storeDoubt))
+    }
+
+    /// Saves every running process again. Its state covers whatever the store has gone back to, so nothing is read.
+    mutating func storeWentBack() {
+        effects.append(.tell(.storeWentBack))
+        for id in flows.keys.sorted() {
+            guard let flow = flows[id], flow.policy.hasState else { continue }
+            if recordsFences, flow.standing == .serving {
+                effects.append(.store(.none, .saveFence(flow.child.id, flow.epoch, expires: flow.policy.mayBeBlank)))
+            }
+            flows[id]?.source.linked(node, isNew: true)
+            unchosen.append(id)
+        }
+        workLater()
     }
 
     /// Fails the replies and starts that wait for the store. They would keep their processes from moving.

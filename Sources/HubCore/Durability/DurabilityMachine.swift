@@ -122,6 +122,7 @@ package struct DurabilityMachine: Machine {
             if settings.sendsCopies, settings.store != .shared { clusterSize = size }
             membersChanged()
         case .storeAway(let isAway): become(storeAway: isAway)
+        case .storeWentBack: storeWentBack()
         case .linkUp(let peer): linked(peer)
         case .received(let message, let peer): receive(message, from: peer)
         case .stopped(let children, let isAwaited): for child in children { erase(child, isAwaited: isAwaited) }

@@ -14,13 +14,15 @@ package enum StoreKey: Hashable, Sendable {
     /// A part of a journal, and an entry of the index of sleepers that are due, each by its name in the store.
     case piece(ChildID)
     case hint(ChildID)
+    /// A ``StoreMark``, by its name.
+    case mark(ChildID)
 
     /// Records with the same subject are written in order. It is their process, if they are named after one.
     var subject: ChildID? {
         switch self {
         case .child(let name), .state(let name), .fence(let name), .piece(let name), .hint(let name): name
         case .aside(let id): ChildID(id)
-        case .hub: nil
+        case .hub, .mark: nil
         }
     }
 }
@@ -36,6 +38,8 @@ package struct StoreWrite: Sendable {
         get { states.first }
         set { states = newValue.map { [$0] } ?? [] }
     }
+    /// For a deletion that is right only if the store has not gone back since: how often it had by then.
+    package var setbacks: UInt16?
     private var states: [(copy: FoundCopy, givenAt: UInt64)] = []
 
     /// Tells a store that takes nothing from one that fails some records. No node has this name.

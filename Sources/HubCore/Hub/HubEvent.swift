@@ -79,6 +79,7 @@ package enum HubEvent: Equatable, Sendable {
     indirect case traps(TrapEvent)
     case authorityAnswered(AuthorityAnswer)
     case saving(SavingEvent)
+    indirect case fitness(FitnessEvent)
 
     // MARK: From the distribution strategy
 

@@ -52,6 +52,7 @@ extension HubMachine {
         hub.step.announce(.quorumChanged(hub.quorum.hasQuorum, members: hub.quorum.members, of: hub.quorum.knownSize))
         // Another side may have had quorum until now.
         if hub.quorum.hasQuorum, hub.quorum.missesSilent { leaveToSilent() }
+        compareMembers()
         beginSweep()
         requests.wakeOperations(&hub)
         opensOnceConfirmed = hub.quorum.hasQuorum

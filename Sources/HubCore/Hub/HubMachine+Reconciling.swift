@@ -98,11 +98,14 @@ extension HubMachine {
                 if steps > 0 { (sweep.index, steps) = (0, min(steps, before - 1)) }
                 continue
             }
+            if sweep.recordsAll, hub.registry.isListed(slot) { hub.registry.noteUnrecorded(slot) }
             if concerns(slot) { look(at: slot) }
         }
         sweep.left -= given
         hub.budget -= given
-        if sweep.left == 0 { (sweep.newcomers, placer.rebalances) = ([], false) }
+        guard sweep.left == 0 else { return true }
+        (sweep.newcomers, placer.rebalances) = ([], false)
+        if !hub.registry.hasUnrecorded { sweep.recordsAll = false }
         return true
     }
 
@@ -157,4 +160,6 @@ struct Sweep: Equatable, Sendable {
     var slots = 0
     /// Incarnations that joined since the last sweep and had already reported copies, which readers must now see.
     var newcomers: Set<Incarnation> = []
+    /// The store may lack any desired record.
+    var recordsAll = false
 }

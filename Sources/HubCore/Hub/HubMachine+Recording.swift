@@ -5,13 +5,18 @@
 extension HubMachine {
     /// Hands the unsaved desired records to the store.
     mutating func record() {
-        if hub.registry.hasUnrecorded { hub.step.record(hub.registry.takeRecords()) }
+        guard hub.registry.hasUnrecorded else { return }
+        var records = hub.registry.takeRecords()
+        records.areForAll = sweep.recordsAll
+        if sweep.left == 0 { sweep.recordsAll = false }
+        if !hasOtherStore { hub.step.record(records) }
     }
 
     /// Loads the records that an earlier incarnation of this node stored.
     ///
     /// - Parameter members: the last members that it knew.
     mutating func recall(_ records: DesiredRecords, _ members: [NodeName]) {
+        if withholdsRecalled { return recalled = records }
         hub.registry.recall(records, at: hub.now, into: &hub.step.actions)
         if isBorn { return beginSweep() }
         isRecalled = true

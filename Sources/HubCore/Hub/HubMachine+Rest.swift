@@ -7,6 +7,7 @@ extension HubMachine {
     /// - Parameter version: that of the node's newest view.
     package func unfinishedWork(inView version: UInt64) -> String? {
         guard hub.view?.version == version, isIdle else { return "it is acting on a change" }
+        if hub.awaitsVerdict { return "it is comparing its store and its clock with the members'" }
         if saving.isAside, !saving.isFailing { return "it is about to take processes again" }
         if !hub.shares.isAtRest, !hub.isHalted { return "members are exchanging their shares" }
         if let child = hosting.rivals.keys.min() { return "a state of \(child) waits to be merged" }

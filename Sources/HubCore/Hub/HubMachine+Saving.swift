@@ -43,8 +43,8 @@ extension HubMachine {
         showStanding()
     }
 
-    private mutating func showStanding() {
-        let isAway = saving.isAside && hasProbeFailed
+    mutating func showStanding() {
+        let isAway = (saving.isAside && hasProbeFailed) || hasOtherStore
         if exchange(&isStoreAway, with: isAway) != isAway { hub.step.announce(.saving(.storeAway(isAway))) }
         guard saving.isAside != hub.stranding.isAside else { return }
         hub.step.announce(.saving(.steppedAside(saving.isAside)))

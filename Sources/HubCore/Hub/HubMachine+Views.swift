@@ -46,6 +46,7 @@ extension HubMachine {
         hub.registry.viewChanged(view, at: hub.now, into: &hub.step.actions)
         hub.chooseRecipients()
         act()
+        compareMembers()
         awaitConfirmation()
         if isInformed, !hub.hasHeard() { tellInformed(false) }
         requests.wakeOperations(&hub)

@@ -81,7 +81,7 @@ extension HubMachine {
     mutating func wantsToContinue() -> Bool {
         guard !isContinued else { return false }
         let hasMore =
-            hub.registry.hasWork || (isBorn && (hub.registry.hasDirty || hub.intake.count > 0))
+            hub.registry.hasWork || (isBorn && hub.registry.hasDirty) || (readsMessages && hub.intake.count > 0)
             || requests.runnable.count > 0
             || sweep.left > 0 || hosting.recovery.left > 0 || acknowledgements.awaitingDue > 0 || hosting.canMoveMore
             || hosting.canTakeMore || searches.hasWork || hub.stops.hasQueued
@@ -102,10 +102,12 @@ extension HubMachine {
         return didAny
     }
 
-    /// Handles the next message. Messages wait for the first view, because they cannot be checked before it and would
-    /// be applied to another incarnation.
+    /// Messages wait for the first view, because they cannot be checked before it and would be applied to another
+    /// incarnation.
+    private var readsMessages: Bool { isBorn && !hub.awaitsVerdict }
+
     private mutating func takeMessage() -> Bool {
-        guard isBorn, let next = hub.intake.popFirst() else { return false }
+        guard readsMessages, let next = hub.intake.popFirst() else { return false }
         hub.budget -= max(1, next.weight)
         switch next.message {
         case .registry(let message):
@@ -137,7 +139,7 @@ extension HubMachine {
         case .follows(let children): listing.follows.heard(children, from: next.node, &hub)
         case .signals(let signals, let stamp): listing.follows.heard(signals, stamp, from: next.node, &hub)
         case .record(let message): hub.heardFromOlderHost(message)
-        case .copy, .unknown: break  // copies are handled outside the machine
+        case .copy, .fitness, .unknown: break  // they never wait here
         }
         return true
     }
@@ -178,6 +180,7 @@ extension HubMachine {
     mutating func timePassed() {
         trapsDue()
         savingDue()
+        if let due = fitness?.nextTick, due <= hub.now { watchFitness { $0.round(at: $1) } }
         hub.registry.timePassed(at: hub.now, into: &hub.step.actions)
         act()
         var done = 0

@@ -26,6 +26,9 @@ package struct HubMachine: Machine, Equatable {
     var searches = Searches()
     var listing = Listing()
     var saving: SavingWatch
+    var fitness: FitnessWatch?
+    /// What a shared store had, until it is known to be the members' store.
+    var recalled: DesiredRecords?
     /// Since when each child has had no instance, of those that this node is to start.
     var unstarted: [ChildID: Instant] = [:]
 
@@ -64,6 +67,7 @@ package struct HubMachine: Machine, Equatable {
         self.hub = HubContext(node: node, incarnation: incarnation, seed: seed, settings: settings, clock: clock)
         hosting = Hosting(parallelMoves: settings.parallelMoves)
         saving = SavingWatch(node: node, returnsAfter: Limits.wellBeforeReturn * settings.distance)
+        fitness = settings.fitness.map { FitnessWatch(node: node, run: seed, $0) }
     }
 
     package static var timePassed: HubEvent { .timePassed }
@@ -79,6 +83,7 @@ package struct HubMachine: Machine, Equatable {
         Instant.lower(&next, to: flushDue)
         Instant.lower(&next, to: hub.traps.nextTick)
         Instant.lower(&next, to: saving.nextTick)
+        Instant.lower(&next, to: fitness?.nextTick)
         Instant.lower(&next, to: hosting.withheld.first?.until)
         return next
     }
@@ -110,6 +115,7 @@ package struct HubMachine: Machine, Equatable {
         case .recalled(let records, let members): recall(records, members)
         case .viewChanged(let view): see(view)
         case .linkUp(let node, let incarnation): linked(node, incarnation)
+        case .received(.fitness(let message), let node, _): watchFitness { $0.hear(message, from: node, at: $1) }
         case .received(let message, let node, let incarnation): hub.enqueue(message, from: node, incarnation)
         case .drainAsked(let deadline): beginDrain(deadline)
         case .emptyAsked(let deadline): beginEmptying(deadline)
@@ -137,7 +143,10 @@ package struct HubMachine: Machine, Equatable {
             forgive(child, withKind: true)
             requests.ask(id, .change(ChangeItem(restarting: child)), deadline: deadline, &hub)
         case .searchAsked(let number, let child): searches.add(child, for: .caller(number))
-        case .releaseSeen(let node, let release): if hub.older.see(node, release), isBorn { beginSweep() }
+        case .releaseSeen(let node, let release):
+            guard hub.older.see(node, release), isBorn else { break }
+            compareMembers()
+            beginSweep()
         case .restoreMarked(let mark): hub.restore = mark
         case .instancesStarted(let instances): for instance in instances { hosting.started(instance, &hub) }
         case .instancesMade(let instances): for instance in instances { hosting.made(instance, &hub) }
@@ -159,6 +168,7 @@ package struct HubMachine: Machine, Equatable {
             if let (_, slot) = hosting.find(instance, &hub) { hosting.endToRestart(slot, &hub) }
         case .traps(let event): take(event)
         case .saving(let event): take(event)
+        case .fitness(let event): take(event)
         case .authorityAnswered(let answer): authority(answer)
         case .placed(let reason, let answer): placed(reason, answer)
         case .loadMeasured(let load): placer.measured(load, children: hosting.children.count, &hub)

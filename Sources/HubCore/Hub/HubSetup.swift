@@ -52,6 +52,7 @@ package struct HubSetup: Sendable {
     package var formerMembersTime = Limits.reunion
     package var waitsForMissingMembers = false
     package var stopRetention = Limits.tombstoneLifetime
+    package var clockTolerance: Duration? = Limits.clockTolerance
     /// See ``HubSettings/distance``.
     package var distance = 1.0
     package var sleepsAboveMemory: Double?
@@ -80,11 +81,21 @@ package struct HubSetup: Sendable {
         if settings.hasReplicas || store != .none {
             settings.savedKinds = Set(kinds.filter { policy(of: $1).hasState }.keys)
         }
-        settings.sharesStore = store == .shared
+        (settings.sharesStore, settings.fitness) = (store == .shared, fitnessSettings)
         (settings.registry.isRecorded, settings.registry.tombstoneLifetime) = (store != .none, stopRetention)
         if settings.sharesStore, !settings.hasReplicas, distribution is RendezvousHashing {
             settings.unlisted = settings.entities.isEmpty ? [] : settings.entities.union([.heir])
         }
+        return settings
+    }
+
+    private var fitnessSettings: FitnessSettings {
+        var settings = FitnessSettings()
+        (settings.sharesStore, settings.clockTolerance) = (store == .shared, clockTolerance)
+        settings.shared = [
+            "store: \(store)", "authority: \(hasAuthority ? "some" : "none")", "partition: \(type(of: partition))",
+            "distribution: \(type(of: distribution))",
+        ].map { String($0.unicodeScalars.prefix(Limits.comparedSettings.bytes / 4)) }
         return settings
     }
 

@@ -20,6 +20,7 @@ package enum HubMessage: Equatable, Sendable {
     /// Whether the sender cannot reach the authority or has stepped aside, and is no candidate for any child.
     case stranded(Bool)
     case saving(SavingReport)
+    indirect case fitness(FitnessMessage)
     /// Asks which of these children are desired.
     case sought(UInt64, [ChildID])
     /// Those of them that are.

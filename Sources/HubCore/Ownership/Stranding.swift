@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/// The nodes that cannot reach the authority, or have stepped aside. They repeat that, so a report that is not renewed
+/// The nodes that cannot reach the authority, have stepped aside, or are unfit. They repeat that, so a report that is not renewed
 /// expires.
 package struct Stranding: Equatable, Sendable {
     /// This node has been without a lease for a while.
     package var lacksAuthority = false
     /// See ``SavingWatch``.
     package var isAside = false
-    package var isOwn: Bool { lacksAuthority || isAside }
+    /// See ``FitnessWatch``.
+    package var isUnfit = false
+    package var isOwn: Bool { lacksAuthority || isAside || isUnfit }
     /// Whether the next repetition and expiry have a timer.
     package var isScheduled = false
     /// When this node may hand children over. One peer's return usually means that the authority is back for all.

@@ -38,13 +38,15 @@ extension Agenda {
 
     /// Call this in the turn of the timer.
     ///
-    /// - Parameter expiry: that of this release.
-    package mutating func hasExpired(after expiry: Duration?, at wall: WallTime) -> Bool {
+    /// - Parameters:
+    ///   - expiry: that of this release.
+    ///   - doubt: how much earlier it may really be. The timer's next tick then looks again.
+    package mutating func hasExpired(after expiry: Duration?, at wall: WallTime, doubt: Duration = .zero) -> Bool {
         guard let expiry, let lastCall = state.timers[KeptTimer.expiryName]?.lastCall else {
             cancel(timer: KeptTimer.expiryName)
             return false
         }
-        if lastCall.later(by: expiry) <= wall { return true }
+        if lastCall.later(by: expiry) <= wall { return lastCall.later(by: expiry + doubt) <= wall }
         try? schedule(KeptTimer(expiry: expiry, after: lastCall))
         return false
     }

@@ -8,6 +8,8 @@ package struct DesiredRecords: Equatable, Sendable {
     package var forgotten: [DesiredKey] = []
     /// Tombstones at or below this stamp may have been collected.
     package var horizon = Stamp.zero
+    /// Whether a shared store needs the entries of other nodes from this one too.
+    package var areForAll = false
 
     package init(desiredEntries: [DesiredChild] = [], forgotten: [DesiredKey] = [], horizon: Stamp = .zero) {
         self.desiredEntries = desiredEntries

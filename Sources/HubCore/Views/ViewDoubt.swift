@@ -9,6 +9,8 @@ package enum ViewDoubt: Equatable, Sendable {
     case paused
     case noQuorum
     case noAuthority
+    /// See ``FitnessWatch``.
+    case unfit
     /// It was told of members that it has not reached.
     case partial
     /// A member has not said what it runs or keeps.
@@ -30,6 +32,7 @@ package enum ViewDoubt: Equatable, Sendable {
         case .paused: "a member to confirm its node after a pause"
         case .noQuorum: "a quorum"
         case .noAuthority: "a lease from the authority"
+        case .unfit: "a member that has the cluster's store and time"
         case .partial: "connections to all members"
         case .unreported: "all members to report what they run and keep"
         case .silent: "members that have fallen silent"

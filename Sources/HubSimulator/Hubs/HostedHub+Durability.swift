@@ -136,6 +136,7 @@ extension HostedHub {
         case .tell(.setAside(let entry)) where world.plan.profile == .overlaps || world.isRecommended:
             complain(.fork, "a state of \(entry.child) is set aside")
         case .tell(.storeDoubted): post(.saving(.doubted))
+        case .tell(.storeWentBack): post(.fitness(.storeWentBack))
         case .tell: break
         }
     }

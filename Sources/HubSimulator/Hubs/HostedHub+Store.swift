@@ -121,6 +121,24 @@ extension HostedHub {
         }
     }
 
+    /// The shared store never goes back, and all nodes have it. No fault may make it seem otherwise.
+    func perform(_ note: FitnessNote) {
+        switch note {
+        case .look(let look):
+            askDatabase(within: Limits.storeProbe) { hub in
+                if let mark = look.write { _ = hub.store.write(StoreWrite(mark)) }
+                var result = StoreLook.Result()
+                result.found = Set(look.read.filter { $0.isIn(hub.store.marks[$0.name]) })
+                result.hasSaved = hub.storePlan.queue.isWriting
+                hub.post(.fitness(.looked(result)))
+            } orElse: {
+                $0.post(.fitness(.looked(StoreLook.Result())))
+            }
+        case .trusted, .otherSetting: break
+        case .misfit, .clocksDisputed, .otherStore, .storeRenewed: complain(.placement, "a false alarm: \(note)")
+        }
+    }
+
     func takeBatch(in lane: StoreLane) {
         defer { beginWriting() }
         let limit = storePlan.queue.probe(in: lane) == nil ? Limits.storeAnswer : Limits.storeProbe
@@ -158,7 +176,7 @@ extension HostedHub {
 
     /// Answers fences with their states and states with their fences, as PostgreSQL does in the same statement.
     private func readAlong(_ batch: [StoreWrite], into answers: inout [StoreKey: StoreAnswer]) {
-        if answers.values.contains(where: { if case .refused = $0 { true } else { false } }) { return }
+        for write in batch where !write.isWitness { if case .refused? = answers[write.key] { return } }
         for write in batch {
             // The server leaves out a row that is being written.
             guard let key = write.nextRead, let record = store.record(key), storeChance.below(10) > 0 else { continue }

@@ -115,12 +115,15 @@ final class HostedHub: MachineHolder {
         self.world = world
         self.node = node
         var (settings, copying) = world.plan.conditions.hubs.settings(of: node.seat)
+        // As with `clockTolerance = nil`. These worlds show that no state depends on a clock.
+        if world.hasJumps { settings.fitness?.clockTolerance = nil }
         // Production hubs know their kinds, but a missing kind may also surface only at start.
         if world.plan.seed % 2 == 1, !world.isRecommended { settings.kinds = nil }
         world.meddler?.change(&settings)
         world.meddler?.change(&copying)
         (self.settings, self.copying, hasCopies) = (settings, copying, copying.hasReplicas || copying.store != .none)
-        storePlan = StorePlan(isShared: world.plan.conditions.hubs.store == .shared)
+        let isShared = world.plan.conditions.hubs.store == .shared
+        storePlan = StorePlan(isShared: isShared, marks: isShared ? WriteMarks(run: seed) : nil)
         storeChance = Chance.disks.stream(of: seed)
         side = SideBook(settings.partition)
         load = BatchLoad(nodes: world.plan.nodes)
@@ -280,6 +283,7 @@ extension HostedHub {
         case .erased(let stop): tell(.stopped([stop], isAwaited: true))
         case .signalled(let child, let signal): change(feedOf: child) { [now] in $0.signalled(signal, at: now) }
         case .saving(let note): perform(note)
+        case .fitness(let note): perform(note)
         case .sharesUnanswered(let members): checkSilence(of: members)
         case .quorumChanged(let hasQuorum, _, _):
             isPartitioned = !hasQuorum

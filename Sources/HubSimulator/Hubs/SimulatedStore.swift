@@ -20,6 +20,7 @@ final class SimulatedStore {
     var registry: Registry?
     var states: [ChildID: Record] = [:]
     var fences: [ChildID: Epoch] = [:]
+    private(set) var marks: [ChildID: [UInt8]] = [:]
     var asides: [String: [UInt8]] = [:]
     /// The pieces of journals, and the hints of sleepers.
     var parts: [StoreKey: Record] = [:]
@@ -152,6 +153,9 @@ final class SimulatedStore {
             guard case .hint(let name) = write.key else { break }
             let record = StoredState(child: name, version: write.version, value: write.value)
             index[write.key] = StoredForm.hint(in: record).hint
+        case .mark(let name):
+            if write.version.lexicographicallyPrecedes(marks[name] ?? []) { return .refused }
+            marks[name] = write.version
         case .child, .hub: break
         }
         return .done

@@ -71,6 +71,7 @@ extension TraceBytes {
         case .placed(_, let answer): text("\(answer)")
         case .traps(let event): text("\(event)")
         case .saving(let event): text("\(event)")
+        case .fitness: text("fitness")
         case .loadMeasured(let load): u64(load.total.bitPattern)
         }
     }

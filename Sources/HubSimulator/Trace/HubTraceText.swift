@@ -51,6 +51,8 @@ extension HubEvent {
         case .placed(_, let answer): "placed: \(answer)"
         case .traps(let event): "\(event)"
         case .saving(let event): "saving: \(event)"
+        case .fitness(.looked(let result)): "looked: \(result.found?.count ?? -1) marks"
+        case .fitness(.storeWentBack): "the store went back"
         case .loadMeasured(let load): "load \(load.total)"
         }
     }
@@ -117,6 +119,7 @@ extension HubMessage {
         case .signals(let signals, _): "signals \(signals.map { "\($0.child) \($0.state) \($0.stamp)" })"
         case .stranded(let isStranded): "stranded \(isStranded)"
         case .saving(let report): "saving: \(report)"
+        case .fitness(let message): "fitness: \(message)"
         case .declares(let children): "declares \(children.map(\.rawValue).joined(separator: " "))"
         case .copy(.state(let child, let copy)):
             "copy \(copy.number) of \(child)@\(copy.state.gate.epoch), after \(copy.state.gate.version) turns"
@@ -295,6 +298,7 @@ extension HubNote {
         case .unlistedExpected: "members may run unlisted children"
         case .sharesUnanswered(let members): "wakes go on without the shares of \(members.map(\.rawValue))"
         case .saving(let note): "saving: \(note)"
+        case .fitness(let note): "fitness: \(note)"
         case .searched(let number, let result): "search \(number): \(result)"
         case .loadSeen(let node, let load, _): "load of \(node): \(load)"
         }

@@ -68,6 +68,9 @@ extension HubMessage {
                     writer.stamp(signal.stamp)
                 }
                 writer.stamp(stamp)
+            case .fitness(let message):
+                writer.u8(17)
+                try message.encode(into: &writer)
             case .unknown(let tag):
                 writer.u8(tag)
             }
@@ -88,7 +91,7 @@ extension HubMessage {
         try fields.skipExtensionFields()
     }
 
-    private static let lastTag: UInt8 = 16
+    private static let lastTag: UInt8 = 17
 
     private static func known(_ tag: UInt8, _ fields: inout ByteReader) throws(WireFault) -> HubMessage? {
         switch tag {
@@ -120,6 +123,7 @@ extension HubMessage {
                 signals.append(WakeSignal(child, .init(rawValue: try fields.u8()) ?? .asleep, try fields.stamp()))
             }
             return .signals(signals, try fields.stamp())
+        case 17: return try FitnessMessage(from: &fields).map(HubMessage.fitness)
         default: return nil
         }
     }

@@ -6,6 +6,9 @@ package import HubCore
 ///
 /// A state's hint and the new pieces of its journal are written first, and the state only once the store has them. No
 /// piece that the stored state needs is ever overwritten. Pieces that it no longer needs are deleted afterwards.
+///
+/// A shared store may go back, as in a failover. ``WriteMarks`` notice that with the next write, before it is
+/// acknowledged. All that was known of the store is then forgotten, and the batches under way are planned anew.
 package struct StorePlan: Sendable {
     /// What the store has of a child that has pieces or a hint.
     private struct Stored: Sendable {
@@ -39,6 +42,8 @@ package struct StorePlan: Sendable {
         /// The states that are answered without being written.
         var withheld: [StoreKey: StoreAnswer] = [:]
         var time = Duration.zero
+        /// Only marks are under way.
+        var isChecking = false
     }
 
     package private(set) var queue = StoreQueue()
@@ -52,7 +57,14 @@ package struct StorePlan: Sendable {
     private var pinned: [ChildID: (write: StoreWrite, stored: Stored)] = [:]
     private var sweeps: [PieceSweep] = []
 
-    package init(isShared: Bool) { self.isShared = isShared }
+    package private(set) var marks: WriteMarks?
+    /// How often the store has gone back.
+    private var setbacks: UInt16 = 0
+    /// The store has failed since the last write, so it may be another server by now.
+    private var isDoubted = false
+
+    /// - Parameter marks: for a shared store.
+    package init(isShared: Bool, marks: WriteMarks? = nil) { (self.isShared, self.marks) = (isShared, marks) }
 
     /// See ``StoreQueue/add(_:)``.
     package mutating func add(_ write: StoreWrite) { queue.add(write) }
@@ -62,7 +74,22 @@ package struct StorePlan: Sendable {
     package mutating func unwritten(_ key: StoreKey) -> StoreWrite? { queue.unwritten(key) }
 
     package mutating func failed(_ why: String, in lane: StoreLane, hurries: Bool) -> StoreOutcome {
-        queue.failed(why, in: lane, hurries: hurries)
+        isDoubted = true
+        return queue.failed(why, in: lane, hurries: hurries)
+    }
+
+    /// Writes no more marks, unless a write is under way.
+    ///
+    /// - Returns: those that may be deleted.
+    package mutating func endMarks() -> [StoreMark] { queue.isWriting ? [] : marks.take()?.all ?? [] }
+
+    /// A read has looked for marks of this node. It may have met a lagging replica, so only a write can tell a loss.
+    ///
+    /// - Parameter found: `nil` if the read has failed.
+    package mutating func looked(for asked: [StoreMark], found: Set<StoreMark>?) {
+        if marks == nil || found?.isSuperset(of: asked) == true { return }
+        isDoubted = true
+        if found != nil { queue.add(.probe) }
     }
 
     package mutating func takeSweeps() -> [PieceSweep] {
@@ -108,6 +135,14 @@ extension StorePlan {
         if let probe = queue.probe(in: lane) { return probe }
         guard let batch = batches[lane.rawValue] ?? queue.take(in: lane).map({ plan($0, at: wall) }) else { return nil }
         batches[lane.rawValue] = batch
+        guard let marks = marks?.take(in: lane) else { return take(from: batch, in: lane) }
+        // Otherwise a journal would be damaged from this write until the next.
+        let checksFirst = isDoubted && !batch.planned.isEmpty && marks.count > 1
+        batches[lane.rawValue]?.isChecking = checksFirst
+        return checksFirst ? marks : take(from: batch, in: lane) + marks
+    }
+
+    private mutating func take(from batch: Batch, in lane: StoreLane) -> [StoreWrite] {
         if batch.early.isEmpty {
             return batch.withheld.isEmpty ? batch.writes : batch.writes.filter { batch.withheld[$0.key] == nil }
         }
@@ -128,10 +163,14 @@ extension StorePlan {
     package mutating func written(in lane: StoreLane, took time: Duration, _ answer: (StoreKey) -> StoreAnswer)
         -> StoreOutcome
     {
-        var batch = batches[lane.rawValue].take() ?? Batch()
         if queue.probe(in: lane) != nil {
-            let pinned = giveUp(batch)
+            let pinned = giveUp(batches[lane.rawValue].take() ?? Batch())
             return queue.probed(in: lane, took: time, pinned: pinned)
+        }
+        if marks?.written(in: lane, answer) == true { return wentBack() }
+        isDoubted = false
+        guard batches[lane.rawValue]?.isChecking == false, var batch = batches[lane.rawValue].take() else {
+            return StoreOutcome()
         }
         batch.time = max(batch.time, time)
         guard batch.early.isEmpty else {
@@ -157,6 +196,16 @@ extension StorePlan {
             default: break
             }
         }
+        return outcome
+    }
+
+    /// The queue keeps each lane's records until they are answered, so the next ``take(in:at:)`` has them again.
+    private mutating func wentBack() -> StoreOutcome {
+        (stored, older, pinned, sweeps, isDoubted) = ([:], [:], [:], [], false)
+        batches = batches.map { _ in nil }
+        setbacks &+= 1
+        var outcome = StoreOutcome()
+        outcome.answers = [.storeWentBack]
         return outcome
     }
 
@@ -190,13 +239,14 @@ extension StorePlan {
         self[child] = new.runs.isEmpty && new.hint == nil ? nil : new
         for run in old?.runs ?? [] where !new.runs.contains(where: { $0.epoch == run.epoch && $0.tag == run.tag }) {
             for name in run.pieces(0..<run.count, of: child) {
-                queue.add(StoreWrite(.piece(name), version: new.version, value: []))
+                queue.add(StoreWrite(deleting: name, version: new.version, setbacks: setbacks))
             }
         }
         guard old?.epoch != new.epoch || old?.runs.isEmpty == true, !new.runs.isEmpty || old?.runs.isEmpty == false
         else { return }
         let first = old?.runs.first?.epoch ?? .none
-        sweeps.append(PieceSweep(of: child, from: first, head: (new.epoch, new.version), keeping: new.runs))
+        sweeps.append(
+            PieceSweep(of: child, from: first, head: (new.epoch, new.version), keeping: new.runs, setbacks: setbacks))
     }
 
     private mutating func plan(_ writes: [StoreWrite], at wall: WallTime) -> Batch {
@@ -209,6 +259,11 @@ extension StorePlan {
 
     /// - Returns: `nil` if the record is withheld.
     private mutating func plan(_ write: StoreWrite, in batch: inout Batch, at wall: WallTime) -> StoreWrite? {
+        // The state that the store has gone back to may need the piece.
+        guard write.setbacks ?? setbacks == setbacks else {
+            batch.withheld[write.key] = .done
+            return nil
+        }
         guard case .state(let child) = write.key else { return write }
         if !pinned.isEmpty, let (same, new) = pinned[child] {
             if same.version == write.version {

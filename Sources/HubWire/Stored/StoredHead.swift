@@ -88,10 +88,14 @@ package struct PieceSweep: Equatable, Sendable {
     private let end: ChildID
     private let version: [UInt8]
     private let kept: [JournalRun]
+    private let setbacks: UInt16
 
     /// - Parameter head: the state that has replaced all before it.
-    init(of child: ChildID, from first: Epoch, head: (epoch: Epoch, version: [UInt8]), keeping kept: [JournalRun]) {
-        self.child = child
+    init(
+        of child: ChildID, from first: Epoch, head: (epoch: Epoch, version: [UInt8]), keeping kept: [JournalRun],
+        setbacks: UInt16 = 0
+    ) {
+        (self.child, self.setbacks) = (child, setbacks)
         last = ChildID(JournalRun.start(of: child, at: first))
         end = ChildID(JournalRun.start(of: child, at: head.epoch))
         version = head.version
@@ -107,6 +111,15 @@ package struct PieceSweep: Equatable, Sendable {
             piece.child < end && !piece.value.isEmpty && !ranges.contains { $0.contains(piece.child) }
         }
         if let name = page.last?.child { last = ranges.first { $0.contains(name) }?.upperBound ?? name }
-        return (unused.map { StoreWrite(.piece($0.child), version: version, value: []) }, !page.isEmpty && last < end)
+        let tombstones = unused.map { StoreWrite(deleting: $0.child, version: version, setbacks: setbacks) }
+        return (tombstones, !page.isEmpty && last < end)
+    }
+}
+
+extension StoreWrite {
+    /// Deletes a piece that the stored state no longer needs.
+    init(deleting piece: ChildID, version: [UInt8], setbacks: UInt16) {
+        self.init(.piece(piece), version: version, value: [])
+        self.setbacks = setbacks
     }
 }

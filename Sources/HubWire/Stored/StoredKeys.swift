@@ -22,6 +22,9 @@ extension StoredForm {
     package static func pieces(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tjournal") }
     package static func hints(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + "\tdue") }
 
+    /// The hub id of the nodes' marks, in the part `hub`.
+    package static func marks(of hub: HubID) -> HubID { HubID(rawValue: short(hub.rawValue) + StoreMark.hubSuffix) }
+
     /// A name that leaves room for more in a key of ``Limits/nameBytes``.
     static func short(_ name: String) -> String {
         guard name.utf8.count > 160 else { return name }

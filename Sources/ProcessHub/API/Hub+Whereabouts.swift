@@ -14,6 +14,9 @@ extension Hub {
     /// Whether this node cannot save while a majority can, and has left its processes to them.
     package var hasSteppedAside: Bool { runtime.hasSteppedAside }
 
+    /// Why this node hosts nothing, if its store or its clock is wrong.
+    package var misfit: String? { runtime.handler.fitness.misfit?.text }
+
     /// Returns once lookups find the child, or no member runs it.
     ///
     /// - Throws: ``HubError/Code/partitioned`` if the members cannot be asked.

@@ -15,6 +15,7 @@ final class NodeContext: Sendable {
     let deadlines = Deadlines()
     let links: PeerLinks
     let bans = BanBoard()
+    let clocks = ClockBoard()
     let waits = Waits()
     let waitingBytes: Budget
     let logger: Logger
@@ -77,7 +78,7 @@ extension NodePart {
     var clusterName: ClusterName { home?.clusterName ?? "" }
     var isOver: Bool { context.isClosed.load(ordering: .relaxed) }
     /// The time on the clock that processes read.
-    var wall: WallTime { rig?.hand.clock.now.since1970.wholeNanoseconds ?? Clock.wallNanoseconds() }
+    var wall: WallTime { rig?.hand.clock.now.since1970.wholeNanoseconds ?? context.clocks.wall }
 
     /// Whether the hub's initial sync is pending. A process missing from the table may then still be running.
     func isLearning(_ hub: HubID) -> Bool { home?.isLearning(hub) ?? false }

@@ -47,7 +47,7 @@ extension CallServer {
             defer { instance.info.entity?.callBackEnded() }
             return try await body()
         }
-        if isCall, let expiry = entity.expiry, case let wall = wall {
+        if isCall, let expiry = entity.expiry, case let wall = wall.later(by: context.clocks.dispute.later) {
             record(of: instance.info, instance.kind).state.withLock { $0.agenda.renew(expiry: expiry, at: wall) }
         }
         do {
@@ -79,8 +79,10 @@ extension CallServer {
 
     /// The turn of the timer that ends an entity.
     func expire(entity instance: Instance) {
-        let (expiry, wall) = (instance.kind.entity?.expiry, wall)
-        let hasExpired = instance.info.record?.state.withLock { $0.agenda.hasExpired(after: expiry, at: wall) }
+        let (expiry, wall, doubt) = (instance.kind.entity?.expiry, wall, context.clocks.dispute.earlier)
+        let hasExpired = instance.info.record?.state.withLock {
+            $0.agenda.hasExpired(after: expiry, at: wall, doubt: doubt)
+        }
         if hasExpired == true { instance.info.requestStop(always: true) }
     }
 

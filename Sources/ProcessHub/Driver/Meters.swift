@@ -30,6 +30,8 @@ struct Meters: Sendable {
         case failedStatus = "failed_status_writes"
         /// A write to a hub's store failed.
         case failedStore = "failed_store_writes"
+        /// A shared store has lost a write that it had acknowledged.
+        case storeWentBack = "store_setbacks"
         /// A process went on without members that may have a newer state.
         case guessedState = "guessed_states"
         /// A state lost a fork and was set aside.
@@ -77,6 +79,11 @@ struct Meters: Sendable {
     /// How many processes of a hub are unable to start or to commit.
     func stalledProcesses(_ count: Int, of hub: String) {
         Gauge(label: "process_hub_stalled_processes", dimensions: [("hub", hub)]).record(count)
+    }
+
+    /// Whether this node hosts nothing for a hub, because its store or its clock is wrong.
+    func unfit(_ isUnfit: Bool, for hub: String) {
+        Gauge(label: "process_hub_unfit", dimensions: [("hub", hub)]).record(isUnfit ? 1 : 0)
     }
 
     /// Returns a setter for the gauge of a hub's unsaved records.

@@ -57,7 +57,7 @@ final class DurabilityLog: Sendable {
             fault("a process cannot be saved, and returns to its last saved state", child, why)
         case .unsavable(let child, let why, reverts: false):
             fault("a process cannot be saved, and its latest changes are only in memory", child, why)
-        case .storeDoubted: break
+        case .storeDoubted, .storeWentBack: break
         case .repaired(let copied): logger.info("stored states are replicated", metadata: ["copied": "\(copied)"])
         case .repairFailed(let why):
             logger.warning("stored states could not be copied, retrying", metadata: ["why": "\(Escaped(why))"])

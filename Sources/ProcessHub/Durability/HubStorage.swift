@@ -33,6 +33,8 @@ final class HubStorage: Sendable {
     /// How many problems of a directory were logged.
     private let problems = Mutex(0)
     private let sleepers = Atomic(false)
+    /// The last mark that was written for the members, and those of the writer at the last look.
+    let looked = Mutex<(shown: StoreMark?, own: [StoreMark])>((nil, []))
 
     init(_ store: any HubStore, of hub: HubID, _ calls: CallDriver, _ logger: Logger) {
         self.hub = hub
@@ -105,7 +107,16 @@ extension HubStorage {
             memory = now
             return now
         }
-        guard let news else { return }
+        if let news { write(news) }
+    }
+
+    /// Writes what the node keeps beside processes once more, because the store may have lost it.
+    func writeOwnRecords() {
+        write(memory.withLock { $0 })
+        if hasSleepers { writer.write(StoredForm.sleepers) }
+    }
+
+    private func write(_ news: Memory) {
         write(.hub(ChildID(node.rawValue)), calls.mintEpoch().bytes) { () throws(WireFault) in
             try StoredForm.bytes(ofMembers: news.members, horizon: news.horizon)
         }

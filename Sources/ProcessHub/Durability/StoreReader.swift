@@ -32,6 +32,8 @@ final class StoreReader: Sendable {
     private let deadlines: Deadlines
     private let tell: @Sendable ([DurabilityEvent]) -> Void
     private let state = Mutex(State())
+    /// The members use another store, so a backup or a listing of this one would be wrong.
+    let isOfOtherStore = Atomic(false)
 
     init(_ store: any HubStore, _ deadlines: Deadlines, tell: @escaping @Sendable ([DurabilityEvent]) -> Void) {
         self.tell = tell
@@ -119,6 +121,7 @@ final class StoreReader: Sendable {
         do {
             return (try await inTime { [store] in try await store.read(keys) }, [:])
         } catch {
+            if isOfOtherStore.load(ordering: .relaxed) { throw error }
             let probe = StoredRecord.Key(StoreWrite.probe.key, of: keys[0].hub)
             let answer = await deadlines.within(Limits.storeProbe) { [store] in try await store.read([probe]) }
             guard case .success? = answer else { throw error }
@@ -131,6 +134,9 @@ final class StoreReader: Sendable {
 
     /// A store may never respond, for example over a half-open connection.
     func inTime<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        if isOfOtherStore.load(ordering: .relaxed) {
+            throw HubStorage.Fault(description: "this node's store is not the one that the members use")
+        }
         let late = HubStorage.Fault(description: "no answer in \(Limits.storeAnswer)")
         let result = await deadlines.within(Limits.storeAnswer, body) ?? .failure(late)
         // Many reads have no ticket, and a node without calls makes no others.

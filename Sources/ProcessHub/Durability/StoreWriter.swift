@@ -65,6 +65,7 @@ final class StoreWriter: Sendable {
     private let store: any HubStore
     private let readingStore: (any ReadingInWrites)?
     private let hub: HubID
+    private let marksHub: HubID
     private let meters: Meters
     private let showUnsaved: @Sendable (Int) -> Void
     private let deadlines: Deadlines
@@ -81,10 +82,11 @@ final class StoreWriter: Sendable {
     ) {
         self.store = store
         readingStore = store as? any ReadingInWrites
-        self.hub = hub
+        (self.hub, marksHub) = (hub, StoredForm.marks(of: hub))
         self.logger = logger
         self.patience = patience
-        state = Mutex(State(plan: StorePlan(isShared: store.isShared)))
+        let marks = store.isShared ? WriteMarks(run: .random(in: 0 ... .max)) : nil
+        state = Mutex(State(plan: StorePlan(isShared: store.isShared, marks: marks)))
         wall = { calls.wall }
         meters = calls.meters
         deadlines = calls.deadlines
@@ -128,6 +130,17 @@ final class StoreWriter: Sendable {
     /// See ``StorePlan/checked(_:of:isWhole:)``.
     func checked(_ head: StoredHead, of child: ChildID, isWhole: Bool) {
         state.withLock { $0.plan.checked(head, of: child, isWhole: isWhole) }
+    }
+
+    var marks: WriteMarks? { state.withLock { $0.plan.marks } }
+
+    /// See ``StorePlan/endMarks()``.
+    func endMarks() -> [StoreMark] { state.withLock { $0.plan.endMarks() } }
+
+    /// See ``StorePlan/looked(for:found:)``.
+    func looked(for marks: [StoreMark], found: Set<StoreMark>?) {
+        state.withLock { $0.plan.looked(for: marks, found: found) }
+        proceed()
     }
 
     func record(_ write: StoreWrite) -> StoredRecord {
@@ -251,20 +264,24 @@ final class StoreWriter: Sendable {
 
     private func write(_ batch: [StoreWrite], in lane: StoreLane) async -> Result<Receipt, any Error> {
         do {
-            var batch = batch
-            if batch.contains(where: \.isDeletion), try await store.delete(batch.filter(\.isDeletion).map(record)) {
-                batch.removeAll(where: \.isDeletion)
-            }
-            if batch.isEmpty { return .success(Receipt()) }
-            // A suspect's batch may have failed for its read.
-            if let readingStore, lane == .main { return .success(try await write(batch, readingFrom: readingStore)) }
-            return .success(Receipt(refused: try await store.write(batch.map(record))))
+            let deletions = batch.filter(\.isDeletion)
+            let receipt = try await write(
+                records: deletions.isEmpty ? batch : batch.filter { !$0.isDeletion }, in: lane)
+            guard !deletions.isEmpty, batch.allSatisfy({ !$0.isWitness || receipt.refused.contains(record($0).key) })
+            else { return .success(receipt) }
+            if try await !store.delete(deletions.map(record)) { _ = try await store.write(deletions.map(record)) }
+            return .success(receipt)
         } catch {
             return .failure(error)
         }
     }
 
-    private func write(_ batch: [StoreWrite], readingFrom store: any ReadingInWrites) async throws -> Receipt {
+    private func write(records batch: [StoreWrite], in lane: StoreLane) async throws -> Receipt {
+        if batch.isEmpty { return Receipt() }
+        // A suspect's batch may have failed for its read.
+        guard let store = readingStore, lane == .main else {
+            return Receipt(refused: try await store.write(batch.map(record)))
+        }
         let keys = batch.compactMap(\.nextRead).map { StoredRecord.Key($0, of: hub) }
         let (refused, found) = try await store.write(batch.map(record), reading: keys)
         var receipt = Receipt(refused: refused)
@@ -299,8 +316,9 @@ final class StoreWriter: Sendable {
                 }
             }
             let wasFailing = state.queue.failures > 0
+            let isPlain = fault == nil && receipt.refused.allSatisfy { $0.hub == marksHub }
             let outcome = state.plan.written(in: lane, took: time) { key in
-                if fault == nil, receipt.refused.isEmpty { return receipt.reads[key] ?? .done }
+                if case .mark = key {} else if isPlain { return receipt.reads[key] ?? .done }
                 let key = StoredRecord.Key(key, of: hub)
                 return fault?.reason(for: key).map(StoreAnswer.failed)
                     ?? (receipt.refused.contains(key) ? .refused : .done)
@@ -375,6 +393,7 @@ extension StoredRecord.Key {
         case .aside(let id): self.init(hub: StoredForm.asides(of: hub), part: .child, child: ChildID(id))
         case .hub(let name): self.init(hub: hub, part: .hub, child: name)
         case .piece(let name): self.init(hub: StoredForm.pieces(of: hub), part: .child, child: name)
+        case .mark(let name): self.init(hub: StoredForm.marks(of: hub), part: .hub, child: name)
         case .hint(let name): self.init(hub: StoredForm.hints(of: hub), part: .child, child: name)
         }
     }

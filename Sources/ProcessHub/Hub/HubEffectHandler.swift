@@ -42,6 +42,7 @@ final class HubEffectHandler: Sendable {
     let traps: HubTraps
     /// The client of the ownership authority, if one is configured.
     let claimant: Claimant?
+    let fitness: Fitness
 
     private var calls: CallDriver { instances.calls }
 
@@ -64,6 +65,7 @@ final class HubEffectHandler: Sendable {
             tell: { note in
                 if case .setAside(let entry) = note { dispatcher.tell(.stateSetAside, SetAsideState(entry)) }
                 if case .storeDoubted = note { state.post(.saving(.doubted)) }
+                if case .storeWentBack = note { state.post(.fitness(.storeWentBack)) }
             })
         let records = Records(hub, instances, dispatcher, logger, overdueTimers: configuration.overdueTimers)
         self.records = records
@@ -76,6 +78,7 @@ final class HubEffectHandler: Sendable {
         self.storage = storage
         traps = HubTraps(of: hub, instances, storage, dispatcher, logger)
         self.claimant = claimant
+        fitness = Fitness(of: hub, instances.calls, storage, claimant, logger) { state.post(.fitness($0)) }
         owner = InstanceOwner(
             hub: hub, kinds: kinds, of: instances.calls.kinds, hooks: dispatcher, copies: durability, records: records,
             signal: durability.standbys.signal, tenure: claimant?.tenure,
@@ -118,7 +121,7 @@ final class HubEffectHandler: Sendable {
         case .answer(let number, let answers): state.operation(number)?.answer(answers)
         case .record(let records):
             // What a joining node first learns from its members, it did not find in the store.
-            let writesAll = state.hasOperations || !ready.isOpen
+            let writesAll = records.areForAll || state.hasOperations || !ready.isOpen
             let incarnation = instances.calls.incarnation
             storage?.record(records) { writesAll || $0.stamp.incarnation == incarnation }
             durability.recorded()
@@ -203,6 +206,7 @@ extension HubEffectHandler {
         case .activated, .deactivated, .childMoved, .memberChanged, .redistributed, .loadSeen: break
         case .traps(let note): traps.perform(note)
         case .saving(let note): perform(note)
+        case .fitness(let note): fitness.perform(note)
         case .sharesUnanswered(let members):
             logger.warning(
                 "members have not said which entities they run: wakes go on without them",

@@ -25,7 +25,7 @@ extension HubRuntime {
     }
 
     private var readsIndex: Bool {
-        storage?.hasSleepers == true && isInformed && !isPartitioned && !isLeaving
+        storage?.hasSleepers == true && isInformed && !isPartitioned && !isLeaving && handler.fitness.misfit == nil
             && (storage?.isShared == true || isReunited)
     }
 

@@ -106,6 +106,8 @@ final class HubRuntime: NodeComponent {
     private func bindParts() {
         let handler = handler
         wakes.start(for: self)
+        // The index may have hints again in times that were swept.
+        handler.fitness.bind { [weak self] in self?.state.withLock { $0.index = TimerIndex() } }
         recall?.bind { [weak self] in self?.adopt($0) }
         handler.bind { [driver] event in
             switch event {
@@ -462,6 +464,7 @@ extension HubRuntime {
         calls.bans.replace(with: RestoreMark(), of: id)
         recall?.end()
         setup.end()
+        handler.fitness.end()
         handler.traps.end()
         distribution.end()
         durability.end()
@@ -476,5 +479,8 @@ extension HubRuntime {
         hooks.end()
     }
 
-    func ended() async { await claimant?.ended() }
+    func ended() async {
+        await claimant?.ended()
+        if !calls.hasCrashed { await storage?.deleteMarks() }
+    }
 }

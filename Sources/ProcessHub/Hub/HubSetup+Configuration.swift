@@ -24,6 +24,7 @@ extension HubSetup {
         formerMembersTime = configuration.formerMembersTime
         waitsForMissingMembers = configuration.waitsForMissingMembers
         stopRetention = configuration.stopRetention
+        clockTolerance = configuration.clockTolerance
         self.distance = distance
         sleepsAboveMemory = configuration.sleepsAboveMemory
         memoryLimit = min(configuration.memoryLimit.map(UInt64.init) ?? .max, MachineMemory.available)

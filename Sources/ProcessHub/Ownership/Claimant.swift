@@ -30,6 +30,8 @@ final class Claimant: Sendable {
         var outage = 0
         /// The time between renewals. Peers that lose the authority together notice it at most this far apart.
         var interval = Limits.authorityAnswer
+        /// The authority may have lost grants and releases.
+        var isDoubted = false
         var isolation = Isolation()
         var side: @Sendable () -> Isolation.Side? = { nil }
     }
@@ -74,7 +76,11 @@ final class Claimant: Sendable {
                 await keep(lease)
                 watch.cancel()
                 close()
-                if state.withLock({ $0.isolation.yields }) { await yield(lease) }
+                if state.withLock({ $0.isolation.yields }) {
+                    await yield(lease)
+                } else if state.withLock({ $0.isDoubted }) {
+                    await giveBack(lease)
+                }
                 if givesBack.load(ordering: .relaxed) { _ = await within(Limits.leaseEnd) { await lease.end() } }
             }
             hasEnded.open()
@@ -89,6 +95,15 @@ final class Claimant: Sendable {
         isOver.open()
         state.withLock { $0.renewal }.open()
         if !hasBegun.load(ordering: .relaxed) { hasEnded.open() }
+    }
+
+    /// Takes a new lease, and claims all children under it. A database that has gone back may have lost grants, and
+    /// would keep released children under the old lease for as long as that lasts.
+    func claimAgain() {
+        state.withLock { state in
+            state.isDoubted = true
+            return state.renewal
+        }.open()
     }
 
     /// Waits briefly for the lease to be revoked.
@@ -120,6 +135,7 @@ final class Claimant: Sendable {
 extension Claimant {
     private func obtain() async -> (any OwnershipLease)? {
         let cluster = calls.clusterName
+        state.withLock { $0.isDoubted = false }
         let answer = await within(Limits.authorityAnswer) { [authority, hub, name = calls.name] in
             try await authority.lease(for: hub, in: cluster, to: name)
         }
@@ -159,7 +175,7 @@ extension Claimant {
     private func waitToRenew(atMost time: Duration) async -> Bool {
         _ = await state.withLock { $0.renewal }.wait(atMost: max(.zero, time))
         state.withLock { $0.renewal = Latch() }
-        return !isOver.isOpen
+        return !isOver.isOpen && !state.withLock { $0.isDoubted }
     }
 
     private func changed(_ change: OwnershipChange) {
@@ -214,6 +230,12 @@ extension Claimant {
         lost()
     }
 
+    private func giveBack(_ lease: any OwnershipLease) async {
+        // The cancelled calls get the time that they would have before a lease expires.
+        _ = await isOver.wait(atMost: state.withLock { $0.interval } / 3)
+        _ = await within(Limits.leaseEnd) { await lease.end() }
+    }
+
     /// Reports the loss, and later that it lasts.
     private func lost() {
         post(.authorityAnswered(.lost))
@@ -244,9 +266,7 @@ extension Claimant {
     /// Frees this node's children, and returns once it has rejoined the larger group or that group is gone.
     private func yield(_ lease: any OwnershipLease) async {
         logger.error("cut off from a larger group of nodes: leaving the processes to them")
-        // The cancelled calls get the time that they would have before a lease expires.
-        _ = await isOver.wait(atMost: state.withLock { $0.interval } / 3)
-        _ = await within(Limits.leaseEnd) { await lease.end() }
+        await giveBack(lease)
         while await !isOver.wait(atMost: Limits.leaseRetry) {
             if await isOutnumbered(by: lease, within: Limits.authorityAnswer) == false { return }
         }

@@ -97,7 +97,17 @@ struct OperationMessageTests {
                 } + [ItemAnswer(place: 200, result: .outdated(stamp))])),
         .operation(placedStart), .lacking(["k", "l"]), .load(0.25), .declares(["a", "ü"]), .stranded(true),
         .follows(["a", "ü"]), .signals([WakeSignal("a", .awake, stamp), WakeSignal("ü", .stopped, .zero)], stamp),
-        .saving(.works), .saving(.steppedAside),
+        .saving(.works), .saving(.steppedAside), .fitness(.question(asked: -5, .proof)),
+        .fitness(.answer(asked: 1, FitnessReport(.new, wall: 2))),
+        .fitness(
+            .answer(
+                asked: .max,
+                {
+                    var report = FitnessReport(.senior, wall: .max)
+                    (report.sharesStore, report.isFresh, report.settings) = (true, true, ["store: shared", ""])
+                    report.mark = StoreMark(run: .max, slot: 3, count: 9)
+                    return report
+                }())),
         .share(
             ShareNews(
                 Share([.init(name: "a"), .init(name: "b", weight: 0.3)]),

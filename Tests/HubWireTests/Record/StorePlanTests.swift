@@ -82,6 +82,74 @@ import Testing
         #expect(try recover(disk) == 30 && plan.queue.unsaved == 0)
     }
 
+    @Test(
+        "a store that goes back is noticed before a save is answered, and one that only fails never is",
+        arguments: UInt64(0)..<12)
+    func goingBack(seed: UInt64) throws {
+        var (plan, chance) = (StorePlan(isShared: true, marks: WriteMarks(run: 1)), SeededGenerator(seed: seed))
+        var (disk, history) = (Disk(), [Disk()])
+        var (acknowledged, isLost, noticed) = (0, false, 0)
+        func apply(_ write: StoreWrite) -> Bool {
+            if disk[write.key].map({ write.version.lexicographicallyPrecedes($0.version) }) == true { return false }
+            disk[write.key] = write.value.isEmpty ? nil : write
+            return true
+        }
+        func step(in lane: StoreLane, mayFail: Bool) throws {
+            guard let batch = plan.take(in: lane, at: 0) else { return }
+            let fails = mayFail && chance.next() % 5 == 0
+            var refused: Set<StoreKey> = []
+            if !fails || chance.next() % 2 == 0 {
+                refused = Set(batch.filter { !$0.isDeletion && !apply($0) }.map(\.key))
+                if batch.allSatisfy({ !$0.isWitness || refused.contains($0.key) }) {
+                    for write in batch where write.isDeletion { _ = apply(write) }
+                }
+            }
+            if fails { return _ = plan.failed("", in: lane, hurries: false) }
+            for event in plan.written(in: lane, took: .zero, { refused.contains($0) ? .refused : .done }).answers {
+                if case .storeWentBack = event {
+                    #expect(isLost)
+                    (isLost, noticed, history) = (false, noticed + 1, [])
+                } else if case .storeAnswered(.ownState(_, _, let number), .done) = event {
+                    acknowledged = Int(number)
+                    #expect(try !isLost && recover(disk) == acknowledged)
+                    history.append(disk)
+                }
+            }
+        }
+        var writer = RecordWriter(Agenda(origin: RecordFormTests.stamp, AgendaSettings()), isJournaled: true)
+        for count in 1...50 {
+            writer.agenda.record(.change(version: 1, Array(repeating: 1, count: 700)))
+            let state =
+                try writer.snapshot(with: RecordFormTests.gate, at: .zero)
+                ?? writer.snapshot(
+                    of: (1, Array(repeating: 1, count: 700 * count)), with: RecordFormTests.gate, at: .zero)
+            let request = StoreRequest.saveState("c", FoundCopy(state: state, number: UInt64(count)))
+            let write = try StoredForm.write(request, for: .ownState(1, .none, number: UInt64(count)), at: 0) { .none }
+            plan.add(try #require(write))
+            for round in 0..<12 {
+                if seed > 2, !isLost, history.count > 1, chance.next() % 30 == 0 {
+                    (disk, isLost) = (history[Int(chance.next() % UInt64(history.count - 1))], true)
+                }
+                for lane in StoreLane.allCases { try step(in: lane, mayFail: round < 3) }
+            }
+            #expect(acknowledged == count)
+        }
+        #expect((noticed > 0) == (seed > 2))
+    }
+
+    @Test("a store that refuses nothing still gets its saves")
+    func neverRefusing() {
+        var (plan, writes) = (StorePlan(isShared: true, marks: WriteMarks(run: 1)), 0)
+        for _ in 0..<10 {
+            plan.add(.probe)
+            while plan.take(in: .main, at: 0) != nil, writes < 100 {
+                writes += 1
+                _ = plan.written(in: .main, took: .zero) { _ in .done }
+            }
+        }
+        #expect(writes == 12)
+    }
+
     @Test("a slow reader does not make a later state rely on pieces that a stop has deleted")
     func slowReader() throws {
         var (plan, disk) = (StorePlan(isShared: false), Disk())

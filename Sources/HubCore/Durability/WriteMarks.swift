@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Finds out whether a shared store has *gone back*: whether it lacks a write that it had acknowledged to this node.
+///
+/// Each write carries a new ``StoreMark``, and the witness of the one before. The store refuses that witness unless it
+/// has lost the mark. A lane's marks take turns between two records, so that no write hides the loss of its predecessor.
+///
+/// Only a mark that was acknowledged is ever witnessed, and only by a write. So neither a lost answer nor a lagging
+/// replica looks like a loss.
+package struct WriteMarks: Sendable {
+    private let run: UInt64
+    private var counts = StoreLane.allCases.map { _ in UInt64(0) }
+    /// The acknowledged marks that no later one vouches for.
+    package private(set) var standing: [StoreMark] = []
+    /// Those that each lane's write under way witnesses.
+    private var witnessed = StoreLane.allCases.map { _ in [StoreMark]() }
+    /// How many witnesses the store has accepted without ever refusing one; `nil` once it has.
+    private var unrefused: Int? = 0
+
+    /// - Parameter run: unique to this run of the hub.
+    package init(run: UInt64) { self.run = run }
+
+    /// The last mark in each record that this run may have written.
+    package var all: [StoreMark] {
+        StoreLane.allCases.flatMap { lane in
+            counts[lane.rawValue] == 0 ? [] : [mark(in: lane, ahead: 0), mark(in: lane, ahead: 1)]
+        }
+    }
+
+    /// A store that refuses nothing breaks its contract, and would seem to go back with every write.
+    private var isUseless: Bool { unrefused ?? 0 >= 2 }
+
+    private func mark(in lane: StoreLane, ahead: UInt64) -> StoreMark {
+        let count = counts[lane.rawValue] + ahead
+        return StoreMark(run: run, slot: UInt8(lane.rawValue * 2) + UInt8(count % 2), count: count)
+    }
+
+    /// The records that go last in a lane's next write.
+    package mutating func take(in lane: StoreLane) -> [StoreWrite] {
+        witnessed[lane.rawValue] = isUseless ? [] : standing
+        return isUseless ? [] : standing.map(StoreWrite.init(witnessOf:)) + [StoreWrite(mark(in: lane, ahead: 1))]
+    }
+
+    /// The store has taken that write.
+    ///
+    /// - Returns: whether it had gone back.
+    package mutating func written(in lane: StoreLane, _ answer: (StoreKey) -> StoreAnswer) -> Bool {
+        if isUseless { return false }
+        // The other lane may have found the same loss meanwhile.
+        let asked = witnessed[lane.rawValue].filter(standing.contains)
+        let wentBack = asked.contains { if case .refused = answer(.mark($0.name)) { false } else { true } }
+        if !asked.isEmpty { unrefused = wentBack ? unrefused.map { $0 + 1 } : nil }
+        // A lane's own earlier mark is among those that it has witnessed, or another vouches for it.
+        standing = (wentBack ? [] : standing.filter { !asked.contains($0) }) + [mark(in: lane, ahead: 1)]
+        counts[lane.rawValue] += 1
+        return wentBack
+    }
+}
+
+extension StoreWrite {
+    package init(_ mark: StoreMark) { self.init(.mark(mark.name), version: mark.version, value: StoreMark.value) }
+
+    init(witnessOf mark: StoreMark) {
+        self.init(.mark(mark.name), version: mark.witnessVersion, value: StoreMark.witnessValue)
+    }
+
+    /// The store refuses it unless it has gone back. The deletions of its batch must wait for that refusal.
+    package var isWitness: Bool { if case .mark = key { value == StoreMark.witnessValue } else { false } }
+}

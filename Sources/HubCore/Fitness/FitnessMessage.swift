@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// How members compare their stores, clocks and settings. See ``FitnessWatch``.
+package enum FitnessMessage: Equatable, Sendable {
+    /// - `asked`: the sender's elapsed nanoseconds, which come back with the answer.
+    case question(asked: Int64, Need)
+    case answer(asked: Int64, FitnessReport)
+
+    package enum Need: UInt8, Sendable {
+        /// The receiver's last mark is enough.
+        case routine = 0
+        /// The receiver is to write a new mark first.
+        case freshMark = 1
+        /// The same, because the sender has missed one. The receiver should look for the sender's too.
+        case proof = 2
+    }
+}
+
+package struct FitnessReport: Equatable, Sendable {
+    package enum Standing: UInt8, Comparable, Sendable {
+        case unfit = 0
+        /// It has hosted nothing yet.
+        case new = 1
+        case hosting = 2
+        /// It has hosted for ``Limits/seniority``.
+        case senior = 3
+
+        package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    }
+
+    package var standing: Standing
+    /// Milliseconds since 1970.
+    package var wall: UInt64
+    package var sharesStore = false
+    /// `nil` if the sender could not write one.
+    package var mark: StoreMark?
+    /// Whether the mark was written after the question had arrived.
+    package var isFresh = false
+    /// See ``FitnessSettings/shared``.
+    package var settings: [String] = []
+
+    package init(_ standing: Standing, wall: UInt64) { (self.standing, self.wall) = (standing, wall) }
+}
+
+package struct FitnessSettings: Hashable, Sendable {
+    package var sharesStore = false
+    /// `nil` if clocks are not compared.
+    package var clockTolerance: Duration?
+    /// The settings that all members must have alike, each as `name: value`. Later releases may only append.
+    package var shared: [String] = []
+
+    package init() {}
+}
+
+/// Why a node must host nothing.
+package enum Misfit: Equatable, Sendable {
+    /// Its store lacks what these members write.
+    case store(unlike: [NodeName])
+    /// Most clocks are this far ahead of its own, or behind if negative.
+    case clock(Duration)
+
+    /// Whether it is about the store.
+    package var isOfStore: Bool { if case .store = self { true } else { false } }
+
+    package var text: String {
+        switch self {
+        case .store(let members):
+            "its store is not the one that the members use (\(members.prefix(10).map(\.rawValue).joined(separator: ", ")))"
+        case .clock(let lead):
+            "its clock is about \(lead.components.seconds.magnitude) s \(lead < .zero ? "ahead of" : "behind") most others"
+        }
+    }
+}
+
+/// One visit to the shared store, past its queue: write, then read.
+package struct StoreLook: Equatable, Sendable {
+    package var write: StoreMark?
+    package var read: [StoreMark] = []
+    package var readsClock = false
+
+    package struct Result: Equatable, Sendable {
+        /// Those of ``StoreLook/read`` that the store has; `nil` if it has failed.
+        package var found: Set<StoreMark>?
+        /// Milliseconds since 1970, if the store has a clock.
+        package var clock: UInt64?
+        /// Whether this node has saved anything since the last look.
+        package var hasSaved = false
+
+        package init() {}
+    }
+}
+
+package enum FitnessEvent: Equatable, Sendable {
+    /// The answer to ``FitnessNote/look(_:)``.
+    case looked(StoreLook.Result)
+    /// The store lacks a write of this node that it had acknowledged.
+    case storeWentBack
+}
+
+package enum FitnessNote: Equatable, Sendable {
+    /// Answer within ``Limits/storeProbe``.
+    case look(StoreLook)
+    /// Why this node hosts nothing; `nil` once it may again.
+    case misfit(Misfit?)
+    case trusted(TrustedClock)
+    /// `nil` once most clocks agree again.
+    case clocksDisputed(ClockDispute?)
+    /// This member writes to another store.
+    case otherStore(NodeName)
+    case otherSetting(NodeName, own: String, theirs: String)
+    /// Write again what a node keeps in the store beside processes, and rely on nothing that was read there.
+    case storeRenewed(wentBack: Bool)
+}

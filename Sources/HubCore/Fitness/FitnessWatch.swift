@@ -1,0 +1,354 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// Decides whether this node is *unfit* to host processes, because it has another store or another time than the members.
+///
+/// A member answers a question with its clock and a ``StoreMark``, and this node looks for that mark in its own store.
+///
+/// 1. A fresh mark that is found proves one store. No copy of the store has it.
+/// 2. A mark counts as missing only if the same read shows a later mark of this node, which a lagging replica lacks too.
+/// 3. The store may have gone back between the two. So only two misses in a row prove two stores.
+///
+/// Of two stores, that with more senior members is right, and then that with more members. A deploy with a wrong address
+/// therefore stops at its first node, and never takes the cluster over. ``ClockVote`` judges the clocks.
+///
+/// A new node waits for its first verdict. While all is well, a round asks one member, and writes only after a save.
+package struct FitnessWatch: Equatable, Sendable {
+    package enum Action: Equatable, Sendable {
+        case send(FitnessMessage, to: NodeName)
+        case note(FitnessNote)
+    }
+
+    private enum Store: Sendable { case unknown, same, missed, other }
+
+    private struct Peer: Equatable, Sendable {
+        let incarnation: Incarnation
+        /// The verdict waits for an answer to a question from this time on.
+        var awaitedFrom: Instant?
+        var report: FitnessReport?
+        var clock: ClockReading?
+        var store = Store.unknown
+        /// The mark of `report` has yet to be looked for.
+        var isUnread = false
+        /// `distantFuture` once it has been told.
+        var differsSince: Instant?
+    }
+
+    private struct Looking: Equatable, Sendable {
+        let began: Instant
+        let own: StoreMark?
+        let readsClock: Bool
+        let askers: [NodeName: Int64]
+        let reports: [NodeName: FitnessReport]
+    }
+
+    private let node: NodeName
+    private let run: UInt64
+    private let settings: FitnessSettings
+    private var actions: [Action] = []
+    private var peers: [NodeName: Peer] = [:]
+    private var lastAsked: NodeName = ""
+    package private(set) var nextTick: Instant?
+    /// The rounds that the verdict may still wait.
+    private var patience = Limits.fitnessPatience
+
+    private var marks: UInt64 = 0
+    private var shown: StoreMark?
+    private var hasSaved = false
+    private var looking: Looking?
+    private var isLookDue = false
+    /// The members that wait for a fresh mark, with the times of their questions.
+    private var askers: [NodeName: Int64] = [:]
+    private var storeClock: ClockReading?
+    /// `nil` while the verdict waits for the store's clock.
+    private var storeClockRead: Instant?
+    private var wallOffset: Int64?
+    private var trustedOffset: Int64?
+
+    /// Whether the node is a member of a side that may run processes.
+    package var mayHost = false
+    private var hostsSince: Instant?
+    package private(set) var misfit: Misfit?
+    private var dispute: ClockDispute?
+    /// Whether this node has hosted nothing yet, and has no verdict.
+    package private(set) var isWaiting = false
+
+    /// - Parameter run: unique to this run of the hub.
+    package init(node: NodeName, run: UInt64, _ settings: FitnessSettings) {
+        (self.node, self.run, self.settings) = (node, run, settings)
+    }
+
+    package mutating func takeActions() -> [Action] { exchange(&actions, with: []) }
+
+    // MARK: Events
+
+    /// - Parameter members: the other members whose releases answer.
+    package mutating func see(_ members: [NodeName: Incarnation], at now: Instant) {
+        peers = peers.filter { members[$0] == $1.incarnation }
+        let news = members.filter { peers[$0.key] == nil }.sorted { $0.key < $1.key }
+        for (name, incarnation) in news {
+            peers[name] = Peer(incarnation: incarnation)
+            doubt(name, at: now)
+        }
+        if nextTick == nil { (nextTick, isLookDue, wallOffset) = (now.advanced(by: pause), true, now.wallOffset) }
+        proceed(at: now)
+    }
+
+    package mutating func hear(_ message: FitnessMessage, from name: NodeName, at now: Instant) {
+        switch message {
+        case .question(let asked, let need):
+            if need == .routine || !settings.sharesStore {
+                actions.append(.send(.answer(asked: asked, report(shown, isFresh: false, at: now)), to: name))
+            } else if askers.count < Limits.peers {
+                askers[name] = asked
+            }
+            if need == .proof, peers[name]?.store == .same, peers[name]?.awaitedFrom == nil { doubt(name, at: now) }
+        case .answer(let asked, let report): hear(report, from: name, asked: Instant(nanoseconds: asked), at: now)
+        }
+        proceed(at: now)
+    }
+
+    package mutating func looked(_ result: StoreLook.Result, at now: Instant) {
+        guard let look = looking.take() else { return }
+        hasSaved = hasSaved || result.hasSaved
+        let own = result.found == nil ? nil : look.own
+        shown = own ?? shown
+        for (name, asked) in look.askers.sorted(by: { $0.key < $1.key }) {
+            actions.append(.send(.answer(asked: asked, report(own, isFresh: true, at: now)), to: name))
+        }
+        let isCurrent = own.flatMap { result.found?.contains($0) } ?? false
+        for (name, report) in look.reports.sorted(by: { $0.key < $1.key }) {
+            let isFound = report.mark.flatMap { result.found?.contains($0) }
+            if report.isFresh {
+                compared(with: name, isFound: isFound == false && !isCurrent ? nil : isFound, at: now)
+            } else if isFound == false {
+                doubt(name, at: now)
+            }
+        }
+        if look.readsClock {
+            storeClockRead = now
+            let new = result.clock.map { ClockReading($0, asked: look.began, answered: now) }
+            if let new, disagrees(exchange(&storeClock, with: new), at: now) != disagrees(new, at: now), !isNew {
+                doubtMembers(at: now)
+            }
+        }
+        proceed(at: now)
+    }
+
+    /// The store may be another one now.
+    package mutating func storeWentBack(at now: Instant) {
+        doubtMembers(at: now)
+        proceed(at: now)
+    }
+
+    package mutating func round(at now: Instant) {
+        guard let due = nextTick, due <= now else { return }
+        patience = max(0, patience - 1)
+        let names = peers.keys.sorted()
+        let next = names.first { $0 > lastAsked } ?? names.first
+        lastAsked = next ?? ""
+        for name in names {
+            if peers[name].map({ isInDoubt($0, at: now) }) == true {
+                ask(name, at: now)
+            } else if name == next {
+                actions.append(.send(.question(asked: now.nanoseconds, .routine), to: name))
+            }
+        }
+        (nextTick, isLookDue) = (now.advanced(by: pause), true)
+        proceed(at: now)
+    }
+
+    // MARK: Comparing
+
+    private var isNew: Bool { hostsSince == nil && misfit == nil }
+    private var awaitsStoreClock: Bool {
+        settings.sharesStore && settings.clockTolerance != nil && storeClockRead == nil
+    }
+    private var awaitsAnswers: Bool { patience > 0 && peers.values.contains { $0.awaitedFrom != nil } }
+    private var pause: Duration { awaitsAnswers ? Limits.hurriedFitnessRound : Limits.fitnessRound }
+
+    private func standing(at now: Instant) -> FitnessReport.Standing {
+        guard misfit == nil else { return .unfit }
+        return hostsSince.map { $0.duration(to: now) >= Limits.seniority ? .senior : .hosting } ?? .new
+    }
+
+    private func report(_ mark: StoreMark?, isFresh: Bool, at now: Instant) -> FitnessReport {
+        var report = FitnessReport(standing(at: now), wall: now.wallMilliseconds)
+        (report.sharesStore, report.settings) = (settings.sharesStore, settings.shared)
+        (report.mark, report.isFresh) = (mark, isFresh)
+        return report
+    }
+
+    private func disagrees(_ clock: ClockReading?, at now: Instant) -> Bool {
+        guard let lead = clock?.lead(at: now), let tolerance = settings.clockTolerance else { return false }
+        return max(lead, .zero - lead) > tolerance
+    }
+
+    private func isInDoubt(_ peer: Peer, at now: Instant) -> Bool {
+        peer.awaitedFrom != nil || disagrees(peer.clock, at: now)
+            || (settings.sharesStore && peer.report?.sharesStore == true && peer.store != .same)
+    }
+
+    private mutating func ask(_ name: NodeName, at now: Instant) {
+        let hasMissed = peers[name]?.store == .missed || peers[name]?.store == .other
+        let need: FitnessMessage.Need = !settings.sharesStore ? .routine : hasMissed ? .proof : .freshMark
+        actions.append(.send(.question(asked: now.nanoseconds, need), to: name))
+    }
+
+    /// Asks a member, and puts the verdict off until it has answered.
+    private mutating func doubt(_ name: NodeName, at now: Instant) {
+        guard peers[name] != nil else { return }
+        peers[name]?.awaitedFrom = now
+        peers[name]?.isUnread = false
+        patience = Limits.fitnessPatience
+        if nextTick != nil { Instant.lower(&nextTick, to: now.advanced(by: Limits.hurriedFitnessRound)) }
+        ask(name, at: now)
+    }
+
+    /// What one member has shown may be true of all by now.
+    private mutating func doubtMembers(at now: Instant) {
+        for name in peers.keys.sorted() where peers[name]?.awaitedFrom == nil { doubt(name, at: now) }
+    }
+
+    private mutating func hear(_ report: FitnessReport, from name: NodeName, asked: Instant, at now: Instant) {
+        guard var peer = peers[name], asked <= now, asked >= peer.awaitedFrom ?? asked else { return }
+        let isCompared = settings.sharesStore && report.sharesStore
+        if isCompared, !report.isFresh, peer.awaitedFrom != nil || peer.isUnread { return }
+        if report.isFresh, report.mark != nil, report.mark == peer.report?.mark { return }
+        let clock = ClockReading(report.wall, asked: asked, answered: now)
+        let hasChanged = disagrees(clock, at: now) != disagrees(peer.clock, at: now)
+        peer.isUnread = isCompared && report.mark != nil && report.mark != peer.report?.mark
+        if !peer.isUnread { peer.awaitedFrom = nil }
+        (peer.report, peer.clock) = (report, clock)
+        compareSettings(of: name, &peer, at: now)
+        if hasChanged, !isNew {
+            // The store's clock is read before the verdict, in the same look as the marks.
+            doubtMembers(at: now)
+            (storeClockRead, isLookDue) = (nil, true)
+        }
+        peers[name] = peer
+    }
+
+    private mutating func compareSettings(of name: NodeName, _ peer: inout Peer, at now: Instant) {
+        let differences = zip(settings.shared, peer.report?.settings ?? []).filter { $0 != $1 }
+        let since = peer.differsSince ?? now
+        peer.differsSince = differences.isEmpty ? nil : since
+        guard !differences.isEmpty, since.advanced(by: Limits.mixedSettings) <= now else { return }
+        peer.differsSince = .distantFuture
+        for (own, theirs) in differences { actions.append(.note(.otherSetting(name, own: own, theirs: theirs))) }
+    }
+
+    /// - Parameter isFound: `nil` if the look proves nothing.
+    private mutating func compared(with name: NodeName, isFound: Bool?, at now: Instant) {
+        guard let before = peers[name]?.store else { return }
+        peers[name]?.awaitedFrom = nil
+        switch (isFound, before) {
+        case (true?, _): peers[name]?.store = .same
+        case (false?, .unknown), (false?, .same):
+            peers[name]?.store = .missed
+            doubtMembers(at: now)
+        case (false?, .missed):
+            peers[name]?.store = .other
+            actions.append(.note(.otherStore(name)))
+        case (false?, .other), (nil, _): break
+        }
+    }
+
+    private mutating func proceed(at now: Instant) {
+        if let last = wallOffset, Duration.milliseconds((now.wallOffset - last).magnitude) > Limits.clockStep {
+            // After a pause of the whole machine, it is the elapsed time that has fallen behind.
+            for name in peers.keys.sorted() {
+                peers[name]?.clock = nil
+                doubt(name, at: now)
+            }
+            (wallOffset, storeClock, storeClockRead, isLookDue) = (now.wallOffset, nil, nil, true)
+        }
+        if settings.sharesStore, looking == nil { beginLook(at: now) }
+        if nextTick != nil { judge(at: now) }
+    }
+
+    private mutating func beginLook(at now: Instant) {
+        let reports = peers.compactMapValues { $0.isUnread ? $0.report : nil }
+        let needsMark = !askers.isEmpty || reports.values.contains(where: \.isFresh)
+        guard needsMark || isLookDue else { return }
+        var look = StoreLook()
+        if needsMark || hasSaved {
+            marks += 1
+            look.write = StoreMark(run: run, slot: StoreMark.shownSlot, count: marks)
+        }
+        look.read = reports.sorted { $0.key < $1.key }.compactMap(\.value.mark) + [look.write].compactMap(\.self)
+        let age = storeClockRead?.duration(to: now) ?? Limits.storeClockRead
+        look.readsClock =
+            settings.clockTolerance != nil && (age >= Limits.storeClockRead || disagrees(storeClock, at: now))
+        looking = Looking(began: now, own: look.write, readsClock: look.readsClock, askers: askers, reports: reports)
+        for name in reports.keys { peers[name]?.isUnread = false }
+        (askers, hasSaved, isLookDue) = ([:], false, false)
+        actions.append(.note(.look(look)))
+    }
+
+    // MARK: The verdict
+
+    private mutating func judge(at now: Instant) {
+        let isOpen = (awaitsAnswers || awaitsStoreClock) && !isVouchedFor(at: now)
+        isWaiting = isOpen && isNew
+        if isOpen { return }
+        var (found, dispute) = (storeMisfit(at: now), ClockDispute?.none)
+        if let tolerance = settings.clockTolerance {
+            let clocks = peers.values.compactMap(\.clock) + [storeClock].compactMap(\.self)
+            switch ClockVote(clocks, tolerance: tolerance, at: now) {
+            case .wrong(let lead): found = found ?? .clock(lead)
+            case .disputed(let range):
+                dispute = range
+                fallthrough
+            case .right:
+                guard mayHost, exchange(&trustedOffset, with: wallOffset) != wallOffset else { break }
+                actions.append(.note(.trusted(TrustedClock(offset: now.wallOffset, tolerance: tolerance))))
+            }
+        }
+        if dispute.differs(from: self.dispute) {
+            self.dispute = dispute
+            actions.append(.note(.clocksDisputed(dispute)))
+        }
+        if found?.isOfStore != misfit?.isOfStore {
+            misfit = found
+            actions.append(.note(.misfit(found)))
+        }
+        hostsSince = misfit != nil ? nil : hostsSince ?? (mayHost ? now : nil)
+    }
+
+    /// A newcomer need not wait for all members once one that hosts processes has its store and its time.
+    private func isVouchedFor(at now: Instant) -> Bool {
+        guard isNew, !disagrees(storeClock, at: now),
+            !peers.values.contains(where: { $0.store == .missed || $0.store == .other || disagrees($0.clock, at: now) })
+        else { return false }
+        return peers.values.contains {
+            $0.report?.standing ?? .new >= .hosting && ($0.store == .same || !settings.sharesStore)
+        }
+    }
+
+    private func storeMisfit(at now: Instant) -> Misfit? {
+        func side(_ store: Store) -> [(name: NodeName, standing: FitnessReport.Standing)] {
+            peers.compactMap { $1.store == store ? ($0, $1.report?.standing ?? .new) : nil }
+        }
+        func weight(of side: [(name: NodeName, standing: FitnessReport.Standing)]) -> [Int] {
+            [side.count { $0.standing == .senior }, side.count, side.reduce(0) { $0 + Int($1.standing.rawValue) }]
+        }
+        let (own, others) = (side(.same) + [(node, standing(at: now))], side(.other))
+        guard let first = others.map(\.name).min() else {
+            // The members with the right store may only be away.
+            return misfit?.isOfStore == true && !own.contains { $0.standing >= .hosting } ? misfit : nil
+        }
+        let (ours, theirs) = (weight(of: own), weight(of: others))
+        let isRight = ours == theirs ? own.contains { $0.name < first } : theirs.lexicographicallyPrecedes(ours)
+        return isRight ? nil : .store(unlike: others.map(\.name).sorted())
+    }
+}
+
+extension ClockDispute? {
+    /// Readings vary a little, which is no news.
+    fileprivate func differs(from other: Self) -> Bool {
+        guard let own = self, let other else { return self != other }
+        return [own.earlier - other.earlier, own.later - other.later].contains {
+            max($0, .zero - $0) > Limits.clockStep
+        }
+    }
+}

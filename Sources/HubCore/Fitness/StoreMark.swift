@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/// A tiny record whose version only grows. A store that has it has every write that was acknowledged before it.
+///
+/// Each run of a hub on a node has marks of its own, so no copy of the store that was made earlier can have them.
+package struct StoreMark: Hashable, Sendable {
+    /// The slot of the mark that a node shows to the members. ``WriteMarks`` has the lower ones.
+    package static let shownSlot = UInt8.max
+    /// Ends the hub id of marks. It sorts last, so a write that waits for a row has locked no mark.
+    package static let hubSuffix = "\t~marks"
+    package static let value: [UInt8] = [1]
+    package static let witnessValue: [UInt8] = [0]
+
+    package let run: UInt64
+    package let slot: UInt8
+    /// From 1.
+    package let count: UInt64
+
+    package init(run: UInt64, slot: UInt8, count: UInt64) { (self.run, self.slot, self.count) = (run, slot, count) }
+
+    package var name: ChildID { ChildID("\(String(run, radix: 16))/\(slot)") }
+    package var version: [UInt8] { Self.bytes(count &* 2) }
+    /// A store refuses a write with this version exactly if it has the mark. Such a write is the mark's *witness*.
+    package var witnessVersion: [UInt8] { Self.bytes(count &* 2 &- 1) }
+
+    /// - Parameter stored: the version of the record with its name.
+    package func isIn(_ stored: [UInt8]?) -> Bool { stored?.lexicographicallyPrecedes(version) == false }
+
+    private static func bytes(_ number: UInt64) -> [UInt8] { withUnsafeBytes(of: number.bigEndian, Array.init) }
+}

@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+extension FitnessMessage {
+    func encode(into writer: inout ByteWriter) throws(WireFault) {
+        switch self {
+        case .question(let asked, let need):
+            writer.u8(0)
+            writer.u64(UInt64(bitPattern: asked))
+            writer.u8(need.rawValue)
+        case .answer(let asked, let report):
+            writer.u8(1)
+            writer.u64(UInt64(bitPattern: asked))
+            writer.u8(report.standing.rawValue)
+            writer.varint(report.wall)
+            writer.u8((report.sharesStore ? 1 : 0) | (report.isFresh ? 2 : 0) | (report.mark == nil ? 0 : 4))
+            if let mark = report.mark {
+                writer.u64(mark.run)
+                writer.u8(mark.slot)
+                writer.varint(mark.count)
+            }
+            try writer.rowCount(report.settings.count)
+            for setting in report.settings { writer.text(setting) }
+        }
+    }
+
+    /// Returns `nil` for a message that only a later release knows.
+    init?(from reader: inout ByteReader) throws(WireFault) {
+        let tag = try reader.u8()
+        guard tag <= 1 else { return nil }
+        let (asked, word) = (Int64(bitPattern: try reader.u64()), try reader.u8())
+        guard tag == 1 else {
+            self = .question(asked: asked, Need(rawValue: word) ?? .freshMark)
+            return
+        }
+        var report = FitnessReport(.init(rawValue: word) ?? .hosting, wall: try reader.varint())
+        let flags = try reader.u8()
+        (report.sharesStore, report.isFresh) = (flags & 1 != 0, flags & 2 != 0)
+        if flags & 4 != 0 {
+            report.mark = StoreMark(run: try reader.u64(), slot: try reader.u8(), count: try reader.varint())
+        }
+        for _ in 0..<(try reader.count(limit: Limits.comparedSettings.count)) {
+            report.settings.append(try reader.text(limit: Limits.comparedSettings.bytes))
+        }
+        self = .answer(asked: asked, report)
+    }
+}

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import Synchronization
+
+// Writes and reads the marks by which a node tells that it has the members' store, and that this has not gone back.
+
+extension HubStorage {
+    /// It also looks for the writer's marks, so that a node which saves nothing notices a loss too.
+    func perform(_ look: StoreLook) async -> StoreLook.Result {
+        let own = writer.marks?.standing ?? []
+        let answer = await calls.deadlines.within(Limits.storeProbe) { [self] in
+            var result = StoreLook.Result()
+            if let mark = look.write { _ = try await store.write([writer.record(StoreWrite(mark))]) }
+            result.found = try await find(look.read + own)
+            if look.readsClock { result.clock = try? await (store as? any TimeTelling)?.time() }
+            return result
+        }
+        var result = (try? answer?.get()) ?? StoreLook.Result()
+        writer.looked(for: own, found: result.found)
+        result.hasSaved = looked.withLock { last in
+            defer { last = (look.write ?? last.shown, own) }
+            return last.own != own
+        }
+        return result
+    }
+
+    private func find(_ marks: [StoreMark]) async throws -> Set<StoreMark> {
+        if marks.isEmpty { return [] }
+        let records = try await store.read(marks.map { key(.mark($0.name)) })
+        let versions = Dictionary(records.map { ($0.key.child, $0.version) }) { first, _ in first }
+        return Set(marks.filter { $0.isIn(versions[$0.name]) })
+    }
+
+    /// Marks that are left, as after a crash, only take space.
+    func deleteMarks() async {
+        let marks = writer.endMarks() + [looked.withLock { $0.shown }].compactMap(\.self)
+        guard !marks.isEmpty else { return }
+        let tombstones = marks.map { StoredRecord(key: key(.mark($0.name)), version: $0.version, value: []) }
+        _ = await calls.deadlines.within(Limits.promptProbe) { [store] in try await store.delete(tombstones) }
+    }
+}

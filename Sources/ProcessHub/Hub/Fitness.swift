@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Logging
+internal import Synchronization
+
+/// Performs and tells what a hub's ``FitnessWatch`` decides.
+final class Fitness: Sendable {
+    private let hub: HubID
+    private let calls: CallDriver
+    private let storage: HubStorage?
+    private let claimant: Claimant?
+    private let logger: Logger
+    private let post: @Sendable (FitnessEvent) -> Void
+    private let state = Mutex<(misfit: Misfit?, storeRenewed: @Sendable () -> Void)>((nil, {}))
+
+    init(
+        of hub: HubID, _ calls: CallDriver, _ storage: HubStorage?, _ claimant: Claimant?, _ logger: Logger,
+        post: @escaping @Sendable (FitnessEvent) -> Void
+    ) {
+        (self.hub, self.calls, self.storage, self.claimant) = (hub, calls, storage, claimant)
+        (self.logger, self.post) = (logger, post)
+    }
+
+    var misfit: Misfit? { state.withLock { $0.misfit } }
+
+    func bind(storeRenewed: @escaping @Sendable () -> Void) { state.withLock { $0.storeRenewed = storeRenewed } }
+
+    func end() {
+        calls.context.clocks.set(nil, of: hub)
+        if misfit != nil { calls.meters.unfit(false, for: hub.rawValue) }
+    }
+
+    func perform(_ note: FitnessNote) {
+        switch note {
+        // The task ends when the store answers or its time is up.
+        case .look(let look): Task.detached { self.post(.looked(await self.storage?.perform(look) ?? .init())) }
+        case .misfit(let misfit): become(misfit)
+        case .trusted(let clock): calls.context.clocks.trust(clock)
+        case .clocksDisputed(let dispute):
+            calls.context.clocks.set(dispute, of: hub)
+            guard let dispute else { return logger.notice("the clocks are no longer in dispute") }
+            logger.warning(
+                "the clocks disagree, and no majority says which is right: expiries wait for the slowest",
+                metadata: [
+                    "secondsBehind": "\(dispute.earlier.components.seconds)",
+                    "secondsAhead": "\(dispute.later.components.seconds)",
+                ])
+        case .otherStore(let member):
+            logger.error(
+                "a member writes to another store than this node: compare their addresses",
+                metadata: ["member": "\(Escaped(member.rawValue))"])
+        case .otherSetting(let member, let own, let theirs):
+            logger.warning(
+                "a member has had another setting for ten minutes: all members need the same",
+                metadata: ["member": "\(Escaped(member.rawValue))", "here": "\(own)", "there": "\(Escaped(theirs))"])
+        case .storeRenewed(let wentBack): renewStore(wentBack: wentBack)
+        }
+    }
+
+    private func become(_ misfit: Misfit?) {
+        state.withLock { $0.misfit = misfit }
+        storage?.reader.isOfOtherStore.store(misfit?.isOfStore == true, ordering: .relaxed)
+        calls.meters.unfit(misfit != nil, for: hub.rawValue)
+        guard let misfit else { return logger.notice("this node has the members' store and time, and takes processes") }
+        logger.error("this node hosts nothing, because \(Escaped(misfit.text))")
+    }
+
+    private func renewStore(wentBack: Bool) {
+        if wentBack {
+            calls.meters.count(.storeWentBack)
+            logger.critical(
+                """
+                the store has gone back, and lost writes that it had acknowledged: running processes are saved again, \
+                but those that sleep may have lost calls
+                """)
+        }
+        storage?.writeOwnRecords()
+        claimant?.claimAgain()
+        state.withLock { $0.storeRenewed }()
+    }
+}
