@@ -46,12 +46,13 @@ extension DurabilityMachine {
     /// Saves every running process again. Its state covers whatever the store has gone back to, so nothing is read.
     mutating func storeWentBack() {
         effects.append(.tell(.storeWentBack))
+        let own = node
         for id in flows.keys.sorted() {
             guard let flow = flows[id], flow.policy.hasState else { continue }
             if recordsFences, flow.standing == .serving {
                 effects.append(.store(.none, .saveFence(flow.child.id, flow.epoch, expires: flow.policy.mayBeBlank)))
             }
-            flows[id]?.source.linked(node, isNew: true)
+            flows[id]?.source.linked(own, isNew: true)
             unchosen.append(id)
         }
         workLater()
