@@ -106,6 +106,7 @@ paths:
                     items: {$ref: "#/components/schemas/Process"}
                   failingCount: {type: integer}
                   stuckSends: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/StuckSend"}}
+                  orphans: {type: array, maxItems: 20, items: {type: string}, description: A sentence for each kind that has stored entities and that no member runs}
                   crashCosts: {type: array, items: {type: string}, description: What a crash may cost each kind of this node}
                   quarantines:
                     type: array

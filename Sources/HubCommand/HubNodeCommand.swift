@@ -11,7 +11,8 @@ public import ProcessHub
 /// ```
 ///
 /// The program has the same flags, variables, configuration file and exit codes as `phub node`, and works with every
-/// `phub` command; `--help` lists the flags.
+/// `phub` command; `--help` lists the flags. With `check-release` as its first argument, it runs no node, and exits
+/// after `Hub.checkRelease`.
 public enum HubNodeCommand {
     /// Runs a node with one hub, configured from the command line, until a signal asks it to leave. Exits the program
     /// if the arguments are invalid or the node fails.
@@ -31,6 +32,15 @@ public enum HubNodeCommand {
         _ hub: HubID, _ configure: @escaping @Sendable (inout HubConfiguration) throws -> Void,
         while body: @escaping @Sendable (Hub) async throws -> Void
     ) async {
+        if CommandLine.arguments.dropFirst().first == CheckReleaseCommand.name {
+            do {
+                try await CheckReleaseCommand.parse(Array(CommandLine.arguments.dropFirst(2))).check(hub, configure)
+                // The code that follows expects a node to have run.
+                CheckReleaseCommand.exit()
+            } catch {
+                CheckReleaseCommand.exit(withError: error)
+            }
+        }
         do {
             let command = try ProgramCommand.parse()
             try await NodeProgram(command.options, hub: hub, configure).run(body)
@@ -43,7 +53,9 @@ public enum HubNodeCommand {
 private struct ProgramCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: CommandLine.arguments.first?.split(separator: "/").last.map(String.init),
-        abstract: "Runs a node that joins a cluster.", discussion: NodeOptions.discussion, version: ThisProgram.version)
+        abstract: "Runs a node that joins a cluster.",
+        discussion: NodeOptions.discussion + "\n\nTo check this release against a store, see check-release --help.",
+        version: ThisProgram.version)
 
     @OptionGroup var options: NodeOptions
 }

@@ -76,11 +76,7 @@ package struct NodeOptions: ParsableArguments {
     package func settings(
         environment: [String: String] = ProcessInfo.processInfo.environment
     ) throws(NodeConfiguration.Fault) -> NodeConfiguration {
-        var settings = NodeConfiguration()
-        if let file = config ?? NodeVariables(environment).text("config") {
-            settings = try NodeConfiguration.read(file)
-        }
-        settings.replace(with: try NodeConfiguration(environment: environment))
+        var settings = try NodeConfiguration(file: config, environment: environment)
         var flags = NodeConfiguration()
         (flags.name, flags.listen, flags.seeds, flags.dns, flags.cluster) = (name, listen, seeds, dns, cluster)
         (flags.advertise, flags.ownership) = (advertise, ownership)
@@ -91,6 +87,15 @@ package struct NodeOptions: ParsableArguments {
         flags.labels = try NodeConfiguration.labels(labels, from: "--label")
         settings.add(flags)
         return settings
+    }
+}
+
+extension NodeConfiguration {
+    /// The settings of the file, which a flag or a variable names, and over them those of the variables.
+    init(file: String?, environment: [String: String]) throws(Fault) {
+        self.init()
+        if let file = file ?? NodeVariables(environment).text("config") { self = try NodeConfiguration.read(file) }
+        replace(with: try NodeConfiguration(environment: environment))
     }
 }
 

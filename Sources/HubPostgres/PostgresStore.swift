@@ -16,7 +16,7 @@ public import HubStores
 public struct PostgresStore: HubStore {
     private static let writing = Schema.change("process_hub_write", parameters: 6)
     private static let writingAndReading = Schema.change("process_hub_write_and_read", parameters: 10)
-    private let database: Database
+    private var database: Database
     private var cluster: ClusterName = ""
 
     /// A store that sends its statements through `driver`.
@@ -114,6 +114,14 @@ extension PostgresStore: ReadingInWrites {
             if row[5].isEmpty { found.append(record) } else { refused.insert(record.key) }
         }
         return (refused, found)
+    }
+}
+
+extension PostgresStore: ReadOnlyOpening {
+    package func forReadingOnly() -> any HubStore {
+        var store = self
+        store.database = Database(database.driver, isReadOnly: true)
+        return store
     }
 }
 

@@ -271,6 +271,24 @@ enum DocumentedEntity {
     }
 }
 
+extension DocumentedEntity {
+    // Doc: Growing.swift
+    struct Reminder: Growing {
+        var text = ""
+        var isUrgent = false  // Added later. Earlier reminders are not urgent.
+    }
+    // Doc: end
+
+    static func check() async throws {
+        // Doc: Hub+Releases.swift
+        try await Hub.checkRelease("shop") {
+            $0.processes = [Cart.self]
+            $0.store = .directory("/var/lib/shop")
+        }
+        // Doc: end
+    }
+}
+
 struct Invoice: Sendable {}
 
 // Doc: Hub+Hooks.swift

@@ -25,6 +25,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var events: [ShownPastEvent]
     /// The longest first. A node of an earlier release leaves it out.
     package var stuckSends: [ShownStuckSend]?
+    /// A sentence for each kind that has stored entities, and that no member runs. Earlier releases have none.
+    package var orphans: [String]?
 }
 
 /// What a member says of itself.

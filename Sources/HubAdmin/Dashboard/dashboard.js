@@ -151,11 +151,12 @@ function troubleOf({ isAnswering, health }) {
 
 /** What is wrong, in a line each. */
 function showVerdict(overview) {
-    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [] } = overview;
+    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [], orphans = [] } = overview;
     const lines = [
         ...dead.map((node) => ({ tone: "bad", text: `Node ${node.name} died ${distance(node.time, now())}: ${node.why}.` })),
         ...nodes.filter(troubleOf).map((node) => ({ tone: "bad", text: `Node ${node.name} ${troubleOf(node)}.` })),
         ...quarantines.filter(({ id }) => id === null).map(({ kind, why }) => ({ tone: "bad", text: `The kind ${kind} is quarantined: ${why}.` })),
+        ...orphans.map((text) => ({ tone: "bad", text: `The ${text}.` })),
     ];
     if (failing.length > 0) {
         const [process, more] = [failing[0], failingCount > 1 ? ` and ${plural(failingCount - 1, "other")} fail` : " fails"];

@@ -58,7 +58,8 @@ struct OverviewRoutes: Sendable {
                 hub.kinds.map { "\($0) in hub \(hub.id) loses \(hub.crashCost(of: $0))." }
             },
             events: all.flatMap(\.events).shown,
-            stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) })
+            stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
+            orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)))
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.

@@ -84,6 +84,18 @@ extension StartFault {
     /// No failure of the process: whoever asked for it looks for its stored specification, and asks again.
     package static let wrongSpeculation = StartFault(.startFailed, "its stored specification is needed")
 
+    /// How the text of a fault begins if the kind cannot decode the state. Earlier releases show it as a thrown error.
+    package static let unreadableMark = "this release cannot read the saved state of "
+
+    /// Why the start fails, if it does so for as long as this release runs.
+    package var unreadable: String? {
+        switch self {
+        case .initializerThrew(let text) where text.hasPrefix(Self.unreadableMark): text
+        case .undecodableArguments(let text): "its arguments do not fit: \(text)"
+        default: nil
+        }
+    }
+
     /// The code and the reason, if the start failed because of a trap.
     package var trap: (code: HubError.Code, reason: String)? {
         refusal.flatMap { [.trapped, .quarantined].contains($0.code) ? $0 : nil }

@@ -52,6 +52,7 @@ package struct HostedChild: Hashable, Sendable {
         var claimed = Epoch.none
         var fenced = Epoch.none
         var failedMoves: UInt8 = 0
+        var wasRefused = false
         var staysUntil = Instant(nanoseconds: .min)
         var turns: UInt64 = 0
         var countedUntil: Instant?
@@ -160,6 +161,12 @@ extension HostedChild {
     package var claimed: Epoch {
         get { rare.isEmpty ? .none : rare[0].claimed }
         set { note { $0.claimed = newValue } }
+    }
+
+    /// Whether the last failed move ended because its target did not take the state.
+    package var wasRefused: Bool {
+        get { known.wasRefused }
+        set { note { $0.wasRefused = newValue } }
     }
 
     /// The number of consecutive failed moves.

@@ -44,7 +44,9 @@ extension Hosting {
         else { return }
         if child.phase == .active, !child.isStateOnly, hub.isStuck(slot, before: owner) { return }
         // A draining node consults the strategy again without waiting.
-        if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0 { return resumeWaiting(place, &hub) }
+        if child.staysUntil > hub.now, hub.drain == nil || child.failedMoves > 0, !isOnLastTry(child, &hub) {
+            return resumeWaiting(place, &hub)
+        }
         guard canLeave else {
             if !child.waitsToLeave {
                 moveQueue.append(child.slot)
@@ -277,6 +279,24 @@ extension Hosting {
         stay(place, atLeast: rest ?? .zero, &hub)
     }
 
+    /// Handles a target that has got the state and not taken it, as when its release cannot decode it.
+    private mutating func refusedState(_ place: UInt32, _ move: MoveSource, _ hub: inout HubContext) {
+        guard let child = children[place] else { return }
+        if isOnLastTry(child, &hub), move.next(among: others(for: child.slot.slot, &hub)) == nil {
+            let id = hub.registry.id(of: child.slot.slot)
+            hub.drain?.failed.append(id)
+            abandonMove(of: place, child, &hub)
+            return order(place, .shutdown, &hub)
+        }
+        declined(place, &hub)
+        children.change(place) { $0.wasRefused = true }
+    }
+
+    /// A node that leaves does not wait for a member to take a refused state, if its store keeps that state anyway.
+    private func isOnLastTry(_ child: HostedChild, _ hub: inout HubContext) -> Bool {
+        child.wasRefused && child.phase == .active && hub.drain?.leaves == true && hub.settings.registry.isRecorded
+    }
+
     /// The nodes that would own the child, the best first.
     private mutating func ranking(of slot: Slot, _ hub: inout HubContext) -> [NodeName] {
         hub.candidates.ranking(
@@ -297,6 +317,7 @@ extension Hosting {
         let kept = child.leaving?.kept.map { KeptState($0, since: hub.now) }
         children.change(place) { child in
             child.failedMoves = UInt8(clamping: failures)
+            child.wasRefused = false
             child.staysUntil = until
             child.move = nil
             if child.phase != .active { child.state = kept ?? child.state }
@@ -402,7 +423,8 @@ extension Hosting {
     ) {
         if let place = leaving(child, under: epoch, to: peer, &hub), let move = children[place]?.leaving {
             switch move.stage {
-            case .offered, .handing: declined(place, &hub)
+            case .offered: declined(place, &hub)
+            case .handing: refusedState(place, move, &hub)
             case .sealing: break  // ignored; the transfer that follows times out
             // Back off, because the target may keep failing to apply a newer state.
             case .committed where move.isRepeated && phase(place) == .given: stay(place, &hub)

@@ -88,6 +88,8 @@ package struct Agenda: Sendable {
     package private(set) var initialTimers: [String] = []
     /// Those that this instance's initializer has set, until the instance begins.
     private var initial: [KeptTimer]? = []
+    /// Those that it has cancelled, and that a predecessor's state may bring.
+    private var cancelled: Set<String> = []
     let origin: Stamp
 
     /// Something has changed that no turn has ended with.
@@ -132,7 +134,7 @@ package struct Agenda: Sendable {
 // MARK: - Beginning and ending
 
 extension Agenda {
-    /// Replaces the state by that of a predecessor. What the initializer has done is dropped, but for new timers.
+    /// Replaces the state by that of a predecessor. What the initializer has done is dropped, but for its timers.
     package mutating func adopt(_ new: LibraryState, initialTimers: [String]) {
         (state, self.initialTimers, courier) = (new, initialTimers, Courier(after: courier))
         for name in firing.keys { firing[name] = false }
@@ -151,6 +153,11 @@ extension Agenda {
     /// - Parameter since: a time before its first snapshot; `nil` if that may have been taken.
     /// - Returns: the commit of that snapshot, if anything waits for it.
     package mutating func begin(since: Instant?, at wall: WallTime = 0) -> Commit? {
+        for name in exchange(&cancelled, with: []).sorted() where state.timers[name] != nil {
+            record(.timerRemoved(name))
+            // After a rollback, the earlier initializer sets it again.
+            initialTimers.removeAll { $0 == name }
+        }
         for timer in initial.take() ?? [] {
             guard !initialTimers.contains(timer.name) else {
                 revise(timer, at: wall)
@@ -166,12 +173,16 @@ extension Agenda {
         return settings.isSynchronous || !state.sends.isEmpty ? beginCommit(since: since) : nil
     }
 
-    /// Gives a timer that an earlier initializer has set the period that this one asks for.
+    /// Gives a timer that an earlier initializer has set the period and the method that this one asks for.
     private mutating func revise(_ new: KeptTimer, at wall: WallTime) {
         guard var kept = state.timers[new.name], kept.setter != .method else { return }
         guard kept.period != new.period else {
-            guard kept.setter == .unknown, kept.call == new.call else { return }
-            kept.setter = .initializer
+            if kept.setter == .initializer, kept.call.method != new.call.method {
+                (kept.call, kept.failures) = (new.call, Failures())
+            } else {
+                guard kept.setter == .unknown, kept.call == new.call else { return }
+                kept.setter = .initializer
+            }
             return record(.timer(kept))
         }
         guard kept.setter == .initializer else { return warnings.unchangedTimers.append(new.name) }
@@ -290,12 +301,14 @@ extension Agenda {
         var timer = timer
         timer.setter = initial == nil ? .method : .initializer
         initial?.append(timer)
+        cancelled.remove(timer.name)
         if firing[timer.name] != nil { firing[timer.name] = false }
         record(.timer(timer))
     }
 
     package mutating func cancel(timer name: String) {
         initial?.removeAll { $0.name == name }
+        if initial != nil { cancelled.insert(name) }
         if firing[name] != nil { firing[name] = false }
         if state.timers[name] != nil { record(.timerRemoved(name)) }
     }

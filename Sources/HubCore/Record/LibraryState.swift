@@ -140,6 +140,9 @@ package struct CallBack: Hashable, Sendable {
         name.utf8.starts(with: "then 1000".utf8) && name.utf8.dropFirst(21).first == 0x20
     }
 
+    /// The call as it is made if the send is given up.
+    package var sample: KeptCall { call(with: .givenUp(.unknown)) }
+
     func call(with answer: Answer) -> KeptCall {
         let bytes: [UInt8] =
             switch answer {

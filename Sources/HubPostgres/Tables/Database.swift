@@ -7,8 +7,12 @@ final class Database: Sendable {
     let driver: any PostgresDriver
     private let isPrepared = Atomic(false)
     private let hasReadingWrite = Atomic(false)
+    private let isReadOnly: Bool
 
-    init(_ driver: any PostgresDriver) { self.driver = driver }
+    /// - Parameter isReadOnly: the tables must exist, and stay as they are.
+    init(_ driver: any PostgresDriver, isReadOnly: Bool = false) {
+        (self.driver, self.isReadOnly) = (driver, isReadOnly)
+    }
 
     /// - Parameter columns: how many each row must have.
     @discardableResult
@@ -44,6 +48,10 @@ final class Database: Sendable {
         guard version <= Schema.steps.count else {
             throw PostgresFailure(
                 "the hub's tables have version \(version), and this release knows only \(Schema.steps.count)")
+        }
+        if isReadOnly {
+            guard version > 0 else { throw PostgresFailure("no hub has used this database") }
+            return isPrepared.store(true, ordering: .relaxed)
         }
         if version < Schema.steps.count { _ = try await driver.rows(of: Schema.upgrade, []) }
         if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }

@@ -26,7 +26,7 @@ public import HubCore
 /// All functions throw ``DirectoryStoreError``. A failed call leaves existing records intact and can be retried.
 public final class DirectoryStore: HubStore {
     private let worker: DirectoryWorker
-    private let path: String
+    let path: String
 
     /// Creates a store without opening the directory yet.
     ///

@@ -113,9 +113,7 @@ final class DirectoryWorker: Sendable {
     // Reading.
 
     func read<Value: Sendable>(_ body: @escaping @Sendable (RecordFiles) throws -> Value) async throws -> Value {
-        try await withCheckedThrowingContinuation { answer in
-            readers.add { answer.resume(with: Result { try self.use(body) }) }
-        }
+        try await readers.perform { try self.use(body) }
     }
 
     // Merging.

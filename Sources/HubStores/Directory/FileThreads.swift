@@ -33,6 +33,10 @@ final class FileThreads: TaskExecutor {
         arrived.signal()
     }
 
+    func perform<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
+        try await withCheckedThrowingContinuation { answer in add { answer.resume(with: Result(catching: body)) } }
+    }
+
     func enqueue(_ job: consuming ExecutorJob) {
         let job = UnownedJob(job)
         add { job.runSynchronously(on: self.asUnownedTaskExecutor()) }

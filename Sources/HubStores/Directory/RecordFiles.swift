@@ -79,6 +79,12 @@ package final class RecordFiles: Sendable {
         self.seconds = seconds ?? { UInt32(clamping: time(nil)) }
     }
 
+    /// Opens a directory without locking or changing it. Do not write to the result.
+    init(reading path: String) throws {
+        (folder, limits, problems, seconds) = (try StoreFolder(reading: path), Limits(), ProblemList(), { 0 })
+        contents = Mutex(try Contents(of: folder, problems: problems, tidies: false))
+    }
+
     /// Writes several requests with one flush.
     ///
     /// - Returns: the rejected keys of each request.
@@ -229,7 +235,7 @@ extension StoredRecord {
 
 extension RecordFiles.Contents {
     /// Recovers the existing files.
-    fileprivate init(of folder: StoreFolder, problems: ProblemList) throws {
+    fileprivate init(of folder: StoreFolder, problems: ProblemList, tidies: Bool = true) throws {
         let names = try folder.names()
         let files = try names.compactMap(StoredName.init).sorted { $0.last < $1.last }.map { name in
             (name, try StoreFile(path: "\(folder.path)/\(name.text)", isNew: false, problems: problems))
@@ -240,12 +246,12 @@ extension RecordFiles.Contents {
         }
         for (name, file) in files {
             switch name {
-            case _ where name.isOutdated(among: merged): file.retire()
+            case _ where name.isOutdated(among: merged): if tidies { file.retire() }
             case .journal: try recent.replay(file)
             case .table(let numbers): tables.insert(try Table(file, numbers: numbers), at: 0)
             }
         }
-        for name in names where name.hasSuffix(RecordFiles.unfinishedEnding) {
+        for name in names where tidies && name.hasSuffix(RecordFiles.unfinishedEnding) {
             if StoredName(String(name.dropLast(RecordFiles.unfinishedEnding.count))) != nil { folder.remove(name) }
         }
         outdated = recent.bytes - recent.records.values.reduce(0) { $0 + $1.place.count }

@@ -31,9 +31,16 @@ final class StoreFolder: Sendable {
         try take()
     }
 
+    /// Takes no lock.
+    init(reading path: String) throws {
+        let folder = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        guard folder >= 0 else { throw DirectoryStoreError(path: path, systemCode: errno) }
+        (self.path, self.folder, lock) = (path, folder, -1)
+    }
+
     deinit {
         close(folder)
-        close(lock)
+        if lock >= 0 { close(lock) }
     }
 
     private static let lockName = "/lock"

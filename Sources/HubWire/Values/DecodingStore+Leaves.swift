@@ -55,7 +55,7 @@ extension DecodingStore {
 
     private func readListed<T: Decodable>(_ type: T.Type, at index: Int) throws -> T {
         let identity = ObjectIdentifier(type)
-        for leaf in leaves where leaf.type == identity {
+        for leaf in table.leaves where leaf.type == identity {
             if item(content(index)).kind == .array {
                 return try bytes(index, for: type).withUnsafeBytes { try read(type, leaf, $0, at: index) }
             }

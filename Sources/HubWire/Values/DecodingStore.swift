@@ -4,23 +4,25 @@
 ///
 /// The tape points into the input. It is cleared when decoding ends, so an escaped container finds no items.
 final class DecodingStore {
-    let leaves: [LeafTable.Leaf]
+    let table: LeafTable
     let limits: ValueLimits
     let audit: ReadingAudit?
-    private let sharedInfo: UserInfo
+    let sharedInfo: UserInfo
     private(set) lazy var userInfo: [CodingUserInfoKey: Any] = sharedInfo().mapValues { $0 }
     // Unchecked for speed: every access is one load or store, and runs no user code.
     @exclusivity(unchecked) var tape: Tape
     @exclusivity(unchecked) private var scopes = 0
     @exclusivity(unchecked) private var stack = StackFloor()
     var additions = Additions()
+    /// The last map that lacked a property, and the defaults that were made for it.
+    var defaults: (map: Int, owner: any Any.Type, properties: [ValueTree.Entry])?
 
     init(
         _ tape: consuming Tape, leaves: LeafTable, userInfo: @escaping UserInfo, limits: ValueLimits,
         audit: ReadingAudit?
     ) {
         self.tape = tape
-        self.leaves = leaves.leaves
+        table = leaves
         self.sharedInfo = userInfo
         self.limits = limits
         self.audit = audit
@@ -38,7 +40,7 @@ final class DecodingStore {
         }
         scopes &+= 1
         defer { scopes &-= 1 }
-        return try T(from: ValueReader(store: self, index: index))
+        return try T(from: ValueReader(store: self, index: index, owner: type))
     }
 
     // MARK: Items

@@ -4,6 +4,8 @@
 struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     let store: DecodingStore
     let map: Int
+    /// The type that is being decoded from the map, if the map is all of it.
+    var owner: (any Any.Type)?
 
     var codingPath: [any CodingKey] { store.path(to: map) }
 
@@ -30,7 +32,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T {
-        try store.readValue(type, at: value(of: key))
+        try read(key) { try store.readValue(type, at: $0) }
     }
 
     func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? {
@@ -60,6 +62,18 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     @inline(__always)
+    private func read<T: Decodable>(_ key: Key, _ body: (Int) throws -> T) throws -> T {
+        guard let index = store.find(key.stringValue, in: map, consume: true) else { return try grown(key) }
+        return try body(index)
+    }
+
+    @inline(never)
+    private func grown<T: Decodable>(_ key: Key) throws -> T {
+        guard let owner, let value = try store.grown(T.self, key, in: map, of: owner) else { throw missing(key) }
+        return value
+    }
+
+    @inline(__always)
     private func value(of key: Key) throws -> Int {
         guard let index = store.find(key.stringValue, in: map, consume: true) else { throw missing(key) }
         return index
@@ -78,7 +92,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int.Type, forKey key: Key) throws -> Int {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int.Type, forKey key: Key) throws -> Int? {
@@ -86,7 +100,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int8.Type, forKey key: Key) throws -> Int8 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int8.Type, forKey key: Key) throws -> Int8? {
@@ -94,7 +108,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int16.Type, forKey key: Key) throws -> Int16 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int16.Type, forKey key: Key) throws -> Int16? {
@@ -102,7 +116,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int32.Type, forKey key: Key) throws -> Int32 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int32.Type, forKey key: Key) throws -> Int32? {
@@ -110,7 +124,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int64.Type, forKey key: Key) throws -> Int64 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int64.Type, forKey key: Key) throws -> Int64? {
@@ -118,7 +132,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Int128.Type, forKey key: Key) throws -> Int128 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: Int128.Type, forKey key: Key) throws -> Int128? {
@@ -126,7 +140,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt.Type, forKey key: Key) throws -> UInt {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt.Type, forKey key: Key) throws -> UInt? {
@@ -134,7 +148,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt8.Type, forKey key: Key) throws -> UInt8 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt8.Type, forKey key: Key) throws -> UInt8? {
@@ -142,7 +156,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt16.Type, forKey key: Key) throws -> UInt16 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt16.Type, forKey key: Key) throws -> UInt16? {
@@ -150,7 +164,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt32.Type, forKey key: Key) throws -> UInt32 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt32.Type, forKey key: Key) throws -> UInt32? {
@@ -158,7 +172,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt64.Type, forKey key: Key) throws -> UInt64 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt64.Type, forKey key: Key) throws -> UInt64? {
@@ -166,7 +180,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: UInt128.Type, forKey key: Key) throws -> UInt128 {
-        try store.integer(value(of: key))
+        try read(key, store.integer)
     }
 
     func decodeIfPresent(_ type: UInt128.Type, forKey key: Key) throws -> UInt128? {
@@ -174,7 +188,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Float.Type, forKey key: Key) throws -> Float {
-        try store.single(value(of: key))
+        try read(key, store.single)
     }
 
     func decodeIfPresent(_ type: Float.Type, forKey key: Key) throws -> Float? {
@@ -182,7 +196,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Double.Type, forKey key: Key) throws -> Double {
-        try store.double(value(of: key))
+        try read(key, store.double)
     }
 
     func decodeIfPresent(_ type: Double.Type, forKey key: Key) throws -> Double? {
@@ -190,7 +204,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: Bool.Type, forKey key: Key) throws -> Bool {
-        try store.bool(value(of: key))
+        try read(key, store.bool)
     }
 
     func decodeIfPresent(_ type: Bool.Type, forKey key: Key) throws -> Bool? {
@@ -198,7 +212,7 @@ struct KeyedReader<Key: CodingKey>: KeyedDecodingContainerProtocol {
     }
 
     func decode(_ type: String.Type, forKey key: Key) throws -> String {
-        try store.text(value(of: key))
+        try read(key, store.text)
     }
 
     func decodeIfPresent(_ type: String.Type, forKey key: Key) throws -> String? {

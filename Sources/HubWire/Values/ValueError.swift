@@ -37,6 +37,8 @@ package struct ValueError: Error, Sendable, CustomStringConvertible {
         case missingValue
         /// A key that the type needs is not in the map.
         case missingKey
+        /// The same for a growing type, while the map has a key that the type lacks. It may be a rename.
+        case missingKeyBesideUnknownKey
         /// The number does not fit the type exactly.
         case numberDoesNotFit
         /// The array has no more elements.

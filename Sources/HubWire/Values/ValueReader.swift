@@ -4,12 +4,15 @@
 struct ValueReader: Decoder, SingleValueDecodingContainer {
     let store: DecodingStore
     let index: Int
+    /// The type whose `init(from:)` is given this decoder.
+    var owner: (any Any.Type)?
 
     var codingPath: [any CodingKey] { store.path(to: index) }
     var userInfo: [CodingUserInfoKey: Any] { store.userInfo }
 
     func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-        KeyedDecodingContainer(KeyedReader<Key>(store: store, map: try store.container(.map, at: store.checked(index))))
+        let map = try store.container(.map, at: store.checked(index))
+        return KeyedDecodingContainer(KeyedReader<Key>(store: store, map: map, owner: owner))
     }
 
     func unkeyedContainer() throws -> any UnkeyedDecodingContainer {

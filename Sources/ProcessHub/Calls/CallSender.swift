@@ -146,6 +146,11 @@ final class CallSender: NodePart, Sendable {
             if let ban = bans.banOnInstances(of: call.id, entry.kind) {
                 return absent(HubError(ban, call.place, outcome: .notExecuted))
             }
+            let plain = ProcessID(hub: call.id.hub, child: call.id.child)
+            if table.listing(plain)?.failures ?? 0 > 0, let why = home?.whyUnreadable(plain) {
+                let why = "\(call.place): the process could not start: \(why)"
+                return absent(HubError(.startFailed, why, outcome: .notExecuted))
+            }
             return home?.hasNoSuccessor(call.id) == true ? absent(nobodyTakes(call)) : .noHost
         }
         return entry.isComing ? .coming(route) : .route(route)

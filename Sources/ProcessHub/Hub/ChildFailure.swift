@@ -75,6 +75,8 @@ extension HubError {
                 outcome: .notExecuted)
         case .undecodableArguments(let reason):
             self.init(.undecodableArguments, "\(child) on \(node): \(reason)", outcome: .notExecuted)
+        case .initializerThrew(let text) where fault.unreadable != nil:
+            self.init(.startFailed, "\(child) on \(node): \(text)", outcome: .notExecuted)
         case .initializerThrew(let text):
             guard let (code, reason) = fault.refusal else {
                 self.init(.startFailed, "\(child) on \(node): its initializer threw \(text)", outcome: .notExecuted)

@@ -6,6 +6,9 @@ public import HubCore
 public struct HubConfiguration: Sendable {
     /// The kinds that the hub may run on this node. Nothing else is ever decoded.
     public var processes: [any HubProcess.Type] = []
+    /// The kinds in the store that this program does not run on purpose: they are retired, or another program runs
+    /// them. The hub does not warn of their entities, and the check of a release passes over them.
+    public var ignoredKinds: Set<ProcessKind> = []
     /// Declared children, which the hub starts on their owners once this node is a member. A child that is already
     /// desired is left alone unless its ``Child/revision`` is lower. Every member may declare the same children. While
     /// any member declares a stopped child, it stays stopped until you start it explicitly.

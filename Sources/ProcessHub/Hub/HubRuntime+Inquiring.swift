@@ -46,7 +46,7 @@ extension HubRuntime {
         throw HubError(.notStored, "node \(node): \(StoreInquiry.unknownTopic)", outcome: .unknown)
     }
 
-    private func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
+    func askIfKnown(_ node: NodeName, _ question: StoreInquiry) async throws -> [StoredState]? {
         if node == calls.name { return try await answer(question) }
         let bytes = try question.bytes()
         // A member that is asked too much at once drops the question.
@@ -118,8 +118,10 @@ extension HubRuntime {
             try await untilWritten([StoredForm.sleepersMark])
         case .kinds:
             return question.states.filter {
-                calls.kinds.plan(of: ProcessKind(String(decoding: $0.value, as: UTF8.self))) != nil
+                let kind = ProcessKind(String(decoding: $0.value, as: UTF8.self))
+                return $0.version.isEmpty ? calls.kinds.plan(of: kind) != nil : kinds.contains(kind)
             }
+        case .shapes: return environment.releases.records
         case .recall: try await startRestored()
         case .release: try await releaseDormant(question.states)
         case .lease: return try question.states.prefix(1).map(answer(lease:))

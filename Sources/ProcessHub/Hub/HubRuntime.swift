@@ -22,6 +22,8 @@ final class HubRuntime: NodeComponent {
         var listings = 0
         var listedAhead: ListedAhead?
         var timerTasks: [Task<Void, Never>] = []
+        /// The warning for each kind that has stored entities, and that no member runs.
+        var orphans: [ProcessKind: String] = [:]
     }
 
     /// An operation that waits for the node to run.
@@ -34,6 +36,9 @@ final class HubRuntime: NodeComponent {
     let id: HubID
     /// The kinds that the hub may run on this node.
     let kinds: Set<ProcessKind>
+    let ignoredKinds: Set<ProcessKind>
+    /// Opens when the first attempt to store this release's properties has ended.
+    let isReleaseRecorded = Latch()
     let instances: Instances
     let logger: Logger
     let hooks: HookDispatcher
@@ -83,6 +88,7 @@ final class HubRuntime: NodeComponent {
         let distribution = HubDistribution(configuration.distribution, handler, calls)
         self.id = id
         self.kinds = kinds
+        ignoredKinds = configuration.ignoredKinds
         self.instances = instances
         self.logger = logger
         self.handler = handler
@@ -194,6 +200,7 @@ extension HubRuntime {
         distribution.begin()
         ensureDeclared()
         watchTimers()
+        watchReleases()
         watchStalls()
     }
 
@@ -425,6 +432,7 @@ extension HubRuntime {
         deliveries.dropLeases()
         await handler.records.untilSent(by: end)
         await handler.traps.untilWritten()
+        await untilReleaseIsRecorded()
         // The members that took the children have their states and will write them.
         guard let storage, isLast || !handler.drainResult.withLock({ $0.left.isEmpty }) else { return }
         let isQueued = Latch()

@@ -17,13 +17,21 @@ extension Instances {
             let type = plan.type as? any HubProcess.Type,
             try plan.entity != nil || (plan.record.isJournaled && !RecordContents(state).changes.isEmpty)
         else { return state }
+        let (actor, info) = try await makeUnattached(type, plan, from: child, in: hub)
+        try await handover.give(state, actor, calls.stateCodec)
+        info.record?.state.withLock { $0.writer.forgetJournal() }
+        return try await handover.take(actor, calls.stateCodec).taken(with: state.gate)
+    }
+
+    /// An actor that belongs to no instance.
+    func makeUnattached(_ type: any HubProcess.Type, _ plan: KindPlan, from child: Child, in hub: HubID) async throws
+        -> (actor: any DistributedActor, info: InstanceInfo)
+    {
         let info = InstanceInfo(calls.home?.environment(of: hub), of: plan)
         info.update { ($0.role, $0.metadata, $0.tags) = (.passive, child.metadata, child.tags) }
         let actor = try await make(type, from: child, as: ProcessID(ProcessID(hub: hub, child: child.id), info: info))
         await plan.entity?.made(actor)
-        try await handover.give(state, actor, calls.stateCodec)
-        info.record?.state.withLock { $0.writer.forgetJournal() }
-        return try await handover.take(actor, calls.stateCodec).taken(with: state.gate)
+        return (actor, info)
     }
 
     private func make<P: HubProcess>(_ type: P.Type, from child: Child, as id: ProcessID) async throws

@@ -144,7 +144,8 @@ final class Instances: Sendable {
 
     /// An error's type name and description.
     static func text(of error: any Error) -> String {
-        "\(TypeText(type(of: error))): \(error)".capped(bytes: Limits.shownBytes)
+        if let error = error as? UnreadableState { return error.description }
+        return "\(TypeText(type(of: error))): \(error)".capped(bytes: Limits.shownBytes)
     }
 }
 

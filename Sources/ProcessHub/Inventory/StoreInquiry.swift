@@ -20,7 +20,7 @@ struct StoreInquiry: Sendable {
         case desire
         /// The hub has children that sleep.
         case sleepers
-        /// Which of the kinds in the values the member runs.
+        /// Which of the kinds in the values the member knows. For one with a version, its hub must run it too.
         case kinds
         /// Start the children that a restore has recorded.
         case recall
@@ -37,6 +37,8 @@ struct StoreInquiry: Sendable {
         case pin
         /// All members have pinned this process.
         case free
+        /// The member's record of releases.
+        case shapes = 32
         case answer = 128
         /// The value of the only state is the reason.
         case failure

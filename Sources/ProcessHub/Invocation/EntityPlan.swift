@@ -10,12 +10,14 @@ struct EntityPlan: Sendable {
 
     let idle: Duration?
     let expiry: Duration?
-    let kind: ProcessKind
+    let shape: StateShape
     /// Notes the state that the initializer has made.
     let made: @Sendable (any DistributedActor) async -> Void
     /// Returns whether the call is the outermost one. Only that is concluded.
     let beginCall: @Sendable (any DistributedActor) async throws -> Bool
     let concludeCall: @Sendable (any DistributedActor, _ hasFailed: Bool) async throws -> Void
+
+    var kind: ProcessKind { shape.kind }
 
     /// What a call starts; `nil` unless the id is that of an entity of this kind.
     func origin(of id: ChildID) -> Child? {

@@ -23,6 +23,8 @@ enum Inquiry: Codable, Sendable {
     case unlisted(HubID, UnlistedQuery)
     /// How many children of each kind run on the node, by the kind's name
     case counts
+    /// For each process, why this node hosts it and cannot start it, if its release cannot read it
+    case unreadable([ProcessID])
     /// No answer
     case keep(NodeSample, Sampler.Source)
 }

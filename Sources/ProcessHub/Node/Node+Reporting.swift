@@ -41,6 +41,7 @@ extension Node {
         case .counts:
             return try encoded(
                 Dictionary(uniqueKeysWithValues: (childCounts.running[name] ?? [:]).map { ($0.rawValue, $1) }))
+        case .unreadable(let ids): return try encoded(ids.map(reasonOfUnreadable))
         case .keep(let sample, let source):
             sampler.keep(sample, of: source)
             return []
@@ -87,7 +88,8 @@ extension Node {
                 loads.filter { $0.weight > 0 }.sorted { $0.weight > $1.weight }.prefix(ObservationLimits.ranked)),
             queues: Array(
                 loads.filter { $0.waiting > 0 }.sorted { $0.waiting > $1.waiting }.prefix(ObservationLimits.ranked)),
-            events: observatory.memory.withLock { $0.events.recent }, stalled: stalls)
+            events: observatory.memory.withLock { $0.events.recent }, stalled: stalls,
+            orphans: Array(hubs.flatMap(\.runtime.orphanWarnings).prefix(ObservationLimits.shownFailures)))
     }
 
     /// The processes that are down after a failure here, or failed a moment ago, the latest first.

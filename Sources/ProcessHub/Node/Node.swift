@@ -49,6 +49,7 @@ public final class Node: Service, Home {
     /// The outer `nil` means that ``contain(_:)`` was not called.
     let containment = Mutex<Containment??>(nil)
     let cordonReasons = Mutex(CordonReasons())
+    let failingStarts = Mutex(FailingStarts())
 
     /// Prepares a node. Settings are checked when it runs.
     ///

@@ -13,6 +13,8 @@ final class Observatory: Sendable {
     struct Memory {
         var events = RecentEvents()
         var failures: [ProcessID: Failure] = [:]
+        /// Why the last start of a process failed, if this release cannot read its state or its arguments.
+        var unreadable: [ProcessID: String] = [:]
         var dead: [NodeName: DeadNode] = [:]
         /// The moves since the last sample.
         var moves = 0
@@ -56,7 +58,9 @@ extension Observatory {
     func note(_ note: HubNote, in hub: HubID) {
         switch note {
         case .activated(let instance, _, let cause): activated(instance.child, in: hub, by: cause)
-        case .deactivated(let instance, .failed(let error)): failed(instance.child, in: hub, error)
+        case .deactivated(let instance, .failed(let error)):
+            self.note(nil, of: instance.child, in: hub)
+            failed(instance.child, in: hub, error)
         case .deactivated(let instance, _): add(.ended, instance.child, in: hub)
         case .childMoved(let child, let source, let target) where source == name:
             add(.moved, child, in: hub, target.rawValue) { $0.moves += 1 }
@@ -72,6 +76,7 @@ extension Observatory {
 
     func note(_ report: InstanceReport, in hub: HubID) {
         guard case .failed(let instance, let fault) = report else { return }
+        note(fault.unreadable, of: instance.child, in: hub)
         switch fault {
         case .initializerThrew(let text):
             failed(
@@ -79,6 +84,14 @@ extension Observatory {
         case .undecodableArguments(let text): failed(instance.child, in: hub, "its arguments do not fit: \(text)")
         case .timedOut: failed(instance.child, in: hub, "its initializer did not return in time")
         case .unknownKind, .nodeLeaves: break
+        }
+    }
+
+    private func note(_ unreadable: String?, of child: ChildID, in hub: HubID) {
+        memory.withLock { memory in
+            // A process that keeps failing is noted again.
+            if memory.unreadable.count >= Limits.unreadableStates { memory.unreadable = [:] }
+            memory.unreadable[ProcessID(hub: hub, child: child)] = unreadable
         }
     }
 

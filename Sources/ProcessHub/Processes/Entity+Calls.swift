@@ -85,7 +85,8 @@ extension Entity {
         let (contents, codec) = (try RecordContents(journal), actorSystem.calls.stateCodec)
         var changes = contents.changes
         for case .change(let version, let bytes) in since { changes.append((version, bytes)) }
-        if let base = contents.state { state = try Self.grow(base, to: freshState, with: codec).value }
+        // The entity has taken this state before.
+        if let base = contents.state { state = try Self.grow(base, to: freshState, with: codec) { _, _ in true }.value }
         try (self as? any Journaled)?.replayOnActor(changes, with: codec)
     }
 

@@ -44,20 +44,41 @@ extension Handover {
     }
 
     /// Decodes a state that the entity is about to take, and keeps the properties that its type lacks.
-    nonisolated func readAsEntity(_ state: RecordContents.Encoded, with codec: Codec) throws -> GrownValue<State> {
-        let (grown, cell) = (try Self.grow(state, to: freshState, with: codec), id.info?.entity)
+    nonisolated func readAsEntity(_ state: RecordContents.Encoded, with codec: Codec) async throws -> GrownValue<State>
+    {
+        let (cell, releases) = (id.info?.entity, id.info?.environment?.releases)
+        let wasLoaded = releases?.isLoaded.isOpen ?? true
+        let grown: GrownValue<State>
+        do {
+            grown = try Self.grow(state, to: freshState, after: releases, with: codec)
+        } catch  where !wasLoaded {
+            _ = await releases?.isLoaded.wait(atMost: Limits.historyWait)
+            grown = try Self.grow(state, to: freshState, after: releases, with: codec)
+        }
         let (unknown, isBlank) = (grown.unknown, state.bytes == HandedState.blankBytes)
         cell?.state.withLock { ($0.unknown, $0.isUntouched) = (unknown, isBlank) }
         if case .text(let name)? = unknown.first?.key {
             cell?.kind.warn(
                 .unknownProperty, actorSystem.calls.logger,
                 "a stored state has the property \(Escaped(name)), which this release lacks; it is kept",
-                mend: "to rename or drop it, raise stateVersion and implement migrate(_:)")
+                mend: "to drop or rename it, list it in formerProperties")
         }
         return grown
     }
 
-    static func grow(_ state: RecordContents.Encoded, to fresh: State?, with codec: Codec) throws -> GrownValue<State> {
+    static func grow(
+        _ state: RecordContents.Encoded, to fresh: State?, after releases: KnownReleases?, with codec: Codec
+    )
+        throws -> GrownValue<State>
+    {
+        try grow(state, to: fresh, with: codec) { releases?.wasDropped($0, before: $1, in: kind) ?? false }
+    }
+
+    /// - Parameter wasDropped: see ``PropertyHistory/wasDropped(_:before:in:)``.
+    static func grow(
+        _ state: RecordContents.Encoded, to fresh: State?, with codec: Codec,
+        wasDropped: @escaping (String, String) -> Bool
+    ) throws -> GrownValue<State> {
         if let fresh, state.bytes == HandedState.blankBytes { return GrownValue(value: fresh) }
         let old = EncodedState(version: Int(clamping: state.version), bytes: state.bytes, codec: codec)
         do {
@@ -68,11 +89,11 @@ extension Handover {
                 throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
             }
         }
+        let former = FormerProperties((self as? any Entity.Type)?.formerProperties ?? [], wasDropped: wasDropped)
         do {
-            return try codec.decode(state.bytes, growingTo: fresh)
+            return try codec.decode(state.bytes, growingTo: fresh, after: former)
         } catch {
-            let why = "\(kind) needs a new stateVersion and migrate(_:) for its stored state: \(error)"
-            throw HubError(.invalidConfiguration, why, outcome: .notExecuted, cause: error)
+            throw HubError(.invalidConfiguration, UnreadableState.reason(error), outcome: .notExecuted, cause: error)
         }
     }
 }

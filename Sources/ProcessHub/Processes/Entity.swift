@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 public import Distributed
-internal import HubCore
+public import HubCore
 
 /// A process that always exists, keeps its `state` safe, and runs each call completely or not at all.
 ///
@@ -29,6 +29,10 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// removed up to an eighth of this time late.
     static var expiry: Duration? { get }
 
+    /// The properties that ``State`` had in earlier releases, and whether each was dropped or renamed. Keep an entry for
+    /// as long as an entity may sleep with that property. See <doc:NewReleases>.
+    static var formerProperties: [FormerProperty] { get }
+
     /// Makes a fresh entity. Swift synthesizes it if all properties have initial values.
     init(actorSystem: HubActorSystem)
 }
@@ -38,6 +42,8 @@ extension Entity {
     public static var idle: Duration? { Limits.entityIdle }
     /// By default, an entity never expires.
     public static var expiry: Duration? { nil }
+    /// By default empty.
+    public static var formerProperties: [FormerProperty] { [] }
     /// By default, a call is answered when the store and the replicas have its changes.
     public static var replication: CopyPace { .synchronous }
 
@@ -70,8 +76,17 @@ extension Entity {
         try check(ChildID(kind.rawValue).entityName == nil, "the kind of an entity cannot have a colon, which ends it")
         try check(idle.map { $0 > .zero } ?? true, "idle must be positive")
         try check(expiry.map { $0 >= Limits.shortestExpiry } ?? true, "expiry must be at least a second")
+        let properties = PropertyPaths.of(State.self)
+        for former in formerProperties {
+            try check(
+                properties?.contains(former.path) != true, "formerProperties lists \(former.path), which the state has")
+            try check(
+                former.newName.map { !$0.isEmpty && !$0.contains(".") } ?? true,
+                "the new name of \(former.path) must be a name without a path: move a property with migrate(_:)")
+        }
         return EntityPlan(
-            idle: idle, expiry: expiry, kind: kind, made: { await own($0).whenLocal { $0.noteFresh() } },
+            idle: idle, expiry: expiry, shape: StateShape(of: kind, properties: properties),
+            made: { await own($0).whenLocal { $0.noteFresh() } },
             beginCall: { try await own($0).whenLocal { try $0.beginCall() } == true },
             concludeCall: { actor, hasFailed in
                 try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }

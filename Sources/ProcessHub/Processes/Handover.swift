@@ -209,13 +209,15 @@ extension Handover {
         _ handed: HandedState, to process: any DistributedActor, with codec: Codec
     ) async throws {
         guard let process = process as? Self, let info = process.id.info else { return }
-        let contents = try RecordContents(handed, after: info.record?.state.withLock { $0.writer.position })
-        let grown = info.entity == nil ? nil : try contents.state.map { try process.readAsEntity($0, with: codec) }
-        let state = try grown?.value ?? contents.state.map { try decode($0, with: codec) }
-        guard contents.changes.isEmpty || process is any Journaled else {
-            let why = "the state has a journal, but \(kind) is not Journaled"
-            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        let (contents, grown): (RecordContents, GrownValue<State>?)
+        do {
+            contents = try RecordContents(handed, after: info.record?.state.withLock { $0.writer.position })
+            grown = try await process.read(contents.state, with: codec)
+            if !contents.changes.isEmpty { _ = try journaled }
+        } catch {
+            throw UnreadableState(of: kind, error)
         }
+        let state = grown?.value
         info.record?.state.withLock { $0.writer.forgetJournal() }
         try await process.whenLocal { process in
             guard let state else { return }
@@ -234,6 +236,23 @@ extension Handover {
             || contents.changes.contains(where: { $0.version != changeVersion })
         {
             record.state.withLock { $0.writer.isOutdated = true }
+        }
+    }
+
+    private nonisolated func read(_ state: RecordContents.Encoded?, with codec: Codec) async throws -> GrownValue<
+        State
+    >? {
+        guard let state else { return nil }
+        if id.info?.entity != nil { return try await readAsEntity(state, with: codec) }
+        return GrownValue(value: try Self.decode(state, with: codec))
+    }
+
+    /// The kind, as one that can read a journal.
+    static var journaled: any Journaled.Type {
+        get throws(HubError) {
+            if let kind = self as? any Journaled.Type { return kind }
+            let why = "the state has a journal, but \(kind) is not Journaled"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
         }
     }
 
@@ -266,14 +285,14 @@ extension Handover {
             throw HubError(.invalidConfiguration, "the state of \(kind) has a journal", outcome: .notExecuted)
         }
         guard self is any Entity.Type else { return try decode(state, with: codec) }
-        let grown = try grow(state, to: nil, with: codec)
+        let grown = try grow(state, to: nil, after: nil, with: codec)
         guard grown.unknown.isEmpty else {
             throw HubError(.invalidConfiguration, "the state has properties that \(kind) lacks", outcome: .notExecuted)
         }
         return grown.value
     }
 
-    private static func decode(_ state: RecordContents.Encoded, with codec: Codec) throws -> State {
+    static func decode(_ state: RecordContents.Encoded, with codec: Codec) throws -> State {
         let version = Int(clamping: state.version)
         return version == stateVersion
             ? try codec.decode(State.self, from: state.bytes)

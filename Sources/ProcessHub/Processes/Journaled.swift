@@ -77,16 +77,28 @@ extension Journaled {
         apply(change)
     }
 
+    static func decode(changes: [RecordContents.Encoded], with codec: Codec) throws -> [Change] {
+        do {
+            return try changes.map { version, bytes in
+                version == changeVersion
+                    ? try codec.decode(Change.self, from: bytes)
+                    : try migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
+            }
+        } catch {
+            let why = "a change in its journal: \(UnreadableState.reason(error))"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted, cause: error)
+        }
+    }
+
     nonisolated func replay(_ changes: [RecordContents.Encoded], with codec: Codec) async throws {
         try await whenLocal { try $0.replayOnActor(changes, with: codec) }
     }
 
     /// For code on the actor that does not know its type to be journaled.
     nonisolated func replayOnActor(_ changes: [RecordContents.Encoded], with codec: Codec) throws {
-        let decoded = try changes.map { version, bytes in
-            version == Self.changeVersion
-                ? try codec.decode(Change.self, from: bytes)
-                : try Self.migrate(change: EncodedState(version: Int(clamping: version), bytes: bytes, codec: codec))
+        let decoded: [Change]
+        do { decoded = try Self.decode(changes: changes, with: codec) } catch {
+            throw UnreadableState(of: Self.kind, error)
         }
         assumeIsolated { process in
             Replay.$isUnderWay.withValue(true) { for change in decoded { process.apply(change) } }

@@ -64,9 +64,11 @@ extension HubProcess {
             call)
     }
 
-    /// Removes a timer, if the process has one of this name.
+    /// Removes a timer, if the process has one of this name. In an initializer, that includes one which comes with the
+    /// saved state.
     public func cancel(timer name: String) {
-        if id.info?.record != nil { try? changeAgenda { agenda throws(HubError) in agenda.cancel(timer: name) } }
+        guard let info = id.info, info.record != nil || Placement.current?.initializing === info else { return }
+        try? changeAgenda { agenda throws(HubError) in agenda.cancel(timer: name) }
     }
 
     private func schedule<T>(

@@ -10,6 +10,7 @@ final class HubEnvironment: Sendable {
     let dependencies: Dependencies
     /// Outermost first.
     let interceptors: [any CallInterceptor]
+    let releases = KnownReleases()
 
     init(dependencies: Dependencies, interceptors: [any CallInterceptor]) {
         self.dependencies = dependencies

@@ -46,8 +46,10 @@ package struct Codec: Sendable {
         try decoder.decode(type, from: bytes)
     }
 
-    func decode<T: Codable>(_ bytes: [UInt8], growingTo fresh: T?) throws -> GrownValue<T> {
-        try decoder.decode(bytes, growingTo: fresh, encoder)
+    func decode<T: Codable>(_ bytes: [UInt8], growingTo fresh: T?, after former: FormerProperties) throws -> GrownValue<
+        T
+    > {
+        try decoder.decode(bytes, growingTo: fresh, after: former, encoder)
     }
 
     /// Encodes a process's state, with the stored properties that its type lacks.

@@ -23,6 +23,8 @@ package struct NodeReport: Codable, Sendable {
     package var events: [PastEvent]
     /// Some of the stalled processes. `failingCount` includes all of them.
     package var stalled: [ProcessStall]?
+    /// A sentence for each kind that has stored entities, and that no member runs.
+    package var orphans: [String]?
 }
 
 /// A process that has long been unable to start or to commit.

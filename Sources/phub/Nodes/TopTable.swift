@@ -53,7 +53,16 @@ struct TroubleTable {
     let style: TextStyle
 
     var lines: [String] {
-        failing + stuck + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+        orphans + failing + stuck + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+    }
+
+    /// The mend has a line of its own, because a screen cuts long ones.
+    private var orphans: [String] {
+        (overview.orphans ?? []).flatMap { text -> [String] in
+            guard let cut = text.firstRange(of: ": if ") else { return ["", style.red(text.escaped)] }
+            let mends = text[cut.lowerBound...].dropFirst(2).split(separator: "; ").map { String($0).escaped }
+            return ["", style.red(String(text[..<cut.lowerBound]).escaped)] + mends
+        }
     }
 
     private var stuck: [String] {

@@ -92,6 +92,8 @@ final class HubCluster {
     var owners: [ChildID: Route]?
     /// The kind `client` cannot be made meanwhile.
     var isOutage = false
+    /// The nodes whose release cannot decode the states that move to them.
+    var refusingStates: Set<NodeName> = []
     /// How long a node's probe of the shared store takes; `nil` if it gets no answer.
     var probeTime: (NodeName) -> Duration? = { _ in .milliseconds(2) }
     /// Instances that end only when the test says so.
@@ -299,6 +301,8 @@ final class HubCluster {
         case .send(let message, let target): send(message, from: node, to: target)
         case .startInstances(let orders): make(orders, node)
         case .openInstances(let orders): for order in orders { open(order, node) }
+        case .handOver(let orders) where refusingStates.contains(node.name):
+            for order in orders { post(.instanceFailed(order.instance, .initializerThrew("no")), to: node.name) }
         case .handOver(let orders):
             for order in orders {
                 let own = order.state.isRival ? node.counts[order.instance] ?? 0 : 0

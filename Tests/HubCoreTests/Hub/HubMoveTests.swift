@@ -439,6 +439,27 @@ struct HubMoveTests {
         #expect(cluster.faults == [])
     }
 
+    @Test(
+        "a leaving node waits for a member to take a refused state only if no store keeps it",
+        arguments: [true, false], [2, 3])
+    func refusedState(hasStore: Bool, nodes: Int) {
+        let (cluster, names, all) = (HubCluster(seed: 1), Array(Self.names.prefix(nodes)), carts(12))
+        (cluster.settings.handovers, cluster.settings.registry.isRecorded) = (["cart"], hasStore)
+        cluster.refusingStates = ["b"]
+        for name in names { cluster.boot(name) }
+        cluster.view(of: names, cordoned: Array(names.dropFirst()))
+        cluster.run(.seconds(2))
+        cluster.start(all, on: "a")
+        cluster.run(.seconds(2))
+        cluster.view(of: names)
+        cluster.run(.seconds(8))
+        cluster.post(.drainAsked(deadline: .seconds(20)), to: "a")
+        cluster.view(of: names, draining: ["a"])
+        #expect(cluster.run(.seconds(nodes == 2 ? 1 : 7)) { cluster["a"].drained != nil } == (hasStore || nodes == 3))
+        if hasStore { #expect(cluster["a"].drained?.failed.count == (nodes == 2 ? all.count : 0)) }
+        #expect(cluster.faults == [])
+    }
+
     @Test("a child that is stopped while it moves is gone everywhere (S9)", arguments: Self.moments)
     func stopped(after milliseconds: Int) {
         let cluster = cluster(2)

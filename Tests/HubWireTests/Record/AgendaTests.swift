@@ -97,6 +97,27 @@ struct AgendaTests {
         #expect(new.agenda.next(at: .zero, wall: 0, isInTurn: false).warnings.unchangedTimers == ["old"])
     }
 
+    @Test("an initializer cancels a timer that came with the state, and a rollback brings it back")
+    func cancelledByInitializer() throws {
+        func timer(_ name: String, _ method: MethodName = "m()") -> KeptTimer {
+            KeptTimer(name, KeptCall(method, []), at: Self.second, every: .seconds(1))
+        }
+        func start(after old: Agenda?, _ initializer: (inout Agenda) throws -> Void) rethrows -> Agenda {
+            var agenda = writer().agenda
+            try initializer(&agenda)
+            if let old { agenda.adopt(old.state, initialTimers: old.initialTimers) }
+            _ = agenda.begin(since: nil)
+            return agenda
+        }
+        let first = try start(after: nil) { for name in ["old", "kept"] { try $0.schedule(timer(name)) } }
+        let second = try start(after: first) { agenda in
+            for name in ["old", "kept"] { agenda.cancel(timer: name) }
+            for name in ["new", "kept"] { try agenda.schedule(timer(name, "renamed()")) }
+        }
+        #expect(second.state.timers.mapValues(\.call.method) == ["new": "renamed()", "kept": "renamed()"])
+        #expect(try start(after: second) { try $0.schedule(timer("old")) }.state.timers["old"] != nil)
+    }
+
     @Test("a key with a birth never runs after a stop, although the heir's clock is ahead", arguments: [0, 2], 0...2)
     func skewedHeir(digests: Int, laterKeys: Int) {
         var settings = AgendaSettings()

@@ -48,6 +48,35 @@ private distributed actor Migrated: Entity {
     }
 }
 
+private distributed actor Emptied: Entity {
+    struct State: Codable {}
+    static var kind: ProcessKind { "Basket" }
+    var state = State()
+}
+
+private distributed actor Declared: Entity {
+    static var kind: ProcessKind { "Basket" }
+    static var formerProperties: [FormerProperty] { [.renamed("items", to: "goods")] }
+    var state = Renamed.State()
+    distributed func goods() -> [String] { state.goods }
+}
+
+private distributed actor Contradicted: Entity {
+    static var formerProperties: [FormerProperty] { [.dropped("items")] }
+    var state = First.State()
+}
+
+private distributed actor Retyped: Entity {
+    struct State: Codable { var items = 0 }
+    static var kind: ProcessKind { "Basket" }
+    var state = State()
+    distributed func count() -> Int { state.items }
+}
+
+private distributed actor Trolley: Entity {
+    var state = First.State()
+}
+
 @Suite("Entities in a new release", .live)
 struct EntityReleaseTests {
     @Test("a property is added, outlasts a rollback, and is renamed only by a migration; a longer expiry applies")
@@ -65,10 +94,66 @@ struct EntityReleaseTests {
             #expect(try await deploy(First.self).add("jam") == ["tea", "jam"])
             #expect(try await deploy(Grown.self).grant("two") == ["tea", "jam", "welcome", "ten", "two"])
             let error = await #expect(throws: HubError.self) { try await deploy(Renamed.self).goods() }
-            #expect(error?.message.contains("migrate") == true)
+            #expect(error?.message.contains(#".renamed("items", to: "goods")"#) == true)
             let migrated = try await deploy(Migrated.self)
             try await cluster.advance(by: .seconds(200_000))
             #expect(try await migrated.goods() == ["tea", "jam"])
+        }
+    }
+
+    @Test(
+        "a drop and a later addition are no rename, also on a new node", arguments: [TestStore.shared, .perNode, .none])
+    func dropped(store: TestStore) async throws {
+        try await withTestCluster(nodes: 1, store: store, configure: { $0.processes = [First.self] }) { cluster in
+            _ = try await cluster.hub[First.self, "a"].add("tea")
+            try await cluster.advance(by: .seconds(200))
+            try await cluster.deploy { $0.processes = [Emptied.self] }
+            try await cluster.deploy { $0.processes = [Renamed.self] }
+            try await cluster.addNode()
+            try await cluster.leave("a")
+            #expect(try await cluster.hub[Renamed.self, "a"].goods() == [])
+        }
+    }
+
+    @Test("one line declares a rename, and may not name a property that the state has")
+    func declared() async throws {
+        try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [First.self] }) { cluster in
+            _ = try await cluster.hub[First.self, "a"].add("tea")
+            try await cluster.deploy { $0.processes = [Declared.self] }
+            #expect(try await cluster.hub[Declared.self, "a"].goods() == ["tea"])
+        }
+        #expect(throws: HubError.self) { try Hub("h", on: Node(name: "a")) { $0.processes = [Contradicted.self] } }
+    }
+
+    @Test("the last old node gives up a state that no member can read, and callers get the reason")
+    func unreadable() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) { hub, node in
+            hub.processes = node == "b" ? [Retyped.self] : [First.self]
+        } body: { cluster in
+            _ = try await cluster.hub[First.self, "a"].add("tea")
+            let new = try await cluster.addNode()
+            try await cluster.leave("a")
+            let error = await #expect(throws: HubError.self) {
+                try await cluster.hub(on: new)[Retyped.self, "a"].count()
+            }
+            #expect(error?.code == .startFailed && error?.outcome == .notExecuted)
+            #expect(error?.message.contains("saved state of Basket: wrongType at byte 7 (items)") == true)
+            let remote = await #expect(throws: HubError.self) { try await cluster.hub[First.self, "a"].add("jam") }
+            #expect(remote?.code == .startFailed)
+        }
+    }
+
+    @Test("the entities of a renamed type are counted in a warning")
+    func renamedType() async throws {
+        let book = Logbook()
+        try await withTestCluster(nodes: 1, store: .shared, options: .init(logger: book.logger)) {
+            $0.processes = [First.self]
+        } body: { cluster in
+            for key in ["a", "b", "c"] { _ = try await cluster.hub[First.self, key].add("tea") }
+            try await cluster.hub.stop("Basket:b")
+            try await cluster.advance(by: .seconds(200))
+            try await cluster.deploy { $0.processes = [Trolley.self] }
+            try await GuideCluster.until { book.lines.contains { $0.contains("2 stored entities of the kind Basket") } }
         }
     }
 }

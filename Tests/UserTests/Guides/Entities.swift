@@ -44,18 +44,6 @@ enum EntitiesGuide {
         distributed var user: String? { state }
     }
     // Doc: end
-
-    // Doc: Entities.md
-    distributed actor Profile: Entity {
-        struct State: Codable { var displayName = "" }
-        struct First: Codable { var name: String }
-
-        static var stateVersion: Int { 2 }
-        var state = State()
-
-        static func migrate(_ old: EncodedState) throws -> State { State(displayName: try old.decode(First.self).name) }
-    }
-    // Doc: end
 }
 
 @Suite("The guide to entities", .live)
@@ -65,7 +53,7 @@ struct EntitiesGuideTests {
     @Test("a booking with a taken seat books none, and a session ends")
     func shop() async throws {
         try await withTestCluster(nodes: 2, store: .shared, options: .movingAfterEveryCall) {
-            $0.processes = [Guide.Cart.self, Guide.Concert.self, Guide.Session.self, Guide.Profile.self]
+            $0.processes = [Guide.Cart.self, Guide.Concert.self, Guide.Session.self]
         } body: { cluster in
             let (concert, session) = (cluster.hub[Guide.Concert.self, "jazz"], cluster.hub[Guide.Session.self, "s"])
             try await concert.book([2], for: "bob")

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+// Gives a value of a `Growing` type the properties that it lacks. Nothing here runs until a key is missing.
+extension DecodingStore {
+    /// - Returns: `nil` unless the owner is a growing type, and has a default for the key.
+    func grown<T: Decodable, Key: CodingKey>(_ type: T.Type, _ key: Key, in map: Int, of owner: any Any.Type) throws
+        -> T?
+    {
+        guard let growing = owner as? any Growing.Type, case let properties = try defaults(of: growing, for: map),
+            let value = properties.first(where: { $0.key == .text(key.stringValue) })?.value
+        else { return nil }
+        if let audit {
+            audit.grown[map, default: []].append(key.stringValue)
+        } else if hasUnknownKey(Key.self, in: map, besides: properties) {
+            throw DecodingError.keyNotFound(key, context(.missingKeyBesideUnknownKey, at: map, key: key))
+        }
+        return try ValueDecoder(leaves: table, userInfo: sharedInfo, limits: limits).decode(type, from: value.encoded)
+    }
+
+    /// Each value gets defaults of its own, because one may be a new id.
+    private func defaults(of type: any Growing.Type, for map: Int) throws -> [ValueTree.Entry] {
+        if let defaults, defaults.map == map, defaults.owner == type { return defaults.properties }
+        let bytes = try ValueEncoder(leaves: table, limits: limits).encode(type.init())
+        guard case .map(let properties) = try ValueTree(decoding: bytes, limits: limits) else { return [] }
+        defaults = (map, type, properties)
+        return properties
+    }
+
+    private func hasUnknownKey<Key: CodingKey>(_: Key.Type, in map: Int, besides own: [ValueTree.Entry]) -> Bool {
+        var hasUnknown = false
+        forEachName(in: map) { name in
+            if Key(stringValue: name) == nil, !own.contains(where: { $0.key == .text(name) }) { hasUnknown = true }
+        }
+        return hasUnknown
+    }
+}

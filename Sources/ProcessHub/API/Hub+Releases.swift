@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+public import HubCore
+internal import HubStores
+internal import Logging
+
+extension Hub {
+    /// Reads everything in a hub's store with this program's code, to learn before a deploy what it would refuse.
+    ///
+    /// ```swift
+    /// try await Hub.checkRelease("shop") {
+    ///     $0.processes = [Cart.self]
+    ///     $0.store = .directory("/var/lib/shop")
+    /// }
+    /// ```
+    ///
+    /// It joins no cluster and writes nothing, so it can run beside the nodes. It decodes arguments, states, journals,
+    /// timers, pending sends and events, a page at a time, and calls no method of a process. See <doc:NewReleases>.
+    ///
+    /// - Parameters:
+    ///   - id: the hub's name.
+    ///   - cluster: the cluster's name, which is part of the keys in PostgreSQL and etcd.
+    ///   - progress: gets the report so far after every thousand processes, or once a second.
+    ///   - configure: the release's configuration of the hub, with its kinds and its store.
+    /// - Returns: the report, if the release can read everything.
+    /// - Throws: ``ReleaseRefused`` with the report if it cannot. ``HubError`` if the configuration is invalid, the store
+    ///   cannot be read or the task is cancelled. Also rethrows errors from `configure`.
+    @discardableResult
+    public static func checkRelease(
+        _ id: HubID, cluster: ClusterName = "default", progress: (ReleaseReport) -> Void = { _ in },
+        _ configure: (inout HubConfiguration) throws -> Void
+    ) async throws -> ReleaseReport {
+        try cluster.validate()
+        // The node never runs, so a call that an initializer makes would wait in vain.
+        let node = Node(name: "release-check", cluster: cluster, callDeadline: .milliseconds(1))
+        var store: (any HubStore)?
+        let hub = try Hub(id, on: node) { configuration in
+            try configure(&configuration)
+            store = try configuration.store.take()?.store(for: cluster)
+        }
+        guard let store else { throw HubError(.invalidConfiguration, "hub \(id) has no store", outcome: .notExecuted) }
+        let report: ReleaseReport
+        do {
+            let readable = try await (store as? any ReadOnlyOpening)?.forReadingOnly() ?? store
+            report = try await hub.check(
+                StorePages(store: readable, hub: id, deadlines: node.calls.deadlines), progress)
+        } catch  where Task.isCancelled {
+            throw HubError(.cancelled, "the check was cancelled", outcome: .notExecuted)
+        } catch  where !(error is HubError) {
+            throw HubError(.notStored, "the store cannot be read: \(error)", outcome: .notExecuted, cause: error)
+        }
+        guard report.refused == 0 else { throw ReleaseRefused(report: report) }
+        return report
+    }
+
+    private func check(_ pages: StorePages, _ progress: (ReleaseReport) -> Void) async throws -> ReleaseReport {
+        let releases = runtime.environment.releases
+        releases.add(try await pages.shapes())
+        releases.start(runtime.kinds.compactMap(node.calls.kinds.plan(of:)), at: node.mintEpoch())
+        var (stored, reader) = (StoredProcesses(pages), ReleaseReader(runtime))
+        var (untold, told) = (0, Clock.elapsed())
+        while let entry = try await stored.next() {
+            try Task.checkCancellation()
+            await reader.check(entry)
+            untold += 1
+            guard untold == Limits.storePage || told.duration(to: Clock.elapsed()) >= .seconds(1) else { continue }
+            progress(reader.report)
+            (untold, told) = (0, Clock.elapsed())
+        }
+        return reader.report
+    }
+}

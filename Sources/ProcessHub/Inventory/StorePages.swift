@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+
+/// Reads a hub's records straight from a store. Unlike ``HubStorage``, it remembers nothing, and a failure is no
+/// evidence against the store.
+struct StorePages: Sendable {
+    let store: any HubStore
+    let hub: HubID
+    let deadlines: Deadlines
+
+    func inTime<Value: Sendable>(_ body: @escaping @Sendable () async throws -> Value) async throws -> Value {
+        try Task.checkCancellation()
+        let late = HubStorage.Fault(description: "no answer in \(Limits.storeAnswer)")
+        return try await (deadlines.within(Limits.storeAnswer, body) ?? .failure(late)).get()
+    }
+
+    /// - Parameter other: the id under which the hub keeps some of its own records.
+    func page(
+        _ part: StoredRecord.Part, of other: HubID? = nil, after last: ChildID?, limit: Int = Limits.storePage
+    ) async throws -> [StoredRecord] {
+        let hub = other ?? hub
+        let page = try await inTime { [store] in
+            part == .state
+                ? try await store.states(of: hub, after: last, limit: limit)
+                : try await store.children(of: hub, after: last, limit: limit)
+        }
+        guard page.allSatisfy({ $0.key.child > last ?? "" }) else {
+            throw HubStorage.Fault(description: "the store's pages are not in order")
+        }
+        return page
+    }
+
+    /// The record of releases.
+    func shapes() async throws -> [StoredState] {
+        var all: [StoredState] = []
+        while case let page = try await page(.child, of: StoredForm.shapes(of: hub), after: all.last?.child),
+            !page.isEmpty
+        {
+            all += page.map(StoredState.init)
+        }
+        return all
+    }
+
+    /// How the ids of states begin, up to a colon. It reads one short page for each, and gives up among many ids
+    /// without a colon.
+    func prefixes() async throws -> Set<ProcessKind> {
+        var (found, last) = (Set<ProcessKind>(), ChildID?.none)
+        for _ in 0..<Limits.kindSearch.pages {
+            let ids = try await page(.state, after: last, limit: Limits.kindSearch.length).map(\.key.child)
+            guard let end = ids.last else { break }
+            found.formUnion(ids.compactMap(\.entityName?.kind))
+            // A semicolon follows the colon in every order.
+            last = end.entityName.map { ChildID("\($0.kind);") } ?? end
+        }
+        return found
+    }
+
+    /// Counts the stored entities of a kind, up to a limit.
+    func count(_ kind: ProcessKind) async throws -> (count: Int, isAll: Bool) {
+        var (count, read, bytes, last) = (0, 0, 0, ChildID(entity: "", of: kind))
+        while read < Limits.countedOrphans.states, bytes < Limits.countedOrphans.bytes {
+            let limit = read == 0 ? Limits.kindSearch.length : Limits.storePage
+            let page = try await page(.state, after: last, limit: limit).prefix {
+                $0.key.child.entityName?.kind == kind
+            }
+            let kinds = page.compactMap { try? StoredState($0).copy()?.child?.kind }
+            count += kinds.count { $0 == kind }
+            // The ids of other processes may have a colon too.
+            guard let end = page.last, count > 0 || kinds.isEmpty else { return (count, true) }
+            (read, bytes, last) = (read + page.count, page.reduce(bytes) { $0 + $1.value.count }, end.key.child)
+        }
+        return (count, false)
+    }
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Synchronization
+
+/// What a node's callers have heard of the processes that keep failing to start.
+///
+/// A call waits for a restart, unless the host's release cannot read the process. The registry only counts failures, so
+/// the caller's node asks the members for the reason.
+struct FailingStarts {
+    /// An entry lasts from the question until its answer is old. The value is `nil` while calls are to wait.
+    fileprivate var reasons: [ProcessID: String?] = [:]
+    fileprivate var unasked: [ProcessID] = []
+    fileprivate var isAsking = false
+}
+
+extension Node {
+    func whyUnreadable(_ id: ProcessID) -> String? {
+        let (reason, asks) = failingStarts.withLock { state -> (String?, Bool) in
+            if let reason = state.reasons[id] { return (reason, false) }
+            state.reasons[id] = .some(nil)
+            state.unasked.append(id)
+            return (nil, !Swift.exchange(&state.isAsking, with: true))
+        }
+        // The task ends when no question is left.
+        if asks { Task.detached { while let ids = self.nextUnasked() { await self.askWhyUnreadable(ids) } } }
+        return reason
+    }
+
+    private func nextUnasked() -> [ProcessID]? {
+        failingStarts.withLock { state in
+            let ids = Array(state.unasked.suffix(Limits.unreadableInquiry.processes))
+            state.unasked.removeLast(ids.count)
+            state.isAsking = !ids.isEmpty
+            return ids.isEmpty ? nil : ids
+        }
+    }
+
+    private func askWhyUnreadable(_ ids: [ProcessID]) async {
+        let answers: [NodeName: [String?]] = await gather(.unreadable(ids))
+        for (node, reasons) in answers {
+            for case (let id, let reason?) in zip(ids, reasons) {
+                failingStarts.withLock { $0.reasons[id] = "\(id.child) on \(node): \(reason)" }
+                calls.sender.changed(id)
+            }
+        }
+        // The calls that still wait then ask again.
+        let forget: @Sendable () -> Void = { [weak self] in
+            self?.failingStarts.withLock { for id in ids { $0.reasons[id] = nil } }
+            for id in ids { self?.calls.sender.changed(id) }
+        }
+        _ = calls.deadlines.add(.action(forget), at: Clock.elapsed().advanced(by: Limits.unreadableInquiry.lifetime))
+    }
+
+    /// This node's answer. What it remembers of a process that has moved away does not count.
+    func reasonOfUnreadable(_ id: ProcessID) -> String? {
+        guard let reason = calls.observatory.memory.withLock({ $0.unreadable[id] }),
+            let restarts = (components[id.hub] as? HubRuntime)?.driver.look({ $0.restarts(of: id.child) })
+        else { return nil }
+        return restarts.failures > 0 ? reason : nil
+    }
+}

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// Decodes stored processes as their wakes, timers, sends and readers would, with a hub that never runs.
+///
+/// It makes an actor only if the bytes alone fail: a fresh entity may have what a state lacks, and an initializer may
+/// cancel a timer.
+struct ReleaseReader {
+    private let hub: HubRuntime
+    private(set) var report = ReleaseReport()
+
+    init(_ hub: HubRuntime) { self.hub = hub }
+
+    private var calls: CallDriver { hub.calls }
+
+    mutating func check(_ entry: StoredProcesses.Entry) async {
+        let child = entry.child
+        var (handed, contents, fault) = (HandedState?.none, RecordContents?.none, String?.none)
+        do {
+            handed = try entry.state.get()
+            contents = try handed.map { try RecordContents($0) }
+        } catch {
+            fault = (error as? HubStorage.Fault)?.description ?? UnreadableState.reason(error)
+        }
+        let library = contents?.library ?? LibraryState()
+        // Sends outlast their sender.
+        for send in library.allSends where send.abandoned == nil { check(send, of: child.id) }
+        if child.kind.isSystem && fault == nil || library.hasLeftSends { return }
+        guard !hub.ignoredKinds.contains(child.kind) else { return report.skipped += 1 }
+        guard fault == nil, hub.kinds.contains(child.kind), let plan = calls.kinds.plan(of: child.kind) else {
+            return report.add(.process, of: child.kind, in: child.id, refused: fault ?? Self.lacks(child.kind))
+        }
+        report.add(.process, of: child.kind, in: child.id, refused: await refusal(of: child, contents, plan))
+        await checkTimers(in: library, set: handed?.initialTimers ?? [], of: child, plan)
+        if let type = plan.type as? any Publishing.Type { checkEvents(library.events, of: child, type) }
+    }
+
+    private static func lacks(_ kind: ProcessKind) -> String { "this release lacks the kind: \(kind.mendOfOrphans)" }
+
+    private func make(_ child: Child, _ plan: KindPlan) async throws -> (
+        actor: any DistributedActor, info: InstanceInfo
+    ) {
+        guard let type = plan.type as? any HubProcess.Type else {
+            throw HubError(.unknownKind, "", outcome: .notExecuted)
+        }
+        let made = await calls.deadlines.within(type.startDeadline) { [hub] in
+            try await hub.instances.makeUnattached(type, plan, from: child, in: hub.id)
+        }
+        let late = HubError(.startFailed, "its initializer did not return in time", outcome: .notExecuted)
+        return try (made ?? .failure(late)).get()
+    }
+}
+
+// MARK: - Processes
+
+extension ReleaseReader {
+    private func refusal(of child: Child, _ contents: RecordContents?, _ plan: KindPlan) async -> String? {
+        if let why = refusal(ofArguments: child, plan) { return why }
+        guard let contents else { return nil }
+        guard let type = plan.type as? any Handover.Type else {
+            return "its state would be lost, because the kind does not conform to Handover"
+        }
+        do {
+            try await read(contents, of: child, as: type, plan)
+            return nil
+        } catch {
+            return UnreadableState.reason(error)
+        }
+    }
+
+    private func refusal(ofArguments child: Child, _ plan: KindPlan) -> String? {
+        func decode<P: HubProcess>(_: P.Type) throws {
+            _ = try calls.codec.decode(P.Arguments.self, from: child.arguments)
+        }
+        do {
+            if let type = plan.type as? any HubProcess.Type { try decode(type) }
+            return nil
+        } catch {
+            return "its arguments do not fit: \(Self.text(of: error))"
+        }
+    }
+
+    private func read<P: Handover>(_ contents: RecordContents, of child: Child, as _: P.Type, _ plan: KindPlan)
+        async throws
+    {
+        let (codec, releases) = (calls.stateCodec, hub.environment.releases)
+        func readJournal<J: Journaled>(_: J.Type) throws { _ = try J.decode(changes: contents.changes, with: codec) }
+        if !contents.changes.isEmpty { try readJournal(P.journaled) }
+        guard let state = contents.state else { return }
+        guard plan.entity != nil else { return _ = try P.decode(state, with: codec) }
+        if state.bytes == HandedState.blankBytes { return }
+        do {
+            _ = try P.grow(state, to: nil, after: releases, with: codec)
+        } catch {
+            let fresh = (try await make(child, plan).actor as? P)?.freshState
+            _ = try P.grow(state, to: fresh, after: releases, with: codec)
+        }
+    }
+
+    private mutating func checkEvents<P: Publishing>(_ events: EventLog, of child: Child, _: P.Type) {
+        // An empty event could not be published.
+        for place in 0..<events.count where !events[place].bytes.isEmpty {
+            var why: String?
+            do { _ = try calls.codec.decode(P.Event.self, from: events[place].bytes) } catch {
+                why = Self.text(of: error)
+            }
+            report.add(.event, of: child.kind, in: child.id, refused: why)
+        }
+    }
+
+    private static func text(of error: any Error) -> String {
+        "\(error)" + ((error as? ValueError)?.reason == .missingKey ? ": make that optional, or its type Growing" : "")
+    }
+}
+
+// MARK: - Timers and sends
+
+extension ReleaseReader {
+    /// - Parameter initial: the timers that earlier initializers have set.
+    private mutating func checkTimers(
+        in library: LibraryState, set initial: [String], of child: Child, _ plan: KindPlan
+    )
+        async
+    {
+        let timers = library.allTimers.filter { $0.name != KeptTimer.expiryName }
+        var reasons = timers.map { refusal(of: $0.call, plan) }
+        if reasons.contains(where: { $0 != nil }), let record = try? await make(child, plan).info.record {
+            var agenda = record.state.withLock { $0.agenda }
+            agenda.adopt(library, initialTimers: initial)
+            _ = agenda.begin(since: nil, at: calls.wall)
+            reasons = timers.map { agenda.state.timers[$0.name].flatMap { refusal(of: $0.call, plan) } }
+        }
+        reasons += library.allSends.compactMap(\.then).map { refusal(of: $0.sample, plan) }
+        for reason in reasons { report.add(.timer, of: child.kind, in: child.id, refused: reason) }
+    }
+
+    private mutating func check(_ send: KeptSend, of holder: ChildID) {
+        let kind = send.receiver.kind
+        if kind.isSystem { return }
+        let isKnown = hub.kinds.contains(kind)
+        guard !hub.ignoredKinds.contains(kind), isKnown || send.receiver.hub == hub.id else {
+            return report.skipped += 1
+        }
+        var why: String? = Self.lacks(kind)
+        if isKnown, let plan = calls.kinds.plan(of: kind) {
+            why = refusal(of: send.call, plan) ?? send.start.flatMap { refusal(ofArguments: $0, plan) }
+        }
+        report.add(.send, of: kind, in: send.sender ?? holder, refused: why)
+    }
+
+    private func refusal(of call: KeptCall, _ plan: KindPlan) -> String? {
+        guard let method = plan.methods[call.method] else { return "the kind has no method \(call.method)" }
+        guard let parameters = method.signature?.parameters else { return nil }
+        guard var header = CallArray.header(of: call.arguments), header.count == parameters.count else {
+            return "\(call.method) takes another number of arguments"
+        }
+        do {
+            for case let type as any Decodable.Type in parameters {
+                _ = try calls.codec.decodePrefix(type, from: call.arguments, at: &header.offset)
+            }
+            return nil
+        } catch {
+            return "an argument of \(call.method): \(Self.text(of: error))"
+        }
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+
+/// Walks through all processes in a store by id, with one page of specifications and one of states in memory.
+struct StoredProcesses {
+    struct Entry {
+        let child: Child
+        /// A failure says why the library itself cannot read the process.
+        let state: Result<HandedState?, HubStorage.Fault>
+    }
+
+    private struct Cursor {
+        let part: StoredRecord.Part
+        var page: ArraySlice<StoredRecord> = []
+        var last: ChildID?
+        var hasEnded = false
+
+        mutating func peek(_ pages: StorePages) async throws -> ChildID? {
+            if page.isEmpty, !hasEnded {
+                page = try await pages.page(part, after: last)[...]
+                (last, hasEnded) = (page.last?.key.child, page.isEmpty)
+            }
+            return page.first?.key.child
+        }
+
+        /// - Returns: `nil` also for a tombstone.
+        mutating func take(_ id: ChildID) -> StoredRecord? {
+            guard page.first?.key.child == id else { return nil }
+            return page.popFirst().flatMap { $0.value.isEmpty ? nil : $0 }
+        }
+    }
+
+    private let pages: StorePages
+    private var children = Cursor(part: .child)
+    private var states = Cursor(part: .state)
+
+    init(_ pages: StorePages) { self.pages = pages }
+
+    /// - Throws: the store's error.
+    mutating func next() async throws -> Entry? {
+        while let id = [try await children.peek(pages), try await states.peek(pages)].compactMap(\.self).min() {
+            if let entry = try await entry(id, children.take(id), states.take(id)) { return entry }
+        }
+        return nil
+    }
+
+    /// - Returns: `nil` for what a stopped process has left.
+    private func entry(_ id: ChildID, _ desired: StoredRecord?, _ state: StoredRecord?) async throws -> Entry? {
+        var child: Child?
+        let why: String
+        do {
+            if case .running(let listed, _)? = try desired.map({ try StoredForm.desiredEntry(from: $0.value) })?.content
+            {
+                child = listed
+            }
+            let copy = try await whole(state, noting: &child)
+            return child.map { Entry(child: $0, state: .success(copy?.isErased == false ? copy?.state : nil)) }
+        } catch let fault as WireFault {
+            why = UnreadableState.reason(fault)
+        } catch is DamagedJournal {
+            why = "its stored journal is damaged"
+        }
+        let known = child ?? Child(id: id, kind: id.entityName?.kind ?? "(unknown)")
+        return Entry(child: known, state: .failure(HubStorage.Fault(description: why)))
+    }
+
+    private struct DamagedJournal: Error {}
+
+    /// A running process may replace the pieces of its journal while they are read.
+    private func whole(_ first: StoredRecord?, noting child: inout Child?) async throws -> FoundCopy? {
+        var record = first
+        for _ in 0..<Limits.catchUpRounds {
+            guard let stored = record,
+                let head = try StoredHead(stored.value, version: stored.version, at: Clock.wallMilliseconds())
+            else { return nil }
+            child = child ?? head.copy.child
+            if head.runs.isEmpty { return head.copy }
+            if let copy = head.joined(to: try await pieces(head.pieces(of: stored.key.child))) { return copy }
+            record = try await pages.inTime { try await pages.store.read([stored.key]) }.first
+            if record == stored { throw DamagedJournal() }
+        }
+        throw HubStorage.Fault(description: "\(first?.key.child ?? ""): its journal changes faster than it can be read")
+    }
+
+    private func pieces(_ names: [ChildID]) async throws -> [UInt8] {
+        var bytes: [UInt8] = []
+        for start in stride(from: 0, to: names.count, by: Limits.readPieces) where bytes.count <= Limits.stateBytes {
+            let keys = names[start...].prefix(Limits.readPieces).map { StoredRecord.Key(.piece($0), of: pages.hub) }
+            let found = try await pages.inTime { try await pages.store.read(keys) }
+            for key in keys { bytes += found.first { $0.key == key }?.value ?? [] }
+        }
+        return bytes
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// What a node has learned of its hub's releases, from the store or from members.
+final class KnownReleases: Sendable {
+    private let history = Mutex(PropertyHistory())
+    /// Opens when the first attempt to learn has ended.
+    let isLoaded = Latch()
+
+    var records: [StoredState] {
+        history.withLock { $0.starts }.compactMap { try? StoredForm.record(of: $0.key, startedAt: $0.value) }
+    }
+
+    /// - Returns: the records that are news.
+    @discardableResult
+    func add(_ records: [StoredState]) -> [StoredState] {
+        records.filter { record in
+            guard let (shape, started) = StoredForm.shape(in: record) else { return false }
+            return history.withLock { $0.add(shape, startedAt: started) }
+        }
+    }
+
+    /// Notes that a node starts with these kinds.
+    func start(_ kinds: [KindPlan], at epoch: Epoch) {
+        for shape in kinds.compactMap(\.entity?.shape) { history.withLock { _ = $0.add(shape, startedAt: epoch) } }
+    }
+
+    /// See ``PropertyHistory/wasDropped(_:before:in:)``.
+    func wasDropped(_ old: String, before new: String, in kind: ProcessKind) -> Bool {
+        history.withLock { $0.wasDropped(old, before: new, in: kind) }
+    }
+}

@@ -1,0 +1,39 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Foundation
+import Testing
+
+@testable import ProcessHub
+
+@Suite("PropertyPaths")
+struct PropertyPathsTests {
+    private struct One: Codable { var zip: Int }
+    private struct Pair<Value: Codable>: Codable { var first: Value, second: Value? }
+    private final class Chain: Codable { var next: Chain? }
+
+    private struct State: Codable {
+        enum CodingKeys: String, CodingKey { case name = "full_name", homes, since, site, all, chain }
+
+        var name: String, homes: Pair<One>, since: Date, site: URL?, all: [One], chain: Chain?
+        var cache = 0
+    }
+
+    @Test("the paths are the encoded keys, into structs and optionals")
+    func paths() {
+        #expect(PropertyPaths.of(One?.self) == ["zip"])
+        #expect(
+            PropertyPaths.of(State.self)?.filter { !$0.hasPrefix("site.") } == [
+                "all", "chain", "chain.next", "full_name", "homes", "homes.first", "homes.first.zip", "homes.second",
+                "homes.second.zip", "since", "site",
+            ])
+        #expect(PropertyPaths.of(NoArguments.self) == [])
+    }
+
+    @Test("a value without named properties has none")
+    func others() {
+        let types: [any Decodable.Type] = [
+            Int.self, String?.self, [One].self, [String: One].self, UUID.self, Data.self,
+        ]
+        for type in types { #expect(PropertyPaths.of(type) == nil, "\(type)") }
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import ProcessHub
+import TestSupport
+import Testing
+
+enum NewReleasesGuide {
+    static func check(_ store: any HubStore) async throws {
+        // Doc: NewReleases.md
+        let report = try await Hub.checkRelease("shop") {
+            $0.processes = [Customer.self]
+            $0.store = store
+        }
+        print(report)
+        // Doc: end
+    }
+
+    // Doc: NewReleases.md
+    struct Reminder: Growing {
+        var text = ""
+        var isUrgent = false
+    }
+
+    distributed actor Customer: Entity {
+        struct State: Codable { var displayName = "", badges: [String] = [] }
+
+        static var formerProperties: [FormerProperty] { [.dropped("fax"), .renamed("name", to: "displayName")] }
+        var state = State()
+    }
+
+    distributed actor Profile: Entity {
+        struct State: Codable { var names: [String] = [] }
+        struct First: Codable { var name: String }
+
+        static var stateVersion: Int { 2 }
+        var state = State()
+
+        static func migrate(_ old: EncodedState) throws -> State { State(names: [try old.decode(First.self).name]) }
+    }
+
+    distributed actor Basket: Entity {
+        static var kind: ProcessKind { "Cart" }
+        var state: [String] = []
+    }
+    // Doc: end
+}
+
+@Suite("The guide to changing stored types", .live)
+struct NewReleasesGuideTests {
+    @Test("the check passes on an empty store, and needs one")
+    func check() async throws {
+        try await NewReleasesGuide.check(MemoryStore())
+        let error = await #expect(throws: HubError.self) { try await Hub.checkRelease("shop") { _ in } }
+        #expect(error?.code == .invalidConfiguration)
+    }
+}
