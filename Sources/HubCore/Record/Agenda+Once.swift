@@ -86,9 +86,11 @@ extension Agenda {
     }
 
     /// A sender that has lost its state, or whose receiver slept, never says that its sends may be forgotten.
-    private mutating func sweepReceipts(at wall: WallTime) {
+    mutating func sweepReceipts(at wall: WallTime) {
         guard state.received.count >= receiptsToSweep else { return }
-        for origin in state.received.filter({ $0.value.at.later(by: Limits.receiptTime) < wall }).keys.sorted() {
+        let time = settings.isHeir ? Limits.owedReceiptTime : Limits.receiptTime
+        let horizon = state.receiptHorizon(keeping: time, at: wall)
+        for origin in state.received.filter({ $0.value.at < horizon }).keys.sorted() {
             record(.senderForgotten(origin))
         }
         receiptsToSweep = max(Limits.sweptReceipts, state.received.count * 2)
@@ -96,6 +98,16 @@ extension Agenda {
 }
 
 extension LibraryState {
+    /// The receipts from before this time may be dropped.
+    ///
+    /// The clock alone cannot tell. It also advances while the cluster is down or lies in a backup, and no sender can then
+    /// repeat a send. A later receipt shows that the cluster has run, so age is counted up to the newest one that has had
+    /// its ``Limits/receiptGrace``.
+    func receiptHorizon(keeping time: Duration, at wall: WallTime) -> WallTime {
+        let witness = received.values.lazy.map(\.at).filter { $0.later(by: Limits.receiptGrace) <= wall }.max()
+        return witness?.later(by: Limits.receiptGrace - time) ?? .min
+    }
+
     /// - Returns: `nil` unless the call is known.
     package func verdict(on once: Once, at wall: WallTime) -> Agenda.Verdict? {
         switch once {

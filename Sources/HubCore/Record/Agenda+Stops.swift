@@ -36,7 +36,8 @@ extension Agenda {
     package mutating func postponesStop(heir: SystemTarget? = nil, at wall: WallTime = 0) -> Bool {
         guard settings.hasCopies, !isOrphan, !ending.isDue else { return false }
         ending.heir = heir ?? ending.heir
-        let needsHeir = !running.isEmpty || state.memoryEnds > wall || !state.callBacks.isEmpty || state.hasLeftSends
+        let hasMemory = !state.received.isEmpty || state.keysEnd > wall
+        let needsHeir = !running.isEmpty || hasMemory || !state.callBacks.isEmpty || state.hasLeftSends
         guard !state.sends.isEmpty || (needsHeir && ending.heir != nil) else { return false }
         saveStopRequest()
         ending.isPostponed = true
@@ -120,6 +121,14 @@ extension Agenda {
         !hasInherited && settings.hasCopies && state.keys.isEmpty && state.received.isEmpty
     }
 
+    /// Whether the heir must be asked about a send even if nothing shows a stop. The send is so old that a store may have
+    /// deleted the tombstone, as after a late restore.
+    package func needsHeir(toJudge once: Once, at wall: WallTime) -> Bool {
+        guard case .send(let id, _) = once, settings.hasCopies, !hasAskedHeir else { return false }
+        let horizon = WakeHint.time(of: wall.later(by: .zero - Limits.trustedTombstone))
+        return id.origin.time >> 16 < horizon && state.verdict(on: once, at: wall) == nil
+    }
+
     /// Takes over debts: as an heir, or the memory of an heir as a successor. What it has already changes nothing.
     package mutating func inherit(_ debts: [RecordChange], at wall: WallTime) {
         hasInherited = true
@@ -139,36 +148,39 @@ extension Agenda {
             }
         }
         forgetKeys(at: wall)
+        if settings.isHeir { sweepReceipts(at: wall) }
     }
 
     /// When an heir looks again whether it is needed; `nil` if it is not.
     ///
+    /// Its receipts get their ``Limits/receiptGrace`` only from a time at which it has run.
+    ///
     /// - Parameters:
-    ///   - since: when it last inherited.
+    ///   - since: when it last inherited, or began that grace.
     ///   - sleeps: whether waiting costs it no memory.
-    package func nextReview(since: WallTime, sleeps: Bool, at wall: WallTime) -> WallTime? {
+    package func nextReview(since: inout WallTime, sleeps: Bool, at wall: WallTime) -> WallTime? {
+        var end = state.keysEnd
+        if let last = (state.received.values.map(\.at) + state.endedSends.values.map(\.due)).max() {
+            let graceBegins = last.later(by: Limits.owedReceiptTime - Limits.receiptGrace)
+            if since < graceBegins, graceBegins <= wall { since = wall }
+            end = since < graceBegins ? graceBegins : max(end, since.later(by: Limits.receiptGrace))
+        }
         let soon = wall.later(by: max(Limits.heirReview, .nanoseconds(max(0, wall - since))))
-        let sent = state.endedSends.values.lazy.map { $0.due.later(by: Limits.owedReceiptTime) }.max() ?? 0
-        guard case let end = max(state.memoryEnds, sent), end > wall else { return state.sends.isEmpty ? nil : soon }
+        guard end > wall else { return state.sends.isEmpty ? nil : soon }
         return sleeps ? end : min(end, soon)
     }
 }
 
 extension LibraryState {
-    /// When the last of its ``memory(withKeys:at:)`` expires.
-    var memoryEnds: WallTime {
-        let receipts = received.values.lazy.map { $0.at.later(by: Limits.owedReceiptTime) }.max() ?? 0
-        return max(receipts, keysEnd)
-    }
-
     /// Only a key that was revoked ends before the digests.
-    private var keysEnd: WallTime {
+    fileprivate var keysEnd: WallTime {
         max(keys.values.lazy.map(\.expires).max() ?? 0, digests.byName.values.lazy.map(\.expires).max() ?? 0)
     }
 
     /// What keeps calls that have run from running again.
     package func memory(withKeys: Bool, at wall: WallTime) -> [RecordChange] {
-        let receipts = receiptChanges { $0.at.later(by: Limits.owedReceiptTime) > wall }
+        let horizon = receiptHorizon(keeping: Limits.owedReceiptTime, at: wall)
+        let receipts = receiptChanges { $0.at >= horizon }
         return withKeys && keysEnd > wall ? keyChanges + receipts : receipts
     }
 

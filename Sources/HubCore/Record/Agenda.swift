@@ -105,6 +105,7 @@ package struct Agenda: Sendable {
 
     var ending = RecordEnding()
     var hasInherited = false
+    package var hasAskedHeir = false
     var warnings = Warnings()
 
     var running: Set<Once> = []

@@ -73,6 +73,11 @@ extension Limits {
     package static let sendsToStranger = 7
     /// How long a receiver remembers a sender that never says it may forget, and from how many on it looks for those.
     package static let receiptTime: Duration = .seconds(30 * 86_400)
+    /// The last part of a receipt's time, which begins only while the cluster runs. After an outage or a restore, the
+    /// senders have this long to repeat their sends.
+    package static let receiptGrace = sendPatience
+    /// No store has deleted a tombstone of this age.
+    package static let trustedTombstone: Duration = .seconds(29 * 86_400)
     package static let sweptReceipts = 1_024
     package static let untoldSends = 16_384
     /// The most stuck sends that a node names.

@@ -179,8 +179,9 @@ extension HostedHub {
 
     private func nextReview(of number: UInt64) -> WallTime? {
         guard let heir = instances[number] else { return nil }
-        return heir.record?.writer.agenda.nextReview(
-            since: world.stops.inherited[heir.id.child] ?? 0, sleeps: heir.order.child.idle != nil, at: wall)
+        var since = world.stops.inherited[heir.id.child] ?? 0
+        defer { world.stops.inherited[heir.id.child] = since }
+        return heir.record?.writer.agenda.nextReview(since: &since, sleeps: heir.order.child.idle != nil, at: wall)
     }
 }
 

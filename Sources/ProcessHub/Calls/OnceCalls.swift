@@ -161,9 +161,13 @@ extension CallServer {
             id = terms.owner == 0 ? key : "\(key)@\(String(terms.owner, radix: 36))"
         case .send(let send, _), .forget(let send): id = send.text
         }
-        if record.state.withLock({ $0.agenda.mayInherit }), let keeper = call.instance.owner.records {
+        let (mayInherit, needsHeir) = record.state.withLock { [wall] in
+            ($0.agenda.mayInherit, $0.agenda.needsHeir(toJudge: once, at: wall))
+        }
+        if mayInherit || needsHeir, let keeper = call.instance.owner.records {
             do throws(HubError) {
-                try await keeper.inherit(into: record, of: call.instance, by: CallFrame.current.limit)
+                try await keeper.inherit(
+                    into: record, of: call.instance, always: needsHeir, by: CallFrame.current.limit)
             } catch {
                 return .error(error)
             }

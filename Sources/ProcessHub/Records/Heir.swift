@@ -13,7 +13,7 @@ distributed actor Heir: Replicated {
     static var idempotent: Set<MethodName> { [Parcel.method, "erase(_:)"] }
     static var keyRetention: KeyRetention { KeyRetention(count: Limits.keys, digests: Limits.keys) }
 
-    /// When it last inherited.
+    /// See ``Agenda/nextReview(since:sleeps:at:)``.
     private var since: WallTime = 0
 
     /// Its argument is the id of the stopped process.
@@ -27,7 +27,7 @@ distributed actor Heir: Replicated {
         let wall = actorSystem.calls.wall
         try id.info?.record?.change { try $0.agenda.take(parcel, at: wall) }
         since = wall
-        try await review(at: nextReview ?? wall.later(by: Limits.heirReview))
+        try await review(at: nextReview() ?? wall.later(by: Limits.heirReview))
     }
 
     /// Drops the answers of its process once all sends have ended, and has the record written anew.
@@ -43,12 +43,12 @@ distributed actor Heir: Replicated {
     }
 
     distributed func review() async throws {
-        if let next = nextReview { try await review(at: next) } else { context.stop() }
+        if let next = nextReview() { try await review(at: next) } else { context.stop() }
     }
 
-    private var nextReview: WallTime? {
-        let (since, wall, sleeps) = (since, actorSystem.calls.wall, id.info?.instance?.copies?.child.idle != nil)
-        return id.info?.record?.state.withLock { $0.agenda.nextReview(since: since, sleeps: sleeps, at: wall) }
+    private func nextReview() -> WallTime? {
+        let (wall, sleeps) = (actorSystem.calls.wall, id.info?.instance?.copies?.child.idle != nil)
+        return id.info?.record?.state.withLock { $0.agenda }.nextReview(since: &since, sleeps: sleeps, at: wall)
     }
 
     private func review(at time: WallTime) async throws {

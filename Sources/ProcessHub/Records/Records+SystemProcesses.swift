@@ -58,18 +58,23 @@ extension Records {
             of: child.heir, within: end.map { Clock.elapsed().duration(to: $0) } ?? calls.callDeadline)
     }
 
-    func inherit(into record: ProcessRecord, of instance: Instance, by end: Instant?) async throws(HubError) {
-        var memory: [RecordChange] = []
+    func inherit(into record: ProcessRecord, of instance: Instance, always: Bool, by end: Instant?)
+        async throws(HubError)
+    {
+        var memory: [RecordChange]?
         if !instance.child.isSystem, let flow = instance.copies, let keeper = instance.owner.copies {
             // Without a store, the members that knew of the stop may all have been replaced.
             let isListed = calls.table[ProcessID(hub: hub, child: instance.child.heir)] != nil
-            guard let followsStop = isListed ? true : await keeper.followsStop(flow) else {
+            guard let followsStop = always || isListed ? true : await keeper.followsStop(flow) else {
                 throw HubError(.notStored, "\(instance.id): its copies do not answer", outcome: .unknown)
             }
             if followsStop { memory = try await estate(of: instance.child, by: end).memory(withKeys: true, at: wall) }
         }
         let wall = wall
-        record.state.withLock { $0.agenda.inherit(memory, at: wall) }
+        record.state.withLock { [memory] state in
+            state.agenda.inherit(memory ?? [], at: wall)
+            if always || memory != nil { state.agenda.hasAskedHeir = true }
+        }
     }
 
     func deliver(_ parcels: [KeptCall], to heir: SystemTarget) async -> String? {

@@ -26,7 +26,10 @@ protocol RecordKeeper: AnyObject, Sendable {
     /// The record of a process's heir; empty if it has none.
     func estate(of child: ChildID, by end: Instant?) async throws(HubError) -> LibraryState
     /// Gives a record the keys and receipts of its stopped predecessor.
-    func inherit(into record: ProcessRecord, of instance: Instance, by end: Instant?) async throws(HubError)
+    ///
+    /// - Parameter always: whether to look for an heir even if nothing shows a stop.
+    func inherit(into record: ProcessRecord, of instance: Instance, always: Bool, by end: Instant?)
+        async throws(HubError)
     func slept(_ record: ProcessRecord, of child: ChildID)
 }
 

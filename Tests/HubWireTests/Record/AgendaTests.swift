@@ -136,6 +136,34 @@ struct AgendaTests {
         #expect(stopped.state.memory(withKeys: true, at: 18 * Self.second).isEmpty)
     }
 
+    @Test("receipts outlast any outage, and go a day after a later one shows that the cluster runs")
+    func receiptsAfterOutage() {
+        let day = 86_400 * Self.second
+        func receive(from sender: UInt64, at wall: WallTime, in agenda: inout Agenda) -> Bool {
+            // Each new instance sweeps.
+            var next = writer().agenda
+            next.adopt(agenda.state, initialTimers: [])
+            let once = Once.send(SendID(Stamp(time: sender, incarnation: Incarnation(rawValue: 1)), 1))
+            guard next.admit(once, at: wall) == .run else { return false }
+            next.finish(once, keeping: StoredReply(bytes: [], isFailure: false), at: wall)
+            agenda = next
+            return true
+        }
+        var (agenda, heir, since) = (writer().agenda, writer().agenda, day)
+        #expect(receive(from: 1, at: day, in: &agenda))
+        heir.inherit(agenda.state.memory(withKeys: false, at: day), at: day)
+        #expect(receive(from: 2, at: 400 * day, in: &agenda))
+        #expect(!receive(from: 1, at: 401 * day - 1, in: &agenda))
+        #expect([401 * day - 1, 401 * day].map { agenda.state.memory(withKeys: false, at: $0).count } == [2, 1])
+        #expect(receive(from: 3, at: 401 * day, in: &agenda) && agenda.state.received.count == 2)
+
+        for (walls, reviews) in [([1, 2, 3], [2, 3, nil]), ([1, 400, 401], [2, 401, nil])] as [([Int64], [Int64?])] {
+            since = day
+            let found = walls.map { heir.nextReview(since: &since, sleeps: true, at: $0 * day) }
+            #expect(found == reviews.map { $0.map { $0 * day } })
+        }
+    }
+
     @Test("a receiver that fills the outbox leaves room for the others")
     func room() throws {
         var agenda = writer().agenda

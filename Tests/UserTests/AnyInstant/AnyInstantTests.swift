@@ -31,29 +31,31 @@ private final class Restores: Sendable {
 
 @Suite("Any instant of a shared store", .live)
 struct AnyInstantTests {
-    @Test("a store as it was after any write starts a valid cluster, also days later", arguments: [0, 3, 40])
-    func prefixes(days: Int) async throws {
+    @Test("a store as it was after any write starts a valid cluster, also days later")
+    func prefixes() async throws {
         let store = RecordingStore()
         let restores = Restores { $0.store = store }
         try await restores.run(nodes: Thorough.extent(2, otherwise: 1)) { cluster in
             var begun: [Int] = []
-            for token in 0..<Relay.Route.allCases.count * Thorough.extent(2, otherwise: 1) {
+            for token in 0..<Relay.Route.used.count {
                 try await Relay.begin(token, in: cluster.hub)
                 begun.append(store.count)
             }
             try await cluster.settle()
             // Receivers have stopped by now, and no sender has saved that its last sends were delivered.
             let loaded = store.count
-            try await Relay.check(cluster, has: begun.indices, "without a restore")
-            let counts = Thorough.extent(Array(0...store.count), otherwise: [loaded * (days % 7 + 2) / 9, loaded])
-            try await cluster.advance(by: .seconds(days * 86_400))
-            for count in counts {
-                let copy = await store.copy(after: count, hasTombstones: days < 30)
-                try await restores.restart(cluster) { $0.store = copy }
-                let certain = begun.indices.filter { begun[$0] <= count }
-                try await Relay.check(cluster, has: certain, "after change \(count), of which \(loaded) under load")
+            if Thorough.isOn { try await Relay.check(cluster, has: begun.indices, "without a restore") }
+            for (days, few) in [(0, loaded / 2), (3, loaded), (40, loaded)] {
+                try await restores.restart(cluster) { $0.store = MemoryStore() }
+                try await cluster.advance(by: .seconds(days * 86_400))
+                for count in Thorough.extent(0...store.count, otherwise: few...few) {
+                    let copy = await store.copy(after: count, hasTombstones: days < 30)
+                    try await restores.restart(cluster) { $0.store = copy }
+                    let certain = begun.indices.filter { begun[$0] <= count }
+                    try await Relay.check(cluster, has: certain, "\(days) days after change \(count)")
+                }
             }
-            try await cluster.advance(by: .seconds(3 * 86_400))
+            try await cluster.advance(by: .seconds(2 * 86_400))
             for heir: ChildID in ["$hub.heir:Voucher:v", "$hub.heir:Session:s", "$hub.heir:r-5"] {
                 #expect(await hubError { try await cluster.hub.pending(of: heir) }?.code == .unknownProcess)
             }

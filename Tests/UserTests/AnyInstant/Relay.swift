@@ -3,25 +3,29 @@
 import Distributed
 import HubTesting
 import ProcessHub
+import TestSupport
 import Testing
 
 /// A workload in which each token takes some route to one goal. No process guards against a repeat, so the goal shows
 /// whatever was lost or has run twice.
 enum Relay {
     enum Route: Int, CaseIterable, Codable {
-        case direct, timer, callBack, voucher, session, runner, deadLetter, temporary
+        case direct, timer, callBack, voucher, session, runner, temporary, deadLetter
 
-        init(of token: Int) { self = Self.allCases[token % Self.allCases.count] }
+        /// The attempts before a dead letter take long.
+        static let used = allCases.filter { Thorough.isOn || $0 != .deadLetter }
+
+        init(of token: Int) { self = Self.used[token % Self.used.count] }
     }
 
     static let kinds: [any HubProcess.Type] = [Origin.self, Goal.self, Voucher.self, Session.self, Runner.self]
     /// Every token has arrived or was given up after this time.
-    static let duration = Duration.seconds(100)
+    static let duration = Duration.seconds(Thorough.extent(70, otherwise: 5))
 
     /// Its journal soon has several pieces.
     distributed actor Origin: Entity, Journaled {
         struct Line: Codable, Sendable { var token: Int, padding = String(repeating: "x", count: 2_000) }
-        static var idle: Duration? { .seconds(5) }
+        static var idle: Duration? { .seconds(30) }
         var state: [Line] = []
 
         func apply(_ change: Line) { state.append(change) }
@@ -37,7 +41,7 @@ enum Relay {
             switch Route(of: token) {
             case .direct: try await deliver(token)
             case .temporary: break
-            case .timer: try await schedule("\(token)", after: .seconds(20)) { try await $0.pass(token) }
+            case .timer: try await schedule("\(token)", after: .seconds(5)) { try await $0.pass(token) }
             case .voucher: try await send(to: hub[Voucher.self, "v"]) { try await $0.pass(token) }
             case .session: try await send(to: hub[Session.self, "s"]) { try await $0.pass(token) }
             case .deadLetter: try await send(to: hub[Goal.self, "\(token)"]) { try await $0.refuse(token) }
