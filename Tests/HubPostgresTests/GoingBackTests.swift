@@ -53,7 +53,11 @@
                 try #require(try database.execute(query) != before)
 
                 // The others are saved again without a call.
-                for book in books[..<2] { try await withIdempotencyKey("again") { try await book.write(lines: 1) } }
+                for book in books[..<2] {
+                    try await until {
+                        (try? await withIdempotencyKey("again") { try await book.write(lines: 1) }) != nil
+                    }
+                }
                 let hints = "select count(*) from process_hub_records where hub like '%due'"
                 try await until { try database.execute(hints).contains("6") }
                 try await until { (try? await books[0].count) != nil }

@@ -9,7 +9,11 @@
 /// replica looks like a loss.
 package struct WriteMarks: Sendable {
     private let run: UInt64
-    private var counts = StoreLane.allCases.map { _ in UInt64(0) }
+    /// Counts all writes. One whose answer is lost may be in the store, so its mark is never used again.
+    private var count: UInt64 = 0
+    /// The slot of each lane's next mark, and its last mark.
+    private var slots = StoreLane.allCases.map { UInt8($0.rawValue * 2) }
+    private var last = StoreLane.allCases.map { _ in StoreMark?.none }
     /// The acknowledged marks that no later one vouches for.
     package private(set) var standing: [StoreMark] = []
     /// Those that each lane's write under way witnesses.
@@ -20,39 +24,35 @@ package struct WriteMarks: Sendable {
     /// - Parameter run: unique to this run of the hub.
     package init(run: UInt64) { self.run = run }
 
-    /// The last mark in each record that this run may have written.
+    /// For each record that this run may have written, a mark that is no earlier.
     package var all: [StoreMark] {
-        StoreLane.allCases.flatMap { lane in
-            counts[lane.rawValue] == 0 ? [] : [mark(in: lane, ahead: 0), mark(in: lane, ahead: 1)]
-        }
+        last.compactMap(\.self).flatMap { [$0, StoreMark(run: run, slot: $0.slot ^ 1, count: $0.count)] }
     }
 
     /// A store that refuses nothing breaks its contract, and would seem to go back with every write.
     private var isUseless: Bool { unrefused ?? 0 >= 2 }
 
-    private func mark(in lane: StoreLane, ahead: UInt64) -> StoreMark {
-        let count = counts[lane.rawValue] + ahead
-        return StoreMark(run: run, slot: UInt8(lane.rawValue * 2) + UInt8(count % 2), count: count)
-    }
-
     /// The records that go last in a lane's next write.
     package mutating func take(in lane: StoreLane) -> [StoreWrite] {
-        witnessed[lane.rawValue] = isUseless ? [] : standing
-        return isUseless ? [] : standing.map(StoreWrite.init(witnessOf:)) + [StoreWrite(mark(in: lane, ahead: 1))]
+        if isUseless { return [] }
+        count += 1
+        let mark = StoreMark(run: run, slot: slots[lane.rawValue], count: count)
+        (witnessed[lane.rawValue], last[lane.rawValue]) = (standing, mark)
+        return standing.map(StoreWrite.init(witnessOf:)) + [StoreWrite(mark)]
     }
 
     /// The store has taken that write.
     ///
     /// - Returns: whether it had gone back.
     package mutating func written(in lane: StoreLane, _ answer: (StoreKey) -> StoreAnswer) -> Bool {
-        if isUseless { return false }
+        guard !isUseless, let mark = last[lane.rawValue] else { return false }
         // The other lane may have found the same loss meanwhile.
         let asked = witnessed[lane.rawValue].filter(standing.contains)
         let wentBack = asked.contains { if case .refused = answer(.mark($0.name)) { false } else { true } }
         if !asked.isEmpty { unrefused = wentBack ? unrefused.map { $0 + 1 } : nil }
         // A lane's own earlier mark is among those that it has witnessed, or another vouches for it.
-        standing = (wentBack ? [] : standing.filter { !asked.contains($0) }) + [mark(in: lane, ahead: 1)]
-        counts[lane.rawValue] += 1
+        standing = (wentBack ? [] : standing.filter { !asked.contains($0) }) + [mark]
+        slots[lane.rawValue] ^= 1
         return wentBack
     }
 }
