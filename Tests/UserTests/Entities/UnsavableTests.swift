@@ -30,7 +30,7 @@ distributed actor Bush: Entity {
         try await schedule("grow", after: .seconds(10)) { try await $0.grow(to: 260) }
     }
     distributed func tell(_ other: Bush) async throws {
-        for depth in [260, 1] { try await send(to: other) { try await $0.grow(to: depth) } }
+        try await send(to: other) { try await $0.grow(to: 260) }
     }
 }
 
@@ -92,7 +92,7 @@ struct UnsavableTests {
 
     @Test("such a timer or send fails as if it had thrown, while calls go on")
     func timersAndSends() async throws {
-        try await Keeping.sharedStore.run([Bush.self]) { cluster in
+        try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Bush.self] }) { cluster in
             let bush = cluster.hub[Bush.self, "a"]
             try await bush.growLater()
             try await cluster.advance(by: .seconds(10))
@@ -103,18 +103,14 @@ struct UnsavableTests {
             try await cluster.hub.stop("Bush:a")
 
             try await cluster.hub[Bush.self, "b"].tell(bush)
-            try await GuideCluster.until {
-                try await cluster.advance(by: .seconds(60))
-                return try await cluster.hub.pending(of: "Bush:b").sendCount == 0
-            }
-            #expect(try await cluster.hub.deadLetters().count == 1)
-            #expect(try await bush.grow(to: 1) == 2)
+            try await GuideCluster.until { try await cluster.hub.pending(of: "Bush:b").sends.first?.failures == 1 }
+            #expect(try await bush.grow(to: 1) == 1)
         }
     }
 
     @Test("a temporary process reverts too, and one that began unsavable can be mended")
     func supervised() async throws {
-        try await Keeping.sharedStore.run([Shrub.self]) { cluster in
+        try await withTestCluster(nodes: 1, store: .shared, configure: { $0.processes = [Shrub.self] }) { cluster in
             let shrub = try await cluster.hub.start(Shrub.self, id: "a", 0, restart: .temporary)
             #expect(try await shrub.grow(to: 1) == 1)
             #expect(await #expect(throws: HubError.self) { try await shrub.grow(to: 260) }?.code == .unsavableState)
@@ -125,6 +121,17 @@ struct UnsavableTests {
                 #expect(await #expect(throws: HubError.self) { try await deep.grow(to: 260) }?.code == code)
             }
             #expect(try await deep.grow(to: 1) == 3)
+        }
+    }
+
+    @Test("a process does not revert what it has acknowledged while it had no replica")
+    func alone() async throws {
+        try await withTestCluster(nodes: 1, configure: Keeping.replicas.configuration([Bush.self])) { cluster in
+            let bush = cluster.hub[Bush.self, "a"]
+            #expect(try await bush.grow(to: 260) == 1)
+            _ = try await cluster.addNode()
+            #expect(await #expect(throws: HubError.self) { try await bush.grow(to: 260) }?.code == .notStored)
+            #expect(try await bush.grow(to: 1) == 3)
         }
     }
 
