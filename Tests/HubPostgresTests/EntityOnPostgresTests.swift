@@ -49,15 +49,16 @@
         @Test("the check of a release makes no tables, and reads in a read-only session", .live)
         func checkedRelease() async throws {
             let database = try TestDatabase()
+            let address = database.address + "?target_session_attrs=any"
             func check() async throws -> ReleaseReport {
                 try await Hub.checkRelease("shop") {
-                    ($0.processes, $0.store) = ([Till.self], .postgres(database.address))
+                    ($0.processes, $0.store) = ([Till.self], .postgres(address))
                 }
             }
             #expect(await failure(check).contains("no hub has used this database"))
             let node = Node(name: "a")
             let hub = try Hub("shop", on: node) {
-                ($0.processes, $0.store) = ([Till.self], .postgres(database.address))
+                ($0.processes, $0.store) = ([Till.self], .postgres(address))
             }
             try await node.run { _ = try await hub[Till.self, "t"].add(1) }
             try database.execute("alter database \(database.name) set default_transaction_read_only = on")

@@ -160,7 +160,10 @@ extension Instances {
             return .made(nil)
         }
         if let state = start?.state {
-            if let failure = await give(state, to: instance, as: turn) { return .stateRefused(failure) }
+            if let failure = await give(state, to: instance, as: turn) {
+                logIfUnreadable(failure, of: instance)
+                return .stateRefused(failure)
+            }
         } else if plan.record.isJournaled {
             _ = await takeState(of: instance)  // The journal begins with the state that the initializer made.
         }
@@ -196,6 +199,16 @@ extension Instances {
             logDroppedState(of: instance, "\(fault)")
         }
         return makeStateOnly(instance, order, from: start)
+    }
+
+    /// No caller hears of a wake for a timer.
+    private func logIfUnreadable(_ failure: String, of instance: Instance) {
+        guard failure.hasPrefix(StartFault.unreadableMark), instance.kind.logsUnreadable(at: Clock.elapsed()) else {
+            return
+        }
+        logger.error(
+            "a process cannot start",
+            metadata: ["process": "\(Escaped("\(instance.id)"))", "why": "\(failure.escaped)"])
     }
 
     private func logDroppedState(of instance: Instance, _ why: String) {

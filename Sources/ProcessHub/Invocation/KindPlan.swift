@@ -24,6 +24,7 @@ final class KindPlan: Sendable {
     let checksReads: Bool
     /// The warnings that were logged, or that the kind ignores.
     private let silenced: Mutex<Set<KindWarning>>
+    private let nextUnreadableLog = Mutex(Instant(nanoseconds: .min))
     /// Whether `run` and `terminate` are the default no-ops. Each flag is set when the default is first called.
     private let bodyIsUsual = Atomic(false)
     private let endIsUsual = Atomic(false)
@@ -90,6 +91,15 @@ final class KindPlan: Sendable {
         guard silenced.withLock({ $0.insert(warning).inserted }) else { return }
         logger.warning(
             "\(text())", metadata: ["kind": "\(kind)", "mend": "\(mend); or add .\(warning.name) to ignoredWarnings"])
+    }
+
+    /// Whether a state that cannot be read is logged now. A release that refuses one usually refuses many.
+    func logsUnreadable(at now: Instant) -> Bool {
+        nextUnreadableLog.withLock { next in
+            if now < next { return false }
+            next = now.advanced(by: ObservationLimits.unreadableLog)
+            return true
+        }
     }
 
     /// The error that a caller gets for one that is not registered.

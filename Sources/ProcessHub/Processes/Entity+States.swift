@@ -83,6 +83,9 @@ extension Handover {
         let old = EncodedState(version: Int(clamping: state.version), bytes: state.bytes, codec: codec)
         do {
             if old.version != stateVersion { return GrownValue(value: try migrate(old)) }
+        } catch let error as ValueError {
+            let why = "migrate(_:) cannot decode version \(old.version): \(error)"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted, cause: error)
         } catch is NoMigration {
             guard old.version < stateVersion else {
                 let why = "the state has version \(old.version), and \(kind) has no migrate(_:) to \(stateVersion)"

@@ -37,6 +37,7 @@ public struct ReleaseReport: Hashable, Sendable, CustomStringConvertible {
 
     /// A sort of stored value. More may come with later versions.
     public struct Subject: Hashable, Sendable, CustomStringConvertible {
+        /// `process`, `timer`, `send` or `event`.
         public let description: String
 
         /// A process that would not start, because of its kind, its arguments, its state or its journal.

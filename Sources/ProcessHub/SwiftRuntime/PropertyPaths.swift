@@ -36,7 +36,8 @@ enum PropertyPaths {
     private static func keys(of type: any Decodable.Type) -> (owner: any Any.Type, names: [String])? {
         do {
             _ = try type.init(from: KeyProbe(owner: type))
-            return nil
+            // A struct without properties asks for nothing.
+            return kind(of: type) == structKind && fieldCount(of: type) == 0 ? (type, []) : nil
         } catch {
             return (error as? KeyProbe.Stop)?.keys
         }

@@ -94,7 +94,7 @@ struct EntityReleaseTests {
             #expect(try await deploy(First.self).add("jam") == ["tea", "jam"])
             #expect(try await deploy(Grown.self).grant("two") == ["tea", "jam", "welcome", "ten", "two"])
             let error = await #expect(throws: HubError.self) { try await deploy(Renamed.self).goods() }
-            #expect(error?.message.contains(#".renamed("items", to: "goods")"#) == true)
+            #expect(error?.message.contains(#"[.dropped("coupons"), .dropped("items")]"#) == true)
             let migrated = try await deploy(Migrated.self)
             try await cluster.advance(by: .seconds(200_000))
             #expect(try await migrated.goods() == ["tea", "jam"])
