@@ -31,8 +31,8 @@ package indirect enum InstanceEvent: Sendable {
     case bodyEnded(failure: String?)
     /// `reader` is `nil` if the state is for the copies.
     case snapshotAsked(reader: UInt64?)
-    /// Its state cannot be saved, and it goes on all the same.
-    case stateKept
+    /// Its state cannot be saved. It goes on all the same, or waits for its restart.
+    case judged(reverts: Bool)
     case idled
     /// Another instance of this node takes its place.
     case replaced(ExitReason)

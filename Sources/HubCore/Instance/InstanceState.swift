@@ -44,6 +44,8 @@ package struct InstanceState: Sendable {
         case roleChange
         /// over. Its state cannot be saved, and a turn that began now might be reverted too.
         case verdict
+        /// turns, for ever. Its hub is about to restart it.
+        case reverting
         /// turns. It stays reachable while they run, because they may need their call-backs.
         case lingering(InstanceEnd)
         /// turns, cancelledTurns, rival, taking, copies, working, debts
@@ -69,6 +71,7 @@ package struct InstanceState: Sendable {
         var isMove: Bool { if case .move = purpose { true } else { false } }
         var isSnapshot: Bool { if case .snapshot = purpose { true } else { false } }
         var isVerdict: Bool { if case .verdict = purpose { true } else { false } }
+        var isReverting: Bool { if case .reverting = purpose { true } else { false } }
         var isLingering: Bool { if case .lingering = purpose { true } else { false } }
 
         var isTaking: Bool {
@@ -192,10 +195,17 @@ package struct InstanceState: Sendable {
         case (.handOver(let order), .hidden) where !order.state.isRival: pause(.handover(order))
         case (.open(let order), .hidden): open(order, &step)
 
-        case (.snapshotAsked(let reader), .serving) where !pauses.contains { $0.isMove || $0.isLingering }:
+        case (.snapshotAsked(let reader), .serving)
+        where !pauses.contains { $0.isMove || $0.isLingering || $0.isReverting }:
             pause(.snapshot(reader: reader), until: step.after(Limits.pauseLimit))
         case (.snapshotAsked(let reader), _): step.add(.snapshot(.failure(.busy), reader: reader))
-        case (.stateKept, .serving): lift(where: \.isVerdict, &step)
+        case (.judged(let reverts), .serving):
+            // Only its end opens the gate of one that reverts. A move would put that off.
+            if reverts, let move = pauses.firstIndex(where: \.isMove) { abort(move, .reverts, &step) }
+            lift(where: { $0.isVerdict || (reverts && $0.isSnapshot) }, &step)
+            if reverts { pause(.reverting) }
+        case (.seal(let order), .serving) where pauses.contains(where: \.isReverting):
+            step.add(.report(.notSealed(order.instance, .reverts)))
         case (.seal(let order), .serving):
             lift(where: { $0.isMove || $0.isSnapshot }, &step)
             pause(.move(order), until: step.after(order.retention))

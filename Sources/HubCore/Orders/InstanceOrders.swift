@@ -154,6 +154,7 @@ package struct StopOrder: Equatable, Sendable {
 extension SealFault {
     /// No fence vouches for the instance, so its state must not replace another.
     static let mayBeOutdated = SealFault.noState("it may be outdated")
+    static let reverts = SealFault.noState("it returns to its last saved state")
 
     /// Whether the state itself is the cause, so that no attempt succeeds until it changes.
     package var isLasting: Bool {

@@ -323,7 +323,7 @@ extension Durability {
         case .expectSnapshots(let flow, let expects):
             instance(flow)?.copies?.expectsSnapshots.store(expects, ordering: .relaxed)
         case .release(let flow, let tickets, let loss): instance(flow)?.copies?.release(tickets, loss)
-        case .judged(let flow, nil): instance(flow)?.post(.stateKept)
+        case .judged(let flow, nil): instance(flow)?.post(.judged(reverts: false))
         case .judged(let flow, let why?): if let instance = instance(flow) { instances.reverts(instance, for: why) }
         case .merge(let number, let child, let mine, let theirs): merge(theirs, into: mine, of: child, as: number)
         case .describe(let children): standbys.describe(children)

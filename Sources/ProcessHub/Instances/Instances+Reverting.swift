@@ -20,6 +20,7 @@ extension Instances {
             if state.reverts.count >= Limits.rememberedReverts { state.reverts = [:] }
             state.reverts[instance.id] = revert
         }
+        instance.post(.judged(reverts: true))
     }
 
     /// Call this when an instance has taken its state, and has had no turn.
