@@ -36,7 +36,8 @@ extension HubRuntime {
     private func keepHistory() async {
         let releases = environment.releases
         var (unwritten, hasRead, asked) = (releases.records, pages == nil, Set<Incarnation>())
-        repeat {
+        var patience = Self.patience.lowerBound
+        while !Task.isCancelled {
             if (try? await write(shapes: unwritten)) != nil { unwritten = [] }
             isReleaseRecorded.open()
             if !hasRead, let stored = try? await pages?.shapes() {
@@ -46,19 +47,35 @@ extension HubRuntime {
             if storage?.isShared != true, (try? await whenInformed()) != nil {
                 asked.formIntersection(members.map(\.incarnation))
                 let others = members.filter { $0.name != calls.name && !asked.contains($0.incarnation) }
-                for member in others.shuffled().prefix(Limits.releaseRound.members) {
-                    do {
-                        unwritten += releases.add(try await askIfKnown(member.name, StoreInquiry(.shapes)) ?? [])
-                    } catch {
-                        continue
-                    }
-                    asked.insert(member.incarnation)
-                }
-                if (try? await write(shapes: unwritten)) != nil { unwritten = [] }
+                let answers = await shapes(of: others.shuffled().prefix(Limits.releaseRound.members), within: patience)
+                asked.formUnion(answers.keys)
+                for records in answers.values { unwritten += releases.add(records) }
+                patience = others.isEmpty ? Self.patience.lowerBound : min(patience * 2, Self.patience.upperBound)
+                if !others.isEmpty, patience < Limits.historyWait { continue }
             }
             releases.isLoaded.open()
             if storage?.isShared == true, hasRead, unwritten.isEmpty { return }
-        } while (try? await Task.sleep(for: Limits.releaseRound.pause)) != nil
+            try? await Task.sleep(for: Limits.releaseRound.pause)
+        }
+    }
+
+    /// A question is lost if the link to a new member is not up yet, so the first ones are soon repeated.
+    private static let patience = (Limits.promptProbe / 2)...Limits.storeAnswer
+
+    /// - Returns: the records of the members that have answered. One of an earlier release has none.
+    private func shapes(of members: some Sequence<Member>, within time: Duration) async -> [Incarnation: [StoredState]]
+    {
+        await withTaskGroup(of: (Incarnation, [StoredState]?).self) { group in
+            for member in members {
+                group.addTask {
+                    let answer = await self.calls.deadlines.within(time) {
+                        try await self.askIfKnown(member.name, StoreInquiry(.shapes)) ?? []
+                    }
+                    return (member.incarnation, try? answer?.get())
+                }
+            }
+            return await group.reduce(into: [:]) { $0[$1.0] = $1.1 }
+        }
     }
 
     private func write(shapes: [StoredState]) async throws {
@@ -92,7 +109,11 @@ extension HubRuntime {
                 if let strangers { all = strangers } else { all = try await findStrangers(in: pages) }
                 if all.isEmpty { return }
                 strangers = all
-                try await warn(ofOrphansAmong: all, in: pages, recounts: isDue)
+                guard let run = await kindsRun(among: all) else {
+                    seen = []
+                    continue
+                }
+                try await warn(ofOrphansAmong: all.subtracting(run), in: pages, recounts: isDue)
             } catch {
                 // A store need not list its states.
                 if (error as? HubError)?.code == .invalidConfiguration { return }
@@ -108,13 +129,19 @@ extension HubRuntime {
             .filter { !$0.isSystem }
     }
 
+    /// - Returns: `nil` unless all members answer soon.
+    private func kindsRun(among kinds: Set<ProcessKind>) async -> [ProcessKind]? {
+        let question = kinds.map { StoredState(child: "kind", version: [1], value: Array($0.rawValue.utf8)) }
+        let answers = await calls.deadlines.within(ObservationLimits.patience) {
+            try await self.askMembers(StoreInquiry(.kinds, question)).answers
+        }
+        return try? answers?.get().map { ProcessKind(String(decoding: $0.value, as: UTF8.self)) }
+    }
+
     private func warn(ofOrphansAmong strangers: Set<ProcessKind>, in pages: StorePages, recounts: Bool) async throws {
-        let question = strangers.map { StoredState(child: "kind", version: [1], value: Array($0.rawValue.utf8)) }
-        let run = try await askMembers(StoreInquiry(.kinds, question)).answers
-            .map { ProcessKind(String(decoding: $0.value, as: UTF8.self)) }
         let known = state.withLock { $0.orphans }
         var orphans: [ProcessKind: String] = [:]
-        for kind in strangers.subtracting(run) {
+        for kind in strangers {
             if !recounts, let text = known[kind] {
                 orphans[kind] = text
                 continue
