@@ -121,7 +121,7 @@ extension HubRuntime {
                 let kind = ProcessKind(String(decoding: $0.value, as: UTF8.self))
                 return $0.version.isEmpty ? calls.kinds.plan(of: kind) != nil : kinds.contains(kind)
             }
-        case .shapes: return environment.releases.records
+        case .shapes: return environment.releases.answer
         case .recall: try await startRestored()
         case .release: try await releaseDormant(question.states)
         case .lease: return try question.states.prefix(1).map(answer(lease:))

@@ -59,7 +59,7 @@ extension HubRuntime {
         }
     }
 
-    /// A question is lost if the link to a new member is not up yet, so the first ones are soon repeated.
+    /// Wakes may wait for the first answers, so those questions are soon repeated if one is lost.
     private static let patience = (Limits.promptProbe / 2)...Limits.storeAnswer
 
     /// - Returns: the records of the members that have answered. One of an earlier release has none.

@@ -14,12 +14,15 @@ final class KnownReleases: Sendable {
         history.withLock { $0.starts }.compactMap { try? StoredForm.record(of: $0.key, startedAt: $0.value) }
     }
 
-    /// - Returns: the records that are news.
+    /// The records as a member gets them. Their keys in the store are no valid ids.
+    var answer: [StoredState] { records.map { StoredState(child: "shape", version: $0.version, value: $0.value) } }
+
+    /// - Returns: the records that are news, under their keys in the store.
     @discardableResult
     func add(_ records: [StoredState]) -> [StoredState] {
-        records.filter { record in
-            guard let (shape, started) = StoredForm.shape(in: record) else { return false }
-            return history.withLock { $0.add(shape, startedAt: started) }
+        records.compactMap(StoredForm.shape(in:)).compactMap { shape, started in
+            guard history.withLock({ $0.add(shape, startedAt: started) }) else { return nil }
+            return try? StoredForm.record(of: shape, startedAt: started)
         }
     }
 
