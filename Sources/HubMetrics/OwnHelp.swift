@@ -37,6 +37,8 @@ extension PrometheusMetrics {
         "process_hub_states_set_aside_total": "States that lost a fork and were set aside.",
         "process_hub_transport_events_total": "What happened to connections, certificates and the listener.",
         "process_hub_stalled_processes": "Processes that have been unable to start or to commit for ten seconds.",
+        "process_hub_store_setbacks_total": "Times that a shared store lost writes which it had acknowledged.",
+        "process_hub_unfit": "Whether this node hosts nothing for a hub, because its store or its clock is wrong.",
         "process_hub_unsaved_records": "States, starts and stops not yet written to a hub's store.",
     ]
 }

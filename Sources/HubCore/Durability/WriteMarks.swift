@@ -41,13 +41,14 @@ package struct WriteMarks: Sendable {
         return standing.map(StoreWrite.init(witnessOf:)) + [StoreWrite(mark)]
     }
 
-    /// The store has taken that write.
+    /// The store has taken that write. If it does not tell what became of a witness, the next write asks again.
     ///
     /// - Returns: whether it had gone back.
     package mutating func written(in lane: StoreLane, _ answer: (StoreKey) -> StoreAnswer) -> Bool {
         guard !isUseless, let mark = last[lane.rawValue] else { return false }
         // The other lane may have found the same loss meanwhile.
         let asked = witnessed[lane.rawValue].filter(standing.contains)
+        if asked.contains(where: { if case .failed = answer(.mark($0.name)) { true } else { false } }) { return false }
         let wentBack = asked.contains { if case .refused = answer(.mark($0.name)) { false } else { true } }
         if !asked.isEmpty { unrefused = wentBack ? unrefused.map { $0 + 1 } : nil }
         // A lane's own earlier mark is among those that it has witnessed, or another vouches for it.

@@ -62,6 +62,7 @@ package struct StorePlan: Sendable {
     private var setbacks: UInt16 = 0
     /// The store has failed since the last write, so it may be another server by now.
     private var isDoubted = false
+    private var hasJustGoneBack = false
 
     /// - Parameter marks: for a shared store.
     package init(isShared: Bool, marks: WriteMarks? = nil) { (self.isShared, self.marks) = (isShared, marks) }
@@ -168,7 +169,7 @@ extension StorePlan {
             return queue.probed(in: lane, took: time, pinned: pinned)
         }
         if marks?.written(in: lane, answer) == true { return wentBack() }
-        isDoubted = false
+        (isDoubted, hasJustGoneBack) = (false, false)
         guard batches[lane.rawValue]?.isChecking == false, var batch = batches[lane.rawValue].take() else {
             return StoreOutcome()
         }
@@ -206,6 +207,8 @@ extension StorePlan {
         setbacks &+= 1
         var outcome = StoreOutcome()
         outcome.answers = [.storeWentBack]
+        // A store that loses every write must not keep a thread busy.
+        if exchange(&hasJustGoneBack, with: true) { outcome.pause = Limits.storeRetry }
         return outcome
     }
 

@@ -318,7 +318,12 @@ final class StoreWriter: Sendable {
             let wasFailing = state.queue.failures > 0
             let isPlain = fault == nil && receipt.refused.allSatisfy { $0.hub == marksHub }
             let outcome = state.plan.written(in: lane, took: time) { key in
-                if case .mark = key {} else if isPlain { return receipt.reads[key] ?? .done }
+                if case .mark = key {
+                    // A store need not list its refusals in this error.
+                    if let fault, fault.refused.isEmpty { return .failed("") }
+                } else if isPlain {
+                    return receipt.reads[key] ?? .done
+                }
                 let key = StoredRecord.Key(key, of: hub)
                 return fault?.reason(for: key).map(StoreAnswer.failed)
                     ?? (receipt.refused.contains(key) ? .refused : .done)

@@ -150,6 +150,18 @@ import Testing
         #expect(writes == 12)
     }
 
+    @Test("a store that begins to lose every write is asked at a calm pace, and one that does not tell is not accused")
+    func losingAll() {
+        var plan = StorePlan(isShared: true, marks: WriteMarks(run: 1))
+        let outcomes = [StoreAnswer.done, .refused, .failed(""), .done, .done].map { answer in
+            plan.add(.probe)
+            _ = plan.take(in: .main, at: 0)
+            return plan.written(in: .main, took: .zero) { _ in answer }
+        }
+        #expect(outcomes.map(\.answers.count) == [0, 0, 0, 1, 1])
+        #expect(outcomes.map { $0.pause != nil } == [false, false, false, false, true])
+    }
+
     @Test("a slow reader does not make a later state rely on pieces that a stop has deleted")
     func slowReader() throws {
         var (plan, disk) = (StorePlan(isShared: false), Disk())

@@ -28,8 +28,12 @@ struct SharedStore: HubStore {
     let records: MemoryStore
     let line: Line
     let isKilled: @Sendable () -> Bool
+    let afterDeath = MemoryStore()
 
-    func write(_ new: [StoredRecord]) throws -> Set<StoredRecord.Key> { isKilled() ? [] : try reach().write(new) }
+    func write(_ new: [StoredRecord]) throws -> Set<StoredRecord.Key> {
+        try (isKilled() ? afterDeath : reach()).write(new)
+    }
+
     func read(_ keys: [StoredRecord.Key]) throws -> [StoredRecord] { try reach().read(keys) }
 
     func children(of hub: HubID, after last: ChildID?, limit: Int) throws -> [StoredRecord] {

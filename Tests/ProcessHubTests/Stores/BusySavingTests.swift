@@ -63,8 +63,8 @@ struct BusySavingTests {
     @Test("a synchronous reply does not wait for the next call", arguments: [0, 1])
     func nextCall(caller: Int) async throws {
         let (first, second) = ("first of \(caller)", "second of \(caller)")
-        try await Cluster.run(2) {
-            ($0.processes, $0.store) = ([SystemTarget.self], MemoryStore())
+        try await Cluster.run(2) { [store = MemoryStore()] in
+            ($0.processes, $0.store) = ([SystemTarget.self], store)
         } body: { cluster in
             defer { Barrier.named(second).open() }
             try await cluster.hubs[0].start(SystemTarget.self, id: "c")
