@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Checks that any instant of a shared store is a valid cluster. It records a workload's writes and starts a cluster after
-# each of them: at once, 3 days later and 40 days later. It also restores a dump, a point in time and a standby of a real
+# each of them: at once, 3 days later or 40 days later. It also restores a dump, a point in time and a standby of a real
 # PostgreSQL under load. Runs on 127.0.0.1 with temporary data. Needs PostgreSQL's server and libpq.
 set -euo pipefail
 cd "$(dirname "$0")/.."

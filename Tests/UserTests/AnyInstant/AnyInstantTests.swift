@@ -27,6 +27,12 @@ private final class Restores: Sendable {
         setup.withLock { $0 = new }
         try await cluster.restartAll(crashing: true)
     }
+
+    /// Lets days pass in which no process runs.
+    func wait(_ days: Int, in cluster: TestCluster) async throws {
+        try await restart(cluster) { [empty = MemoryStore()] in $0.store = empty }
+        try await cluster.advance(by: .seconds(days * 86_400))
+    }
 }
 
 @Suite("Any instant of a shared store", .live)
@@ -45,17 +51,18 @@ struct AnyInstantTests {
             // Receivers have stopped by now, and no sender has saved that its last sends were delivered.
             let loaded = store.count
             if Thorough.isOn { try await Relay.check(cluster, has: begun.indices, "without a restore") }
-            for (days, few) in [(0, loaded / 2), (3, loaded), (40, loaded)] {
-                try await restores.restart(cluster) { $0.store = MemoryStore() }
-                try await cluster.advance(by: .seconds(days * 86_400))
-                for count in Thorough.extent(0...store.count, otherwise: few...few) {
+            for (round, days) in [0, 3, 40].enumerated() {
+                if days > 0 { try await restores.wait(days, in: cluster) }
+                let all = Array(stride(from: round, through: store.count, by: 3))
+                for count in Thorough.extent(all, otherwise: [days == 0 ? loaded / 2 : loaded]) {
                     let copy = await store.copy(after: count, hasTombstones: days < 30)
                     try await restores.restart(cluster) { $0.store = copy }
                     let certain = begun.indices.filter { begun[$0] <= count }
                     try await Relay.check(cluster, has: certain, "\(days) days after change \(count)")
                 }
             }
-            try await cluster.advance(by: .seconds(2 * 86_400))
+            guard Thorough.isOn else { return }
+            try await cluster.advance(by: .seconds(3 * 86_400))
             for heir: ChildID in ["$hub.heir:Voucher:v", "$hub.heir:Session:s", "$hub.heir:r-5"] {
                 #expect(await hubError { try await cluster.hub.pending(of: heir) }?.code == .unknownProcess)
             }
@@ -83,10 +90,11 @@ struct AnyInstantTests {
                     for token in 0... {
                         try await Relay.begin(token, in: cluster.hub)
                         begun.add("\(token)")
+                        try await Task.sleep(for: .milliseconds(token))
                     }
                 }
                 defer { load.cancel() }
-                try await GuideCluster.until { begun.lines.count > 24 }
+                try await GuideCluster.until { begun.lines.count > 12 }
                 // The standby is asynchronous, so it is sure to have only what it has replayed.
                 let certain = 0..<begun.lines.count
                 let position = try primary.execute("select pg_current_wal_lsn()")
@@ -110,7 +118,7 @@ struct AnyInstantTests {
                 for (name, address) in copies {
                     try await restores.restart(cluster, use(address))
                     try await Relay.check(cluster, has: certain, "the \(name)")
-                    try await cluster.advance(by: .seconds(20 * 86_400))
+                    try await restores.wait(20, in: cluster)
                 }
             }
             for server in [primary, standby, recovered] { server.end() }

@@ -15,7 +15,7 @@ enum Relay {
         /// The attempts before a dead letter take long.
         static let used = allCases.filter { Thorough.isOn || $0 != .deadLetter }
 
-        init(of token: Int) { self = Self.used[token % Self.used.count] }
+        init(of token: Int) { self = Self.used[token < Self.used.count ? token : token % Self.deadLetter.rawValue] }
     }
 
     static let kinds: [any HubProcess.Type] = [Origin.self, Goal.self, Voucher.self, Session.self, Runner.self]
