@@ -3,7 +3,7 @@
 # Runs the simulator, optimised, on many more seeds than the suite does.
 #
 #   dev/simulate.sh [SEEDS [FIRST]]     SEEDS seeds (default 500) of each profile and of random mixes, from FIRST
-#   dev/simulate.sh regressions         the seeds that have found a bug
+#   dev/simulate.sh regressions         the seeds that have found a bug, the scenarios, and four seeds of each profile
 #   dev/simulate.sh planted [MOST [FIRST [BUGS]]]
 #                                       seeds needed to find each planted bug, up to MOST (default 20000), from
 #                                       FIRST; BUGS is an optional comma-separated filter
@@ -74,14 +74,20 @@ simulator() { # configuration
     echo "$package/.build/$1/phub-sim"
 }
 
+profiles=(calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities)
+
 case "${1:-}" in
 regressions)
     release=$(simulator release)
-    # Only a seed that fails prints anything.
-    sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt |
+    # Only a run that fails prints anything.
+    {
+        sed -n 's/^phub-sim //p' Simulation/Regressions/seeds.txt
+        printf -- '--scenario %s\n' Simulation/Scenarios/*.txt
+        printf -- '--seeds 4 --start-seed 1 --nodes 3 --seconds 6 --profile %s\n' "${profiles[@]}" recommended
+    } |
         xargs -L 1 -P "$(getconf _NPROCESSORS_ONLN)" \
             sh -c 'report=$("$0" "$@" 2>&1) || { printf "phub-sim %s\n%s\n" "$*" "$report"; exit 1; }' "$release"
-    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, no violation"
+    echo "$(grep -c '^phub-sim ' Simulation/Regressions/seeds.txt) regression seeds, the scenarios and the profiles: no violation"
     ;;
 planted)
     export PHUB_PLANTED_SEEDS=${2:-20000} PHUB_PLANTED_FIRST=${3:-1} PHUB_PLANTED_BUGS=${4:-}
@@ -106,7 +112,7 @@ traffic)
     release=$(simulator release)
     seeds=${1:-500}
     first=${2:-1}
-    for profile in calm lossy flapping pausing partitions quorums churn slow moves copies stores forks records splits overlaps stops entities; do
+    for profile in "${profiles[@]}"; do
         echo "== $profile"
         "$release" --seeds "$seeds" --start-seed "$first" --nodes 3-9 --profile "$profile"
     done

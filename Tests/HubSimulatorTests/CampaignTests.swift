@@ -7,7 +7,10 @@ import Testing
 
 @Suite("Campaign", .serialized, .computing)
 struct CampaignTests {
-    @Test("sample seeds for each type of fault keep every promise", arguments: Profile.allCases)
+    /// `dev/simulate.sh regressions` runs the other profiles, with an optimised build.
+    @Test(
+        "sample seeds for each type of fault keep every promise",
+        arguments: Thorough.extent(Profile.allCases, otherwise: [.partitions, .forks]))
     func profiles(profile: Profile) async {
         var events: UInt64 = 0
         for seed in Thorough.extent(1...4, otherwise: 1...1) as ClosedRange<UInt64> {
@@ -33,7 +36,7 @@ struct CampaignTests {
     func moves() async {
         var (calls, moves) = (UInt64(0), UInt64(0))
         var campaign = Campaign(nodes: 3...5, duration: .seconds(12), profile: .moves)
-        for seed in Thorough.extent(1...20, otherwise: 1...2) as ClosedRange<UInt64> {
+        for seed in Thorough.extent(1...20, otherwise: 2...2) as ClosedRange<UInt64> {
             let result = campaign.run(seed)
             #expect(result.violation == nil, "\(result.violation?.description ?? "") \(result.replay)")
             calls += result.calls

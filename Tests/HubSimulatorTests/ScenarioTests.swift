@@ -7,10 +7,14 @@ import Testing
 
 @Suite("Scenario", .serialized, .computing)
 struct ScenarioTests {
-    @Test("every scenario meets its expectations", arguments: SimulationFiles.scenarios)
+    /// `dev/simulate.sh regressions` runs all, with an optimised build.
+    private static let quick = ["crash.txt", "split-and-heal.txt", "hub-node-joins.txt", "hub-full-restart.txt"]
+
+    @Test("every scenario is well formed, and meets its expectations", arguments: SimulationFiles.scenarios)
     func scenarios(name: String) async throws {
         let plan = try Scenario.plan(of: SimulationFiles.scenario(name))
         #expect(!plan.expectations.isEmpty)
+        guard Thorough.isOn || Self.quick.contains(name) else { return }
         let result = Simulation.run(plan)
         #expect(result.violation == nil, "\(name): \(result.violation?.description ?? "")")
         await Task.yield()

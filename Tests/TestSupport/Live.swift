@@ -12,8 +12,9 @@ public struct Live: SuiteTrait, TestTrait, TestScoping {
     public func provideScope(
         for test: Test, testCase: Test.Case?, performing function: @Sendable () async throws -> Void
     ) async throws {
-        await Places.shared.take()
-        defer { Places.shared.giveBack() }
+        let isSerial = test.traits.contains { $0 is ParallelizationTrait }
+        await Places.shared.take(isSerial: isSerial)
+        defer { Places.shared.giveBack(isSerial: isSerial) }
         try await function()
     }
 }
@@ -24,40 +25,46 @@ extension Trait where Self == Live {
 }
 
 /// How many live tests may run, and who waits for a place, first come first served.
+///
+/// A serialized suite asks again for each test. In one queue with the others, most of its tests would be left for the
+/// end, and run while the other places are empty. So those suites have a queue of their own, and the first right to two
+/// places.
 private final class Places: Sendable {
     static let shared = Places(count: 6)
 
     private struct State {
         var free: Int
-        var waiters: [CheckedContinuation<Void, Never>] = []
+        var runningSerial = 0
+        var serial: [CheckedContinuation<Void, Never>] = []
+        var others: [CheckedContinuation<Void, Never>] = []
+
+        mutating func admitNext() -> CheckedContinuation<Void, Never>? {
+            guard free > 0, !serial.isEmpty || !others.isEmpty else { return nil }
+            free -= 1
+            guard !serial.isEmpty, runningSerial < 2 || others.isEmpty else { return others.removeFirst() }
+            runningSerial += 1
+            return serial.removeFirst()
+        }
     }
 
     private let state: Mutex<State>
 
     init(count: Int) { state = Mutex(State(free: count)) }
 
-    func take() async {
+    func take(isSerial: Bool) async {
         await withCheckedContinuation { continuation in
-            let isFree = state.withLock { state in
-                guard state.free > 0 else {
-                    state.waiters.append(continuation)
-                    return false
-                }
-                state.free -= 1
-                return true
-            }
-            if isFree { continuation.resume() }
+            state.withLock { state in
+                if isSerial { state.serial.append(continuation) } else { state.others.append(continuation) }
+                return state.admitNext()
+            }?.resume()
         }
     }
 
-    func giveBack() {
-        let next: CheckedContinuation<Void, Never>? = state.withLock { state in
-            guard !state.waiters.isEmpty else {
-                state.free += 1
-                return nil
-            }
-            return state.waiters.removeFirst()
-        }
-        next?.resume()
+    func giveBack(isSerial: Bool) {
+        state.withLock { state in
+            state.free += 1
+            if isSerial { state.runningSerial -= 1 }
+            return state.admitNext()
+        }?.resume()
     }
 }
