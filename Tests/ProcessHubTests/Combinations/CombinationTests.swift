@@ -10,16 +10,21 @@ import Testing
 struct CombinationTests {
     /// The rows of the usual test run.
     private static let few = [
-        "handover,twoPassive,majority,firstWithoutSeeds,declared",
         "replicatedSynchronous,concurrentTurns,guided,coldSwap,twoPassive,staticQuorum,gossip,intercepted,keysAndTimers",
+        "handover,sharedStore,storeLost",
+    ]
+    /// The rows that `.ci/run` adds.
+    private static let more = [
+        "handover,twoPassive,majority,firstWithoutSeeds,declared",
         "plain,temporary,guided,everywherePassive,dynamicQuorum,sharedStore",
         "handoverSynchronous,transient,loadBalancer,hotSwapWithoutHandover,directory,idle",
-        "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers", "handover,sharedStore,storeLost",
+        "plain,twoActive", "handover,guided,twoPassive,directory,keysAndTimers",
     ]
 
-    /// `PHUB_COMBINATIONS` is a seed for all pairs, or rows of values that spaces separate.
+    /// `PHUB_COMBINATIONS` is `more`, a seed for all pairs, or rows of values that spaces separate.
     private static let rows: [String] = {
         guard let asked = ProcessInfo.processInfo.environment["PHUB_COMBINATIONS"] else { return few }
+        if asked == "more" { return more }
         return UInt64(asked).map { Combination.covering(seed: $0).map(\.description) }
             ?? asked.split(separator: " ").map(String.init)
     }()
