@@ -14,9 +14,7 @@ enum Keeping: CaseIterable, Sendable {
         body: (TestCluster) async throws -> Void
     ) async throws {
         let store: TestStore = self == .replicas ? .none : self == .sharedStore ? .shared : .perNode
-        // Copies on nodes need a third node to go to after a crash.
-        let nodes = self == .sharedStore ? 2 : 3
-        try await withTestCluster(nodes: nodes, store: store, configure: configuration(kinds, log: log), body: body)
+        try await withTestCluster(store: store, configure: configuration(kinds, log: log), body: body)
     }
 
     func configuration(_ kinds: [any HubProcess.Type], log: Logbook = Logbook())
