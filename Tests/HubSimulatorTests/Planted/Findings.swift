@@ -35,7 +35,7 @@ enum Findings {
         .hubTimersBeforeMessages: SmallWorld(profile: .pausing, seed: 5),
         .hubOrderOfADictionary: SmallWorld(seed: 3),
         .hashesMissCopies: SmallWorld(seed: 3),
-        .servesAfterSealing: SmallWorld(profile: .moves, seconds: 12, seed: 4),
+        .servesAfterSealing: SmallWorld(profile: .moves, seconds: 12, seed: 7),
         .answersBeforeCopies: SmallWorld(profile: .copies, seconds: 15, seed: 35),
         .nobodyIsMissing: SmallWorld(profile: .quorums, seconds: 12),
     ]
