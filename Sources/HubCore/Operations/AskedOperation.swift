@@ -118,6 +118,8 @@ package struct OpenChunk: Hashable, Sendable {
     package struct Sent: Hashable, Sendable {
         var nodes: [NodeName?]
         let at: Instant
+        /// The stamp of the last request.
+        let stamp: Stamp
     }
 
     package enum Item: Hashable, Sendable {
@@ -181,12 +183,19 @@ extension AskedOperation {
     package mutating func noteAsked(_ node: NodeName, for places: [UInt8], of chunk: UInt32, at now: Instant) {
         if let chunk = position(of: chunk) {
             let nodes = open[chunk].sent?.nodes ?? Array(repeating: nil, count: open[chunk].items.count)
-            var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now)
+            var sent = OpenChunk.Sent(nodes: nodes, at: open[chunk].sent?.at ?? now, stamp: stamp)
             for place in places { sent.nodes[Int(place)] = node }
             open[chunk].sent = sent
         }
         let place = askedNodes.firstIndex { $0 >= node } ?? askedNodes.count
         if place == askedNodes.count || askedNodes[place] != node { askedNodes.insert(node, at: place) }
+    }
+
+    /// Whether a chunk of a start was sent again with a stamp above this one. Otherwise each answer to an earlier
+    /// request would cause another request, and each of those several answers.
+    package func hasAsked(_ number: UInt32, above outdated: Stamp) -> Bool {
+        guard case .start = work, let last = chunk(number)?.sent?.stamp else { return false }
+        return last > outdated
     }
 
     /// Whether the strategy may place a chunk's children again. This is allowed once per view.

@@ -24,7 +24,7 @@ extension Requests {
                 unseen.append(UnseenItem(operation: number, chunk: chunk, place: item.place))
             case .outdated(let stamp):
                 guard hub.registry.observe(stamp, from: node, at: hub.now, into: &hub.step.actions) else { continue }
-                isOutdated = true
+                if !operation.hasAsked(chunk, above: stamp) { isOutdated = true }
             }
         }
         asked[number] = operation
