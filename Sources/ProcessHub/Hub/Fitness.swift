@@ -6,13 +6,19 @@ internal import Synchronization
 
 /// Performs and tells what a hub's ``FitnessWatch`` decides.
 final class Fitness: Sendable {
+    /// No tuple: a mutex would wrap its function once more with every access, until the stack overflows.
+    private struct State {
+        var misfit: Misfit?
+        var storeRenewed: @Sendable () -> Void = {}
+    }
+
     private let hub: HubID
     private let calls: CallDriver
     private let storage: HubStorage?
     private let claimant: Claimant?
     private let logger: Logger
     private let post: @Sendable (FitnessEvent) -> Void
-    private let state = Mutex<(misfit: Misfit?, storeRenewed: @Sendable () -> Void)>((nil, {}))
+    private let state = Mutex(State())
 
     init(
         of hub: HubID, _ calls: CallDriver, _ storage: HubStorage?, _ claimant: Claimant?, _ logger: Logger,
