@@ -8,7 +8,7 @@ struct StackFloor {
     /// The stack space reserved for the innermost type and its callees, but at most a quarter of the stack.
     private static let reserve: UInt = 128 << 10
     /// The stack is not checked below this nesting depth, which covers nearly all values.
-    private static let few = 16
+    private static let few = 10
 
     private var lowest: UInt?
 
