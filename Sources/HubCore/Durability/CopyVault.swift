@@ -18,7 +18,7 @@ package struct CopyVault: Sendable {
     private var all: [ChildID: Kept] = [:]
     /// States that may fork from the one that goes on. Each stays until a host says that it covers it.
     private var strays: [ChildID: [FoundCopy]] = [:]
-    /// The latest stops in a hub without a store, which has no other tombstones.
+    /// The latest stops for which this node has written no tombstone to a store.
     private var stops: [ChildID: Stamp] = [:]
     private var stopOrder = PiecedQueue<ChildID>()
 

@@ -91,7 +91,11 @@ extension DurabilityMachine {
         endLingering(of: stop.child)
         // One node is enough for a shared store, unless a call on this node could wake the child before that write.
         let isOwn = stop.writer == view?[node]?.incarnation
-        if settings.store != .shared || hasSleepers || isOwn || isAwaited { erase(stop.child, at: stop.stamp) }
+        guard settings.store != .shared || hasSleepers || isOwn || isAwaited else {
+            // The id may be started again before that node's write, and its fence must not take the old state.
+            return vault.noteStop(of: stop.child, at: stop.stamp)
+        }
+        erase(stop.child, at: stop.stamp)
     }
 
     /// Gives up saving the last state of an instance that has ended.

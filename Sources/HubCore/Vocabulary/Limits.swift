@@ -355,7 +355,7 @@ package enum Limits {
     package static let readings = 4_096
     /// Incomplete answers of one member to one fence.
     package static let partialAnswers = 4
-    /// Stops that a hub with replicas and no store remembers, so that a returning copy is not taken for a fork.
+    /// Stops that a node remembers without a tombstone of its own, so that no later start takes the stopped state.
     package static let stopsKept = 65_536
     /// The memory for states that were set aside in a hub without a store.
     package static let asideBytes = 256 << 20

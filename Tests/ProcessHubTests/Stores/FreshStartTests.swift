@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Distributed
+import Synchronization
 import TestSupport
 import Testing
 
@@ -46,6 +47,29 @@ struct FreshStartTests {
         }
     }
 
+    @Test("a process that stopped itself begins empty on another node before the store has its tombstone")
+    func lateTombstone() async throws {
+        let store = LateTombstones()
+        let hubs = try (["a", "b"] as [NodeName]).map { name in
+            try Hub("h", on: testNode(name)) { ($0.processes, $0.store) = ([Purse.self], store) }
+        }
+        try await running(hubs[0].node, hubs[1].node) {
+            defer { store.arrive.open() }
+            try hubs[1].node.connect(to: try await hubs[0].node.whenListening())
+            try await eventually { hubs.allSatisfy { $0.members.count == hubs.count } }
+            let purse = try await hubs[0].start(Purse.self, id: "p")
+            #expect(try await purse.add(1) == 1)
+            try await hubs[0].move("p", to: hubs[0].lookup("p")?.host?.node == "a" ? "b" : "a")
+            #expect(try await purse.add(1) == 2)
+            try await purse.close()
+            try await eventually { hubs.allSatisfy { $0.lookup("p") == nil } && store.isHolding }
+            async let fresh = hubs[0].start(Purse.self, id: "p").add(1)
+            try await eventually { store.readsWhileHolding > 0 }
+            store.arrive.open()
+            #expect(try await fresh == 1)
+        }
+    }
+
     @Test("a process that was rolled back begins empty, also after a move", arguments: Keeping.allCases)
     func rollback(keeping: Keeping) async throws {
         try await withHubs(keeping) { hubs in
@@ -64,6 +88,35 @@ struct FreshStartTests {
                 #expect(try await hub.start(Purse.self, id: id).add(1) == 1)
             }
         }
+    }
+}
+
+/// A shared store in which the first tombstone of a state takes until `arrive` opens.
+private final class LateTombstones: HubStore {
+    let isShared = true
+    let arrive = Latch()
+    private let memory = MemoryStore()
+    private let reads = Mutex<Int?>(nil)
+
+    var isHolding: Bool { reads.withLock { $0 != nil } }
+    var readsWhileHolding: Int { reads.withLock { $0 ?? 0 } }
+
+    func write(_ records: [StoredRecord]) async -> Set<StoredRecord.Key> {
+        if records.contains(where: { $0.key.part == .state && $0.value.isEmpty }), !isHolding {
+            reads.withLock { $0 = 0 }
+            await arrive.wait()
+        }
+        return memory.write(records)
+    }
+
+    func read(_ keys: [StoredRecord.Key]) -> [StoredRecord] {
+        let found = memory.read(keys)
+        if keys.contains(where: { $0.part == .state }) { reads.withLock { $0 = $0.map { $0 + 1 } } }
+        return found
+    }
+
+    func children(of hub: HubID, after last: ChildID?, limit: Int) -> [StoredRecord] {
+        memory.children(of: hub, after: last, limit: limit)
     }
 }
 
