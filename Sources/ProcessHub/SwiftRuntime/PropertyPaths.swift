@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import Foundation
 internal import HubCore
+internal import Synchronization
 
 @_silgen_name("swift_reflectionMirror_recursiveCount")
 private func fieldCount(of type: any Any.Type) -> Int
@@ -22,6 +24,11 @@ enum PropertyPaths {
         return paths.isEmpty && keys(of: type) == nil || paths.count > Limits.shape.properties ? nil : paths.sorted()
     }
 
+    fileprivate typealias Keys = (owner: any Any.Type, names: [String])
+
+    /// One entry for each type of the program that was asked about.
+    private static let known = Mutex<[ObjectIdentifier: Keys?]>([:])
+
     private static func add(_ type: any Decodable.Type, under prefix: String, depth: Int, to paths: inout [String]) {
         guard depth <= Limits.shape.depth, paths.count <= Limits.shape.properties, let (owner, names) = keys(of: type)
         else { return }
@@ -33,14 +40,19 @@ enum PropertyPaths {
         }
     }
 
-    private static func keys(of type: any Decodable.Type) -> (owner: any Any.Type, names: [String])? {
-        do {
-            _ = try type.init(from: KeyProbe(owner: type))
+    private static func keys(of type: any Decodable.Type) -> Keys? {
+        if let keys = known.withLock({ $0[ObjectIdentifier(type)] }) { return keys }
+        let answer = KeyProbe.Answer()
+        // Only the conformance crosses to the thread, and this one waits for it.
+        nonisolated(unsafe) let type = type
+        Thread.detachNewThread {
+            let isMade = (try? type.init(from: KeyProbe(owner: type, answer: answer))) != nil
             // A struct without properties asks for nothing.
-            return kind(of: type) == structKind && fieldCount(of: type) == 0 ? (type, []) : nil
-        } catch {
-            return (error as? KeyProbe.Stop)?.keys
+            answer.give(isMade && kind(of: type) == structKind && fieldCount(of: type) == 0 ? (type, []) : nil)
         }
+        let keys = answer.wait()
+        known.withLock { $0[ObjectIdentifier(type)] = .some(keys) }
+        return keys
     }
 
     private static func fields(of type: any Any.Type) -> [String: any Any.Type] {
@@ -74,27 +86,47 @@ enum PropertyPaths {
 }
 
 /// Ends a type's `init(from:)` at its first request, so that no code sees a made-up value.
+///
+/// It ends the thread and does not throw, because the initializer may ask with `try!`.
 private struct KeyProbe: Decoder, SingleValueDecodingContainer {
-    struct Stop: Error {
-        var keys: (owner: any Any.Type, names: [String])?
+    final class Answer: Sendable {
+        private let keys = Mutex<PropertyPaths.Keys?>(nil)
+        private let isGiven = DispatchSemaphore(value: 0)
+
+        func give(_ found: PropertyPaths.Keys?) {
+            keys.withLock { $0 = found }
+            isGiven.signal()
+        }
+
+        func wait() -> PropertyPaths.Keys? {
+            isGiven.wait()
+            return keys.withLock { $0 }
+        }
     }
 
     let owner: any Any.Type
+    let answer: Answer
     var depth = 0
     var codingPath: [any CodingKey] { [] }
-    var userInfo: [CodingUserInfoKey: Any] { [:] }
+    /// An initializer may rely on what a real decoder has here.
+    var userInfo: [CodingUserInfoKey: Any] { end(with: nil) }
 
-    func container<Key: CodingKey>(keyedBy type: Key.Type) throws -> KeyedDecodingContainer<Key> {
-        throw Stop(keys: PropertyPaths.names(of: type).map { (owner, $0) })
+    func container<Key: CodingKey>(keyedBy type: Key.Type) -> KeyedDecodingContainer<Key> {
+        end(with: PropertyPaths.names(of: type).map { (owner, $0) })
     }
 
-    func unkeyedContainer() throws -> any UnkeyedDecodingContainer { throw Stop() }
+    func unkeyedContainer() -> any UnkeyedDecodingContainer { end(with: nil) }
     func singleValueContainer() -> any SingleValueDecodingContainer { self }
     func decodeNil() -> Bool { false }
 
     /// An optional, or another wrapper, has the keys of its content. A scalar ends at the limit.
-    func decode<T: Decodable>(_ type: T.Type) throws -> T {
-        guard depth < Limits.shape.depth else { throw Stop() }
-        return try T(from: KeyProbe(owner: type, depth: depth + 1))
+    func decode<T: Decodable>(_ type: T.Type) -> T {
+        if depth < Limits.shape.depth { _ = try? T(from: KeyProbe(owner: type, answer: answer, depth: depth + 1)) }
+        end(with: nil)
+    }
+
+    private func end(with keys: PropertyPaths.Keys?) -> Never {
+        answer.give(keys)
+        pthread_exit(nil)
     }
 }

@@ -29,6 +29,16 @@ struct PropertyPathsTests {
         #expect(PropertyPaths.of(NoArguments.self) == [])
     }
 
+    private struct Forced: Decodable {
+        enum CodingKeys: CodingKey { case zip }
+
+        // swift-format-ignore: NeverUseForceTry
+        init(from decoder: any Decoder) { _ = try! decoder.container(keyedBy: CodingKeys.self) }
+    }
+
+    @Test("an initializer that asks with try! does not trap")
+    func forced() { #expect(PropertyPaths.of(Forced?.self) == ["zip"]) }
+
     @Test("a value without named properties has none")
     func others() {
         let types: [any Decodable.Type] = [
