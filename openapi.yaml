@@ -106,6 +106,7 @@ paths:
                     items: {$ref: "#/components/schemas/Process"}
                   failingCount: {type: integer}
                   stuckSends: {type: array, maxItems: 20, items: {$ref: "#/components/schemas/StuckSend"}}
+                  deadLetterCount: {type: integer, description: Of the hubs whose dead letters could be counted within a second}
                   orphans: {type: array, maxItems: 20, items: {type: string}, description: A sentence for each kind that has stored entities and that no member runs}
                   crashCosts: {type: array, items: {type: string}, description: What a crash may cost each kind of this node}
                   quarantines:
@@ -376,7 +377,7 @@ paths:
                   recorded: {type: array, items: {type: string}, description: "Nodes named for it by a move, its start or a strategy"}
                   failures: {type: integer}
                   why: {type: string}
-                  placement: {type: string, description: "`why` without the last failure"}
+                  placement: {type: string, description: "`why` without the last failure, stuck sends and activities"}
                   failure: {$ref: "#/components/schemas/Failure"}
                   held: {type: string}
                   stalled: {type: string}
@@ -1087,7 +1088,7 @@ components:
         hub: {type: string}
         to: {type: string}
         method: {type: string}
-        failures: {type: integer}
+        failures: {type: integer, description: "How often its method threw. Outside effects may have happened, whatever the outcome"}
         lastError: {type: string}
     DeadLetter:
       type: object

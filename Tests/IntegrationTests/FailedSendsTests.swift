@@ -57,6 +57,7 @@ struct FailedSendsTests {
             let ids = try await list(cluster) { $0.deadLetters?.count == 2 }.deadLetters?.map(\.send.id) ?? []
             let text = try await cluster.phub("set-aside", "--limit", "1").output
             #expect(text.contains(ids[0]) && !text.contains(ids[1]) && text.contains("raise --limit"), "\(text)")
+            #expect(try await cluster.phub("top").output.contains("2 dead letters"))
             #expect(try await cluster.phub("set-aside", "show", ids[0]).output.contains("secret"))
 
             let reader = try AdminToken(file: AdminToken.path(in: cluster.directory, for: .read)).text
@@ -87,12 +88,26 @@ struct FailedSendsTests {
         }
     }
 
+    @Test("a dead letter is not called safe if its method has run and thrown", arguments: [0, 10])
+    func thrown(failures: Int) throws {
+        let json = """
+            {"states": [], "deadLetters": [{"hub": "h", "sender": "ann", "time": "", "outcome": "notExecuted",
+            "needsForce": false, "send": {"id": "1", "hub": "h", "to": "bob", "method": "m", "failures": \(failures)}}]}
+            """
+        let text = try JSONDecoder().decode(AsidesAnswer.self, from: Data(json.utf8)).lines.joined()
+        #expect(text.contains("safe") == (failures == 0))
+        #expect((text.contains("ran and threw 10 times") && text.contains("outside effects")) == (failures > 0))
+    }
+
     @Test("a stuck send of a stopped process is given up, frees its lane, and is retried only by force")
     func stuck() async throws {
         try await run { cluster, hub in
             let bob = try await hub.start(Desk.self, id: "bob")
             try await bob.jam(true)
             try await hub.start(Desk.self, id: "ann").post(["long", "next"], to: bob)
+            try await ask(until: { $0.contains("of take(_:) to bob is stuck") }) {
+                try await cluster.phub("why", "ann").output
+            }
             try await hub.stop("ann")
             let answer = try await list(cluster) { $0.stuckSends?.count == 1 }
             #expect(answer.lines.last?.contains("ann (stopped)") == true, "\(answer.lines)")

@@ -27,6 +27,8 @@ package struct OverviewAnswer: Codable, Sendable {
     package var stuckSends: [ShownStuckSend]?
     /// A sentence for each kind that has stored entities, and that no member runs. Earlier releases have none.
     package var orphans: [String]?
+    /// Of all hubs whose letters could be counted. Left out if there is no such hub, and by earlier releases.
+    package var deadLetterCount: Int?
 }
 
 /// What a member says of itself.

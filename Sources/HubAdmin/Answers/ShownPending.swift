@@ -51,3 +51,14 @@ extension ShownPending {
         self.init(timers: timers, timerCount: pending.timerCount, sends: sends, sendCount: pending.sendCount)
     }
 }
+
+extension ShownPending {
+    /// What holds its work up, in sentences.
+    var troubles: [String] {
+        // Only the first send to each receiver is attempted, so only that has an error.
+        let stuck = sends.filter { $0.lastError != nil }
+        guard let send = stuck.first else { return [] }
+        return ["Its send \(send.id) of \(send.method) to \(send.to) is stuck: \(send.lastError ?? "")."]
+            + (stuck.count > 1 ? ["Other sends are stuck too."] : [])
+    }
+}

@@ -79,10 +79,18 @@ function stuckEntry({ hub, sender, isSenderStopped, send, seconds }) {
     return section;
 }
 
-function letterEntry({ hub, sender, send, time, outcome, needsForce, isErased }) {
-    const risk = isErased ? "Its arguments were erased, so it cannot be retried."
-        : outcome !== "notExecuted" ? "It may have run."
-        : needsForce ? "It did not run, but may have been refunded or retried." : "It did not run.";
+/** What a retry of a dead letter may repeat. */
+function riskOf({ send: { failures }, outcome, needsForce, isErased }) {
+    if (isErased) return "Its arguments were erased, so it cannot be retried.";
+    if (outcome !== "notExecuted") return "It may have run.";
+    const past = failures === 0 ? "It did not run."
+        : `Its method ran and threw ${failures === 1 ? "once" : `${failures} times`}. An entity's changes were undone, but outside effects may have happened.`;
+    return needsForce ? `${past} It may have been refunded or retried.` : past;
+}
+
+function letterEntry(letter) {
+    const { hub, sender, send, time, needsForce, isErased } = letter;
+    const risk = riskOf(letter);
     const facts = `in hub ${hub}, given up at ${new Date(time).toLocaleString("en-GB")}. ${risk}`;
     const { section, part, path } = sendEntry(sender, send, facts, ".stuck");
     part(".show").onclick = () => {

@@ -151,7 +151,7 @@ function troubleOf({ isAnswering, health }) {
 
 /** What is wrong, in a line each. */
 function showVerdict(overview) {
-    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [], orphans = [] } = overview;
+    const { dead, nodes, failing, failingCount, quarantines, queues, stuckSends = [], orphans = [], deadLetterCount } = overview;
     const lines = [
         ...dead.map((node) => ({ tone: "bad", text: `Node ${node.name} died ${distance(node.time, now())}: ${node.why}.` })),
         ...nodes.filter(troubleOf).map((node) => ({ tone: "bad", text: `Node ${node.name} ${troubleOf(node)}.` })),
@@ -165,7 +165,10 @@ function showVerdict(overview) {
     }
     if (stuckSends.length > 0) {
         const [{ send, seconds: time }, more] = [stuckSends[0], stuckSends.length > 1 ? " Others are stuck too." : ""];
-        lines.push({ tone: "bad", isAside: true, text: `A send of ${send.method} to ${send.to} has been stuck for ${seconds(time)}: ${send.lastError}.${more}` });
+        lines.push({ tone: "bad", aside: "See stuck sends", text: `A send of ${send.method} to ${send.to} has been stuck for ${seconds(time)}: ${send.lastError}.${more}` });
+    }
+    if (deadLetterCount > 0) {
+        lines.push({ tone: "bad", aside: "See dead letters", text: `${plural(deadLetterCount, "dead letter waits", "dead letters wait")} to be retried or discarded.` });
     }
     const process = hottest(overview);
     if (process) {
@@ -178,9 +181,9 @@ function showVerdict(overview) {
     if (lines.length === 0) lines.push({ tone: "good", text: "All nodes answer, and no process fails." });
     show($("verdict"), lines.map((line, place) => ({ ...line, place })), (line) => String(line.place), "verdict-row", (row, line) => {
         row.className = line.tone;
-        write(row, { text: line.text });
+        write(row, { text: line.text, aside: line.aside });
         part(row, "id").hidden = !line.process;
-        part(row, "aside").hidden = !line.isAside;
+        part(row, "aside").hidden = !line.aside;
         linkProcess(part(row, "id"), line.process ?? { id: "" });
     });
 }

@@ -33,6 +33,7 @@ struct OverviewRoutes: Sendable {
 
     private func overview(for access: AdminAccess?) async -> OverviewAnswer {
         async let stuck = node.hubs.stuckSends()
+        async let letters = node.hubs.countDeadLetters()
         async let counted = node.countChildren()
         let reports = await node.reports()
         let (all, counts) = (reports.sorted { $0.key < $1.key }.map(\.value), await counted)
@@ -59,7 +60,8 @@ struct OverviewRoutes: Sendable {
             },
             events: all.flatMap(\.events).shown,
             stuckSends: await stuck.prefix(ObservationLimits.shownFailures).map { ShownStuckSend($1, in: $0.id) },
-            orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)))
+            orphans: Array(Set(all.flatMap { $0.orphans ?? [] }).sorted().prefix(ObservationLimits.shownFailures)),
+            deadLetterCount: await letters)
     }
 
     /// The processes whose troubles the members report, and those that are down or quarantined without a report.
@@ -132,16 +134,11 @@ extension ShownProcess {
         return process
     }
 
-    /// Adds the failure that its host knows of.
-    func troubled(in hub: Hub) async -> ShownProcess {
-        let (failure, stall) = await hub.trouble(of: ChildID(id))
-        return with(failure, stall, in: hub)
-    }
-
     /// Adds all that a listing leaves out.
     func detailed(in hub: Hub) async -> ShownProcess {
         async let pending = pending(in: hub)
-        var process = await troubled(in: hub)
+        let (failure, stall) = await hub.trouble(of: ChildID(id))
+        var process = with(failure, stall, in: hub)
         process.replicas = hub.instances(of: ChildID(id)).map {
             ShownReplica(node: $0.node.rawValue, role: "\($0.role)")
         }

@@ -23,7 +23,7 @@ struct ProcessRoutes: Sendable {
             },
             .get("\(one)/why", query: names) {
                 let (hub, entry) = try await hubs.findAwakeOrAsleep($0.id(), in: $0.hub())
-                return .json(Whereabouts(of: await entry.troubled(in: hub), in: hub))
+                return .json(Whereabouts(of: await entry.detailed(in: hub), in: hub))
             },
             .post("/v1/processes", query: ["hub"]) { try await start($0) },
             .delete(one, query: names) {

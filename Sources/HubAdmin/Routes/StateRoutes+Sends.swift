@@ -80,6 +80,15 @@ extension StateRoutes {
 }
 
 extension [Hub] {
+    func countDeadLetters() async -> Int? {
+        await withTaskGroup(of: Int?.self) { group in
+            for hub in self { group.addTask { await hub.countDeadLetters() } }
+            var sum: Int?
+            for await case let count? in group { sum = (sum ?? 0) + count }
+            return sum
+        }
+    }
+
     /// The longest first. Sends to system processes cannot be given up; a system process that takes none shows as
     /// failing.
     func stuckSends(seconds: Int = AdminLimits.stuckSeconds) async -> [(Hub, StuckSend)] {

@@ -16,7 +16,7 @@ package struct Whereabouts: Codable, Hashable, Sendable {
     package var failures: Int
     /// The reason in plain words.
     package var why: String
-    /// The same without the last failure.
+    /// The same without its troubles.
     package var placement: String?
     /// As in ``ShownProcess``.
     package var failure: ShownFailure?
@@ -55,8 +55,10 @@ extension Whereabouts {
             id: process.id, hub: process.hub, node: process.node, state: process.state, reason: facts.reason,
             place: facts.place, recorded: facts.recorded, failures: facts.failures, why: facts.why)
         (placement, failure, held, stalled) = (facts.why, process.failure, process.held, process.stalled)
-        guard let trouble = process.trouble() else { return }
-        why = reason == .failing ? "\(process.id) is not running. \(trouble)" : "\(why) \(trouble)"
+        if let trouble = process.trouble() {
+            why = reason == .failing ? "\(process.id) is not running. \(trouble)" : "\(why) \(trouble)"
+        }
+        why = ([why] + (process.pending?.troubles ?? [])).joined(separator: " ")
     }
 
     struct Facts: Hashable, Sendable {

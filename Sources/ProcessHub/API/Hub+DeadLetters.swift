@@ -84,17 +84,24 @@ extension Hub {
         try await askBox("discard(_:)", id, as: Bool.self) ?? false
     }
 
+    /// `nil` if they cannot be counted at a glance, as during a partition or while a node of 1.1 keeps them.
+    package func countDeadLetters() async -> Int? {
+        do { return try await askBox("count()", as: Int.self, within: ObservationLimits.patience / 2) ?? 0 } catch {
+            return nil
+        }
+    }
+
     /// - Returns: `nil` if the hub never had a dead letter.
-    private func askBox<Value: Decodable>(_ method: MethodName, _ values: any Codable..., as type: Value.Type)
-        async throws -> Value?
-    {
+    private func askBox<Value: Decodable>(
+        _ method: MethodName, _ values: any Codable..., as type: Value.Type, within time: Duration? = nil
+    ) async throws -> Value? {
         let (records, calls) = (runtime.handler.records, runtime.calls)
         var arguments = Arguments()
         for value in values { arguments.append(value) }
         do {
             let bytes = try await records.call(
                 KeptCall(method, try arguments.encoded(with: calls.codec)), of: records.deadLetters(for: .deadLetters),
-                starts: false, by: Clock.elapsed().advanced(by: calls.callDeadline))
+                starts: false, by: Clock.elapsed().advanced(by: time ?? calls.callDeadline))
             return try calls.codec.decode(type, from: bytes)
         } catch let error as HubError where error.code == .unknownProcess {
             return nil

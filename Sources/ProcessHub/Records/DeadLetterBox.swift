@@ -12,8 +12,8 @@ distributed actor DeadLetterBox: Replicated, Journaled {
 
     static var kind: ProcessKind { .deadLetters }
     static var replication: CopyPace { .synchronous }
-    static var reads: Set<MethodName> { ["page(after:limit:)"] }
-    static var idempotent: Set<MethodName> { ["page(after:limit:)", "discard(_:)", "erase(_:)"] }
+    static var reads: Set<MethodName> { ["page(after:limit:)", "count()"] }
+    static var idempotent: Set<MethodName> { ["page(after:limit:)", "count()", "discard(_:)", "erase(_:)"] }
 
     private var box = DeadLetters()
 
@@ -32,6 +32,8 @@ distributed actor DeadLetterBox: Replicated, Journaled {
     distributed func page(after number: Int, limit: Int) -> [DeadLetters.Letter] {
         box.page(after: number, limit: limit)
     }
+
+    distributed func count() -> Int { box.letters.count }
 
     distributed func retry(_ name: String, force: Bool) throws -> Retry {
         guard let letter = box.letters.first(where: { $0.id == name }), let send = letter.decoded else {

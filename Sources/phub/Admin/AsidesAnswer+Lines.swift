@@ -14,12 +14,26 @@ extension AsidesAnswer {
     private var letterLines: [String] {
         let rows: [[String]] = (deadLetters ?? []).map {
             [$0.send.id, $0.sender, $0.send.to, $0.send.method, $0.hub, $0.time, $0.outcome]
-                + [$0.isErased == true ? "erased" : $0.needsForce ? "--force" : "safe", $0.send.lastError ?? ""]
+                + [$0.retryWords, $0.send.lastError ?? ""]
         }
         var lines = table(["dead letter", "from", "to", "method", "hub", "given up", "outcome", "retry", "why"], rows)
+        if deadLetters?.contains(where: \.hasThrown) == true {
+            lines.append(
+                "a method that ran and threw was undone in an entity, but its outside effects may have happened")
+        }
         if hasMoreDeadLetters == true { lines.append("there are more dead letters: raise --limit") }
         if let deadLettersFault { lines.append("dead letters cannot be read: \(deadLettersFault.escaped)") }
         return lines
+    }
+}
+
+extension ShownDeadLetter {
+    fileprivate var hasThrown: Bool { send.failures > 0 && isErased != true }
+
+    fileprivate var retryWords: String {
+        if isErased == true { return "erased" }
+        guard hasThrown else { return needsForce ? "--force" : "safe" }
+        return "\(needsForce ? "--force; " : "")ran and threw \(send.failures == 1 ? "once" : "\(send.failures) times")"
     }
 }
 

@@ -47,13 +47,21 @@ struct TopTable {
     }
 }
 
-/// The processes that fail, are busy or have a queue, and the sends that are stuck, as text.
+/// The processes that fail, are busy or have a queue, and the work that is stuck or given up, as text.
 struct TroubleTable {
     let overview: OverviewAnswer
     let style: TextStyle
 
     var lines: [String] {
-        orphans + failing + stuck + loads("busiest", overview.busiest) + loads("longest queues", overview.queues)
+        [
+            orphans, failing, stuck, letters, loads("busiest", overview.busiest),
+            loads("longest queues", overview.queues),
+        ].flatMap(\.self)
+    }
+
+    private var letters: [String] {
+        guard let count = overview.deadLetterCount, count > 0 else { return [] }
+        return ["", style.red("\(grouped(Int64(count))) dead letter\(count == 1 ? "" : "s"): see `phub set-aside`")]
     }
 
     /// The mend has a line of its own, because a screen cuts long ones.
