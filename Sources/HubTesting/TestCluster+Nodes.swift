@@ -126,7 +126,10 @@ extension TestCluster {
         let node = Node(
             name: name, cluster: self.name, traits: state.withLock { $0.traits[name] } ?? NodeTraits(),
             callDeadline: options.callDeadline, logger: logger)
-        let rig = TestRig(clock: time, filter: access, interceptors: [calls], timing: TestTiming.nodes)
+        let rig = TestRig(
+            clock: time, filter: access, interceptors: [calls, TurnWatch(access: access, slowMethods: slowMethods)],
+            timing: TestTiming.nodes, keptCalls: slowMethods.keptCalls
+        ) { [weak self] in self?.passes($0, on: access) }
         node.install(rig, allowsNamesakes: name == Self.caller)
         let made = TestNode(node, rig, access)
         try addHub(to: made, configure)
@@ -228,7 +231,12 @@ extension TestCluster {
 
     private func crash(_ nodes: [TestNode]) async throws {
         for node in nodes { try node.enter(.ending, from: .running, .paused) }
-        for node in nodes { node.access.end() }
+        for node in nodes { node.freeze() }
+        await halt(nodes)
+    }
+
+    /// Ends nodes that are frozen.
+    func halt(_ nodes: [TestNode]) async {
         await cutLinks(of: nodes)  // Whatever the nodes do while they end must not get out.
         for node in nodes {
             node.node.halt(isCrash: true)

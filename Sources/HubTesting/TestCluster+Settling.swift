@@ -3,6 +3,7 @@
 internal import HubCore
 internal import Logging
 internal import ProcessHub
+internal import Synchronization
 
 extension TestCluster {
     /// Waits until the cluster has settled.
@@ -16,6 +17,12 @@ extension TestCluster {
     ///
     /// - Throws: `HubError` with `deadlineExceeded` if the nodes do not find each other within a minute.
     public func settle() async throws {
+        try await untilSettled()
+        // In production, a sweep wakes the sleepers whose sends and timers a crash has left behind.
+        if state.withLock({ exchange(&$0.owesRecovery, with: false) }) { try await advance(by: .zero) }
+    }
+
+    private func untilSettled() async throws {
         guard try await untilPlaced() else { return }
         if try await saveStates() { _ = try await untilPlaced() }
         // A process that cannot start keeps this from ever happening, which is no news.
@@ -32,6 +39,7 @@ extension TestCluster {
         var patience = Patience()
         while true {
             try checkRunning()
+            await untilReplaced()
             tellFaults(isLate: patience.waited > TestTiming.succession)
             guard let why = Side.all(of: live, network).firstValue({ $0.disagreement(on: self.options.hub) })
             else { return }

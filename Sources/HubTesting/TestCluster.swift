@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
 public import Logging
 public import ProcessHub
 internal import Synchronization
@@ -18,7 +19,10 @@ public final class TestCluster: Sendable {
         public var hub: HubID
         /// The timeout of calls, in real time. It is longer than in production, because test machines are busy.
         public var callDeadline: Duration
-        /// Where the nodes log; by default only errors are logged.
+        /// The `callDeadline` of your nodes in production; 5 seconds by default. The cluster warns of a send or a timer
+        /// whose method takes longer, unless it has a longer deadline of its own.
+        public var productionCallDeadline: Duration = Limits.callDeadline
+        /// Where the nodes and the cluster log. By default the nodes log only errors.
         public var logger: Logger?
 
         /// Creates options; by default, the hub is named `test`, calls have 30 seconds and cause no moves.
@@ -47,6 +51,10 @@ public final class TestCluster: Sendable {
         var fates: [NodeName: Fate] = [:]
         /// Of every node that the cluster has had.
         var traits: [NodeName: NodeTraits] = [:]
+        /// Replaces the node that has crashed at a save.
+        var replacement: Task<Void, Never>?
+        /// The work that this crash has interrupted is yet to be taken up.
+        var owesRecovery = false
         var isOver = false
     }
 
@@ -59,6 +67,9 @@ public final class TestCluster: Sendable {
     let time = ManualClock()
     let network = TestNetwork()
     let calls: CallWatch
+    let slowMethods: SlowMethods
+    /// Set inside `withCrashAtEverySave`.
+    let crashRun = CrashRun.current
     let stores: TestStores
     let state: Mutex<State>
     /// Set before the test begins, and kept after it.
@@ -74,6 +85,8 @@ public final class TestCluster: Sendable {
         self.options = options
         logger = options.logger ?? errors
         calls = CallWatch(time)
+        slowMethods = SlowMethods(
+            time, deadline: options.productionCallDeadline, options.logger ?? Logger(label: "HubTesting"))
         stores = TestStores(store)
         state = Mutex(State(configure: configure))
         hand = ManualClock.Hand(time)
@@ -153,6 +166,7 @@ public final class TestCluster: Sendable {
 
     func end() async {
         state.withLock { $0.isOver = true }
+        await untilReplaced()
         calls.end()
         let all = live
         for node in all { node.access.end() }

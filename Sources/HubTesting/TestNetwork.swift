@@ -59,7 +59,7 @@ final class TestNetwork: Sendable {
 final class NodeAccess: LinkFilter {
     let name: NodeName
     private let network: TestNetwork
-    private let flags = Mutex((isPaused: false, hasEnded: false))
+    private let flags = Mutex((isPaused: false, hasEnded: false, hasCrashed: false))
 
     init(_ name: NodeName, _ network: TestNetwork) {
         self.name = name
@@ -68,6 +68,7 @@ final class NodeAccess: LinkFilter {
 
     var isPaused: Bool { flags.withLock { $0.isPaused } }
     var hasEnded: Bool { flags.withLock { $0.hasEnded } }
+    var hasCrashed: Bool { flags.withLock { $0.hasCrashed } }
 
     func pause(_ isPaused: Bool) {
         flags.withLock { $0.isPaused = isPaused }
@@ -76,6 +77,9 @@ final class NodeAccess: LinkFilter {
 
     /// Nothing of this run gets out any more.
     func end() { flags.withLock { $0.hasEnded = true } }
+
+    /// As ``end()``, and no method begins either.
+    func crash() { flags.withLock { ($0.hasEnded, $0.hasCrashed) = (true, true) } }
 
     func mayDial(_ address: PeerAddress) -> Bool { network.node(at: address.description).map(mayReach) ?? false }
 

@@ -57,6 +57,14 @@ final class TestNode: Sendable {
         guard allowed.contains(old) else { throw HubError(misuse: "node \(name) is \(old)") }
     }
 
+    /// The first part of a crash, which takes effect at once: the node begins nothing, and nothing of it gets out.
+    func freeze() {
+        access.crash()
+        rig.noteCrash()
+        rig.hand.hold(true)
+        _ = node.cutLinks()
+    }
+
     func runs(_ hub: Hub?, as configuration: HubConfiguration?) {
         state.withLock { ($0.hub, $0.migration, $0.store) = (hub, configuration?.migration, configuration?.store) }
     }

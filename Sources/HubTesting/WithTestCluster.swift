@@ -44,6 +44,8 @@ public func withTestCluster<Result>(
     do {
         try await cluster.begin(nodes: nodes)
         let result = try await body(cluster)
+        // The saves that the test has not waited for are steps too.
+        if cluster.crashRun != nil { try await cluster.settle() }
         await cluster.end()
         return result
     } catch {

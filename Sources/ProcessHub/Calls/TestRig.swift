@@ -14,21 +14,29 @@ package final class TestRig: Sendable {
     let distance: Double
     /// They come before those of every hub.
     let interceptors: [any CallInterceptor]
-    fileprivate let hasCrashed = Atomic(false)
+    let keptCalls: KeptCallsUnderWay
+    /// Hears of each save before it leaves the node, and again before the node learns that a copy has it.
+    let onSave: @Sendable (Save) -> Void
+    private let isCrashed = Atomic(false)
     /// Why the last start or handover of a process failed on this node, until that is taken.
     private let faults = Mutex<[ProcessID: String]>([:])
 
     package init(
         clock: ManualClock, filter: any LinkFilter, interceptors: [any CallInterceptor],
-        timing: (membership: MembershipSettings, links: LinkLimits, distance: Double)
+        timing: (membership: MembershipSettings, links: LinkLimits, distance: Double), keptCalls: KeptCallsUnderWay,
+        onSave: @escaping @Sendable (Save) -> Void
     ) {
         hand = ManualClock.Hand(clock)
         self.filter = filter
         self.interceptors = interceptors
         (membership, links, distance) = timing
+        (self.keptCalls, self.onSave) = (keptCalls, onSave)
     }
 
-    func noteCrash() { hasCrashed.store(true, ordering: .relaxed) }
+    /// From now on the node saves nothing, and begins no timer, send or activity.
+    package func noteCrash() { isCrashed.store(true, ordering: .relaxed) }
+
+    var hasCrashed: Bool { isCrashed.load(ordering: .relaxed) }
 
     func note(_ report: InstanceReport, in hub: HubID) {
         switch report {
@@ -49,12 +57,45 @@ package final class TestRig: Sendable {
     }
 }
 
+/// A snapshot of a process on its way to replicas or a store.
+package struct Save: Hashable, Sendable {
+    package let child: ChildID
+    package let epoch: Epoch
+    package let number: UInt64
+    package let isAcknowledged: Bool
+}
+
+/// The sends and timers that the nodes of a test cluster are making, so that a method's node can tell their deadlines.
+package final class KeptCallsUnderWay: Sendable {
+    private struct Call: Equatable {
+        let id: ProcessID
+        let method: MethodName
+        let deadline: Duration?
+    }
+
+    private let calls = Mutex<[Call]>([])
+
+    package init() {}
+
+    /// - Returns: what to call when it has ended.
+    func begin(_ method: MethodName, of id: ProcessID, deadline: Duration?) -> () -> Void {
+        let call = Call(id: id, method: method, deadline: deadline)
+        calls.withLock { $0.append(call) }
+        return { self.calls.withLock { calls in _ = calls.firstIndex(of: call).map { calls.remove(at: $0) } } }
+    }
+
+    /// The longest deadline of those that `call` may be; `nil` if it is neither a send nor a timer.
+    package func deadline(of call: InterceptedCall, default usual: Duration) -> Duration? {
+        calls.withLock { $0.filter { $0.id == call.id && $0.method == call.method } }.map { $0.deadline ?? usual }.max()
+    }
+}
+
 extension NodePart {
     /// `nil` outside a test cluster.
     var rig: TestRig? { context.rigSlot.load() }
 
     /// Whether a test has crashed the node, which must then do nothing that a killed program could not.
-    var hasCrashed: Bool { rig?.hasCrashed.load(ordering: .relaxed) ?? false }
+    var hasCrashed: Bool { rig?.hasCrashed ?? false }
 }
 
 extension InterceptedCall {

@@ -85,7 +85,10 @@ final class Durability: Sendable {
         idle = IdleWatch(driver, instances, hasStore: storage != nil)
         memory = MemoryWatch(settings, idle, logger)
         performer.target.withLock { $0 = self }
-        storage?.writer.bind { [driver] in driver.post(contentsOf: $0) }
+        storage?.writer.bind { [driver, weak self] answers in
+            if calls.rig != nil { for answer in answers { self?.showTest(answer) } }
+            driver.post(contentsOf: answers)
+        }
     }
 
     /// Breaks the circle in the initializer. The driver releases it when it stops.
@@ -121,6 +124,7 @@ extension Durability {
     /// - Returns: whether the caller owes the driver a `proceed()`.
     func add(_ message: CopyMessage, from peer: NodeName) -> Bool {
         if case .keeps = message { isInUse.store(true, ordering: .relaxed) }
+        if calls.rig != nil { showTest(.received(message, from: peer)) }
         return driver.add(.received(message, from: peer), from: peer, bytes: nil).isFirst
     }
 
@@ -310,6 +314,7 @@ extension Durability: CopyKeeper {
 
 extension Durability {
     private func perform(_ effect: DurabilityEffect) {
+        if let rig = calls.rig, !survives(effect, rig) { return }
         switch effect {
         case .send(let message, let peer): callbacks.send(message, peer)
         case .sendStates(let states, let request, let peer):
@@ -366,6 +371,38 @@ extension Durability {
                 return try handover?.resolve(states[0], Array(states.dropFirst()), codec)
             }
             self.post(.merged(number, try? merged.get()))
+        }
+    }
+}
+
+// MARK: - Test clusters
+
+extension Durability {
+    /// Lets the test crash the node before a save.
+    ///
+    /// - Returns: `false` if the node has crashed, and the effect would save or acknowledge something.
+    private func survives(_ effect: DurabilityEffect, _ rig: TestRig) -> Bool {
+        switch effect {
+        case .send(.state(let child, let copy), _), .store(.ownState, .saveState(let child, let copy)),
+            .store(.checkedState, .saveState(let child, let copy)):
+            rig.onSave(Save(child: child, epoch: copy.epoch, number: copy.number, isAcknowledged: false))
+        case .send, .sendStates, .release(_, _, nil): break
+        default: return true
+        }
+        return !rig.hasCrashed
+    }
+
+    /// Lets the test crash the node after a save.
+    private func showTest(_ event: DurabilityEvent) {
+        switch event {
+        case .received(.held(let child, let epoch, let number, _), _):
+            calls.rig?.onSave(Save(child: child, epoch: epoch, number: number, isAcknowledged: true))
+        case .storeAnswered(_, .failed), .storeAnswered(_, .refused): break
+        case .storeAnswered(.ownState(let flow, let epoch, let number), _),
+            .storeAnswered(.checkedState(let flow, let epoch, let number), _):
+            guard let child = instance(flow)?.child else { return }
+            calls.rig?.onSave(Save(child: child, epoch: epoch, number: number, isAcknowledged: true))
+        default: break
         }
     }
 }

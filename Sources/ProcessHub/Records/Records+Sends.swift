@@ -8,6 +8,9 @@ internal import Synchronization
 
 extension Records {
     func deliver(_ send: KeptSend, of child: ChildID, by end: Instant, for record: ProcessRecord) async {
+        let receiver = ProcessID(hub: send.receiver.hub, child: send.receiver.child)
+        let ended = calls.rig?.keptCalls.begin(send.call.method, of: receiver, deadline: nil)
+        defer { ended?() }
         let delivery = await deliveries.attempt(from: child, toHeir: send.receiver.kind == .heir) {
             await calls.sender.deliver(send.call, to: send.receiver, start: send.start, send.once, by: end)
         }

@@ -237,6 +237,8 @@ extension Records {
         await deliveries.untilOpen(instance.child)
         let method = calls.sender.method(timer.call.method, of: instance.kind.kind)
         let blocks = instance.kind.isConcurrent ? 1 : 0
+        let ended = calls.rig?.keptCalls.begin(method.name, of: instance.id, deadline: timer.deadline)
+        defer { ended?() }
         var failed: KeptTimer?
         let isRun = await calls.server.runTurn(
             in: instance, of: method, in: task, for: timer.deadline ?? calls.callDeadline

@@ -26,6 +26,7 @@ package final class ManualClock: Sendable {
         @TaskLocal static var current: Strand?
         fileprivate let clock: ManualClock
         fileprivate let number: UInt64
+        fileprivate let slept = Mutex(Duration.zero)
 
         fileprivate init(_ clock: ManualClock, _ number: UInt64) { (self.clock, self.number) = (clock, number) }
 
@@ -104,7 +105,7 @@ package final class ManualClock: Sendable {
     }
 
     func sleep(until deadline: HubClock.Instant, on hand: Hand) async throws {
-        let promise = Promise<Bool>()
+        let (promise, began) = (Promise<Bool>(), now)
         let strand = Strand.current.flatMap { $0.clock === self ? $0.number : nil }
         let task = withUnsafeCurrentTask { Handed($0) }
         let sleeper = Sleeper(deadline: deadline, hand: hand, strand: strand, task: task, promise: promise)
@@ -125,6 +126,7 @@ package final class ManualClock: Sendable {
             if number.map(cancel) ?? true { promise.fulfill(false) }
         }
         if !isDue { throw CancellationError() }
+        if deadline > began { Strand.current?.slept.withLock { $0 += began.duration(to: deadline) } }
     }
 
     /// - Returns: whether the sleeper was still asleep.
@@ -154,6 +156,9 @@ extension ManualClock {
     package func follow(_ body: () async throws -> Void) async rethrows {
         try await Strand.$current.withValue(beginStrand()) { try await body() }
     }
+
+    /// How long the tasks of the current strand have slept on the clock, in all.
+    package var sleptInStrand: Duration { Strand.current?.slept.withLock { $0 } ?? .zero }
 
     package var isAtRest: Bool { state.withLock { $0.book.isAtRest } }
 

@@ -123,7 +123,8 @@ extension Logbook {
         var logLevel = Logger.Level.info
 
         func log(event: LogEvent) {
-            book.add("\(event.message) \(event.metadata?["kind"] ?? "") \(event.metadata?["mend"] ?? "")")
+            let facts = ["kind", "mend", "child", "method", "limit"].map { "\(event.metadata?[$0] ?? "")" }
+            book.add("\(event.message) \(facts.joined(separator: " "))")
         }
 
         subscript(metadataKey key: String) -> Logger.Metadata.Value? {

@@ -1,0 +1,81 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import Logging
+internal import ProcessHub
+internal import Synchronization
+
+/// One run of a test in `withCrashAtEverySave`. It numbers each process's saves, and says when its step has come.
+final class CrashRun: Sendable {
+    private struct State {
+        /// A save is seen once for each copy.
+        var seen: Set<Save> = []
+        var counts: [ChildID: Int] = [:]
+        var steps: [CrashStep] = []
+        /// The save whose acknowledgement is the step.
+        var awaited: Save?
+        var hasCrashed = false
+    }
+
+    @TaskLocal static var current: CrashRun?
+
+    let step: CrashStep?
+    private let state = Mutex(State())
+
+    init(_ step: CrashStep?) { self.step = step }
+
+    /// Those of all saves so far, in their order.
+    var steps: [CrashStep] { state.withLock { $0.steps } }
+    var hasCrashed: Bool { state.withLock { $0.hasCrashed } }
+
+    /// - Returns: whether its node crashes now.
+    func crashes(at save: Save) -> Bool {
+        state.withLock { state in
+            guard !state.hasCrashed else { return false }
+            if save.isAcknowledged {
+                state.hasCrashed =
+                    state.awaited.map { $0.child == save.child && $0.epoch == save.epoch && $0.number <= save.number }
+                    ?? false
+            } else if state.seen.insert(save).inserted {
+                let count = state.counts[save.child, default: 0] + 1
+                state.counts[save.child] = count
+                state.steps += [.before(save: count, of: save.child), .after(save: count, of: save.child)]
+                if step == .after(save: count, of: save.child) { state.awaited = save }
+                state.hasCrashed = step == .before(save: count, of: save.child)
+            }
+            return state.hasCrashed
+        }
+    }
+}
+
+extension TestCluster {
+    /// Crashes a node if the save is this run's step, and starts it again. The node calls this on its own thread.
+    func passes(_ save: Save, on access: NodeAccess) {
+        guard let crashRun, let node = workers.first(where: { $0.access === access }), node.phase == .running,
+            crashRun.crashes(at: save)
+        else { return }
+        let crashes = state.withLock { state in
+            guard !state.isOver, (try? node.enter(.ending, from: .running)) != nil else { return false }
+            // `settle()` and the cluster's end wait for the task.
+            (state.replacement, state.owesRecovery) = (Task.detached { await self.replace(node) }, true)
+            return true
+        }
+        if crashes { node.freeze() }
+    }
+
+    func untilReplaced() async {
+        let replacement = state.withLock { $0.replacement }
+        await replacement?.value
+    }
+
+    private func replace(_ node: TestNode) async {
+        node.freeze()  // The node's own thread may not have got there yet.
+        await halt([node])
+        do {
+            try await launch(prepare(node.name))
+        } catch {
+            guard !state.withLock({ $0.isOver }) else { return }
+            logger.error("a crashed node cannot restart", metadata: ["node": "\(node.name)", "why": "\(error)"])
+        }
+    }
+}
