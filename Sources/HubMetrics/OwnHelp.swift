@@ -32,6 +32,7 @@ extension PrometheusMetrics {
         "process_hub_traps_total": "Traps of processes on any member.",
         "process_hub_processes": "Processes that this node runs, by kind.",
         "process_hub_refused_calls_total": "Calls refused because a queue was full.",
+        "process_hub_field_gaps": "Stored entities of a kind whose fields are not filled in yet.",
         "process_hub_refused_epochs_total": "Epochs from more than a year ahead: a clock is wrong.",
         "process_hub_refused_frames_total": "Frames from peers that this node rejected.",
         "process_hub_states_set_aside_total": "States that lost a fork and were set aside.",

@@ -16,8 +16,11 @@ public import HubStores
 public struct PostgresStore: HubStore {
     private static let writing = Schema.change("process_hub_write", parameters: 6)
     private static let writingAndReading = Schema.change("process_hub_write_and_read", parameters: 10)
-    private var database: Database
-    private var cluster: ClusterName = ""
+    private static let saving = Schema.change("process_hub_save", parameters: 13)
+    private(set) var database: Database
+    private(set) var cluster: ClusterName = ""
+    /// Tells this hub's turns from those of other nodes.
+    private(set) var holder: [UInt8] = []
 
     /// A store that sends its statements through `driver`.
     public init(_ driver: any PostgresDriver) { database = Database(driver) }
@@ -26,7 +29,7 @@ public struct PostgresStore: HubStore {
     public func store(for cluster: ClusterName) throws(HubError) -> any HubStore {
         try database.driver.validate()
         var store = self
-        store.cluster = cluster
+        (store.cluster, store.holder) = (cluster, (0..<16).map { _ in .random(in: 0 ... .max) })
         return store
     }
 
@@ -34,6 +37,10 @@ public struct PostgresStore: HubStore {
     public func write(_ records: [StoredRecord]) async throws -> Set<StoredRecord.Key> {
         var refused: Set<StoredRecord.Key> = []
         for batch in WriteBatches.of(records) {
+            if try await hasFields(batch) {
+                refused.formUnion(try await write(batch: batch, reading: []).refused)
+                continue
+            }
             let rows = try await database.rows(of: Self.writing, parameters(writing: batch), columns: 3)
             refused.formUnion(try rows.map(key))
         }
@@ -106,10 +113,24 @@ extension PostgresStore: ReadingInWrites {
         guard !keys.isEmpty, let last = WriteBatches.of(records).last, try await database.mayReadInWrites() else {
             return (try await write(records), [])
         }
-        var (refused, found) = (try await write(Array(records[..<last.startIndex])), [StoredRecord]())
-        var all = parameters(writing: last) + parameters(for: keys).dropFirst()
+        let refused = try await write(Array(records[..<last.startIndex]))
+        let result = try await write(batch: last, reading: keys)
+        return (result.refused.union(refused), result.found)
+    }
+
+    fileprivate func hasFields(_ batch: ArraySlice<StoredRecord>) async throws -> Bool {
+        batch.contains { $0.fields != nil } ? try await database.mayIndex() : false
+    }
+
+    fileprivate func write(batch: ArraySlice<StoredRecord>, reading keys: [StoredRecord.Key]) async throws -> (
+        refused: Set<StoredRecord.Key>, found: [StoredRecord]
+    ) {
+        var (refused, found) = (Set<StoredRecord.Key>(), [StoredRecord]())
+        var all = parameters(writing: batch) + parameters(for: keys).dropFirst()
         all.append(.number(Int64(Limits.readInWriteBytes)))
-        for row in try await database.rows(of: Self.writingAndReading, all, columns: 6) {
+        let hasFields = try await hasFields(batch)
+        if hasFields { all += parameters(ofFields: batch) }
+        for row in try await database.rows(of: hasFields ? Self.saving : Self.writingAndReading, all, columns: 6) {
             let record = StoredRecord(key: try key(in: row), version: row[3], value: row[4])
             if row[5].isEmpty { found.append(record) } else { refused.insert(record.key) }
         }

@@ -115,6 +115,8 @@ public struct StoredRecord: Hashable, Sendable {
     /// At most 64 MiB plus a small overhead. An empty value is a tombstone, which still rejects earlier versions. A
     /// store may delete a tombstone after 30 days.
     public let value: [UInt8]
+    /// Set only for a store that is ``FieldIndexing``.
+    package var fields: FieldRow?
 
     /// Whether the hub writes it only to see it refused, so that a store may leave it unwritten.
     package var isWitness: Bool { value == StoreMark.witnessValue && key.hub.rawValue.hasSuffix(StoreMark.hubSuffix) }

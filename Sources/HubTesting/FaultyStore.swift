@@ -49,6 +49,34 @@ extension FaultyStore: ReadingInWrites where Base: ReadingInWrites {
     }
 }
 
+extension FaultyStore: FieldIndexing where Base: FieldIndexing {
+    func search(_ search: IndexSearch, in hub: HubID) async throws -> IndexAnswer? {
+        try await reached().search(search, in: hub)
+    }
+
+    func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (
+        children: [ChildID], next: [UInt8]
+    ) {
+        try await reached().gaps(in: fields, of: hub, after: after, limit: limit)
+    }
+
+    func countGaps(in fields: FieldSet, of hub: HubID) async throws -> Int {
+        try await reached().countGaps(in: fields, of: hub)
+    }
+
+    func fill(_ records: [StoredRecord], of hub: HubID) async throws -> Int {
+        try await reached().fill(records, of: hub)
+    }
+
+    func takesTurn(at work: [UInt8], of hub: HubID) async throws -> Bool {
+        try await reached().takesTurn(at: work, of: hub)
+    }
+
+    func keepIndexes(building: @Sendable (String) -> Void) async throws -> String? {
+        try await reached().keepIndexes(building: building)
+    }
+}
+
 extension HubStore {
     /// The hub takes the same path through the result as through this store.
     func faulty(by stores: TestStores, for access: NodeAccess) -> any HubStore {

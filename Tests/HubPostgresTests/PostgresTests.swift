@@ -124,7 +124,7 @@
             let database = try TestDatabase()
             _ = try await PostgresStore.postgres(database.address).write([Self.state("x", 1)])
             let tables = ["records", "owners", "leases", "floors", "schema"].map { "process_hub_\($0)" }
-            try database.execute("drop table \(tables.joined(separator: ", "))")
+            try database.execute("drop table \(tables.joined(separator: ", ")) cascade")
             let (store, record) = (PostgresStore.postgres(database.address), Self.state("y", 1))
             _ = try await store.write([record])
             #expect(try await store.states(of: "h", after: nil, limit: 9) == [record])

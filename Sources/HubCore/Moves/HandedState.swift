@@ -28,6 +28,7 @@ package struct HandedState: Hashable, Sendable {
         var initialTimers: [String] = []
         var isJournal = false
         var continues: JournalPosition?
+        var fields: FieldRow?
     }
 
     /// At most one element.
@@ -63,6 +64,12 @@ package struct HandedState: Hashable, Sendable {
     package var continues: JournalPosition? {
         get { extras.first?.continues }
         set { if newValue != continues { extra.continues = newValue } }
+    }
+
+    /// An entity's fields, for a store that indexes them. They are never sent to another node.
+    package var fields: FieldRow? {
+        get { extras.first?.fields }
+        set { if newValue != nil || fields != nil { extra.fields = newValue } }
     }
 
     /// The same content, as another instance's snapshot.

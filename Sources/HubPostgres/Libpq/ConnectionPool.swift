@@ -34,6 +34,9 @@
             self.idleSeconds = idleSeconds
         }
 
+        /// Another pool, of one connection that waits for as long as the server is silent.
+        func patient() -> ConnectionPool { ConnectionPool(address, size: 1, timeLimit: .seconds(Int32.max)) }
+
         func add(_ request: Request) {
             condition.lock()
             defer { condition.unlock() }

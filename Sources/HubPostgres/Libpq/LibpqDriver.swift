@@ -41,7 +41,10 @@
         ///
         /// - Throws: ``PostgresFailure``, after which the statement may or may not have been committed.
         public func rows(of statement: String, _ parameters: [PostgresParameter]) async throws -> [[[UInt8]]] {
-            let (pool, request) = (try pool.get(), Request(statement, parameters))
+            let (shared, request) = (try pool.get(), Request(statement, parameters))
+            // An index is built on a connection of its own, without a time limit.
+            let pool = Schema.isRepair(statement) ? shared.patient() : shared
+            defer { if pool !== shared { pool.close() } }
             return try await request.rows { pool.add(request) }
         }
     }

@@ -7,6 +7,7 @@ final class Database: Sendable {
     let driver: any PostgresDriver
     private let isPrepared = Atomic(false)
     private let hasReadingWrite = Atomic(false)
+    private let hasEntries = Atomic(false)
     private let isReadOnly: Bool
 
     /// - Parameter isReadOnly: the tables must exist, and stay as they are.
@@ -37,8 +38,14 @@ final class Database: Sendable {
         return hasReadingWrite.load(ordering: .relaxed)
     }
 
+    /// `false` until a role that may has added the columns and the table for fields.
+    func mayIndex() async throws -> Bool {
+        if !isPrepared.load(ordering: .relaxed) { try await prepare() }
+        return hasEntries.load(ordering: .relaxed)
+    }
+
     /// Looks before it creates, so a role that may not create tables can use existing ones.
-    private func prepare() async throws {
+    func prepare() async throws {
         var (version, revision) = (0, 0)
         if try await !driver.rows(of: Schema.exists, []).isEmpty {
             let row = try await driver.rows(of: Schema.version, []).first ?? []
@@ -57,6 +64,8 @@ final class Database: Sendable {
         if revision < Schema.revisions.count { _ = try await driver.rows(of: Schema.revise, []) }
         let mayRead = try await !driver.rows(of: Schema.mayReadInWrites, []).isEmpty
         hasReadingWrite.store(mayRead, ordering: .relaxed)
+        let mayIndex = try await !driver.rows(of: Schema.mayIndex, []).isEmpty
+        hasEntries.store(mayIndex, ordering: .relaxed)
         isPrepared.store(true, ordering: .relaxed)
     }
 }

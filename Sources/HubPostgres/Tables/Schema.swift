@@ -22,7 +22,8 @@ enum Schema {
         [
             write(after: ownerLocks, removed: lazyRemoval), writeAndRead, claim(after: firstGrants),
             release(by: releaseOfAll), keptPlans,
-        ].joined(separator: "\n")
+        ].joined(separator: "\n"),
+        fields,
     ]
 
     static let exists = "select ''::bytea where to_regclass('process_hub_schema') is not null"
@@ -41,6 +42,10 @@ enum Schema {
     static func change(_ function: String, parameters count: Int) -> String {
         let first = "(select $1 from set_config('client_min_messages', 'warning', true))"
         return "select * from \(function)(\(first)\((2...count).map { ", $\($0)" }.joined()))"
+    }
+
+    static func call(_ function: String, parameters count: Int) -> String {
+        "select * from \(function)(\((1...count).map { "$\($0)" }.joined(separator: ", ")))"
     }
 
     /// Whether the statement is one of the few that call a function.
@@ -67,13 +72,17 @@ enum Schema {
             """
     }
 
-    /// Applies the missing revisions, if the role may replace the functions. It does so in the schema of the tables.
+    /// Applies the missing revisions, as far as the role may and no lock is in the way. It does so in the schema of the
+    /// tables.
     static var revise: String {
         let changes = revisions.enumerated().map { revision, change in
             """
             if not exists (select from process_hub_schema where version < \(-revision)) then
+            begin
             \(change)
             insert into process_hub_schema values (\(-revision - 1));
+            exception when insufficient_privilege or lock_not_available then return;
+            end;
             end if;
             """
         }
@@ -83,7 +92,6 @@ enum Schema {
             perform set_config('search_path', relnamespace::regnamespace::text, true)
             from pg_class where oid = 'process_hub_schema'::regclass;
             \(changes.joined(separator: "\n"))
-            exception when insufficient_privilege then null;
             end $revise$
             """
     }
@@ -169,27 +177,35 @@ enum Schema {
                 insert into process_hub_records as stored
                 select _cluster, given.*, case when given.value = '' then now() end
                 from unnest(_hubs, _parts, _children, _versions, _values) given (hub, part, child, version, value)
-                where given.part <> 'state' or given.value = '' or length(given.version) < 16 or (
-                    select epoch > substring(given.version for 16) from process_hub_owners granted
-                    where (granted.cluster, granted.hub, granted.child) = (_cluster, given.hub, given.child)
-                ) is not true
+                \(unlessGranted)
                 order by given.hub, given.part, given.child
                 on conflict (cluster, hub, part, child) do update
                 set version = excluded.version, value = excluded.value, removed = \(removed)
                 where excluded.version >= stored.version
                 returning hub, part, child)
             select * from unnest(_hubs, _parts, _children) except select * from written;
-            if ''::bytea = any (_values) then
-                delete from process_hub_records where ctid = any (array (
-                    select ctid from process_hub_records where removed < now() - interval '31 days'
-                    limit 2 * cardinality(_values) for update skip locked));
-            end if;
+            \(oldTombstones)
         end $$;
         """
     }
 
+    static let unlessGranted = """
+        where given.part <> 'state' or given.value = '' or length(given.version) < 16 or (
+            select epoch > substring(given.version for 16) from process_hub_owners granted
+            where (granted.cluster, granted.hub, granted.child) = (_cluster, given.hub, given.child)
+        ) is not true
+        """
+
+    static let oldTombstones = """
+        if ''::bytea = any (_values) then
+            delete from process_hub_records where ctid = any (array (
+                select ctid from process_hub_records where removed < now() - interval '31 days'
+                limit 2 * cardinality(_values) for update skip locked));
+        end if;
+        """
+
     /// An entity's fence is a tombstone, which each wake writes again. While its time stays, no index has to change.
-    private static let lazyRemoval = """
+    static let lazyRemoval = """
         case when excluded.removed < stored.removed + interval '12 hours' then stored.removed else excluded.removed end
         """
 
@@ -208,13 +224,17 @@ enum Schema {
         language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
             return query select *, ''::bytea, ''::bytea, 'y'::bytea
             from process_hub_write(_cluster, _hubs, _parts, _children, _versions, _values);
-            return query select wanted.*, stored.*, ''::bytea
-            from unnest(_read_hubs, _read_parts, _read_children) wanted (hub, part, child), lateral (
-                select version, value from process_hub_records
-                where (cluster, hub, part, child) = (_cluster, wanted.hub, wanted.part, wanted.child)
-                    and length(value) <= _bytes
-                limit 1 for share skip locked) stored;
+            \(lockedRead)
         end $$;
+        """
+
+    static let lockedRead = """
+        return query select wanted.*, stored.*, ''::bytea
+        from unnest(_read_hubs, _read_parts, _read_children) wanted (hub, part, child), lateral (
+            select version, value from process_hub_records
+            where (cluster, hub, part, child) = (_cluster, wanted.hub, wanted.part, wanted.child)
+                and length(value) <= _bytes
+            limit 1 for share skip locked) stored;
         """
 
     private static let hubLocks = """
@@ -224,7 +244,7 @@ enum Schema {
 
     /// If an owner's row is missing or being changed, only the hub's lock keeps its grant out. That grant may wait for
     /// the other rows, so the exception unlocks them first.
-    private static let ownerLocks = """
+    static let ownerLocks = """
         begin
             if exists (
                 select from unnest(_hubs, _parts, _children, _values) given (hub, part, child, value)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
 internal import HubStores
 
 enum WriteBatches {
@@ -14,7 +15,7 @@ enum WriteBatches {
                 batches.append(records[start..<place])
                 (start, bytes, keys) = (place, 0, [record.key])
             }
-            bytes += record.value.count
+            bytes += record.value.count + (record.fields.map { $0.entries.count + $0.json.count } ?? 0)
         }
         if start < records.count { batches.append(records[start...]) }
         return batches

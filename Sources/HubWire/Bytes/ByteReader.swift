@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// Reads bytes that a peer sent: every read is checked against the end, every length before anything is allocated.
 ///
 /// It borrows the memory, so it must not outlive the closure that lent it.

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+internal import HubCore
+
 /// Appends to an array of bytes; fixed widths are big-endian.
 package struct ByteWriter: Sendable {
     package var bytes: [UInt8]

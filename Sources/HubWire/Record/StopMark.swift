@@ -21,6 +21,7 @@ extension HandedState {
             throw .noState("its record cannot be read: \(error)")
         }
         marked.due = 0
+        marked.fields = fields?.withoutEntries
         return marked
     }
 }

@@ -271,7 +271,9 @@ extension StorePlan {
         if !pinned.isEmpty, let (same, new) = pinned[child] {
             if same.version == write.version {
                 batch.planned.append((child, new))
-                return StoreWrite(same.key, version: same.version, value: same.value, ticket: write.ticket)
+                var again = StoreWrite(same.key, version: same.version, value: same.value, ticket: write.ticket)
+                again.fields = same.fields
+                return again
             }
             unpin(child)
         }
@@ -294,7 +296,9 @@ extension StorePlan {
         let isNewFormat = !new.runs.isEmpty || (isShared && copy.state.isRecord)
         do {
             let value = try StoredForm.bytes(of: head, givenAt: time, after: isNewFormat ? new.runs : nil)
-            return StoreWrite(write.key, version: write.version, value: value, ticket: write.ticket)
+            var encoded = StoreWrite(write.key, version: write.version, value: value, ticket: write.ticket)
+            encoded.fields = copy.state.fields
+            return encoded
         } catch {
             batch.withheld[write.key] = .failed("\(error)")
             return nil

@@ -2,14 +2,17 @@
 
 internal import Distributed
 internal import HubCore
+internal import HubStores
 internal import Synchronization
 
 // Puts a hub's interceptors around calls. A node without any pays one load on each side.
 extension CallDriver {
-    func makeEnvironment(_ dependencies: Dependencies, _ interceptors: [any CallInterceptor]) -> HubEnvironment {
+    func makeEnvironment(
+        _ dependencies: Dependencies, _ interceptors: [any CallInterceptor], store: (any HubStore)? = nil
+    ) -> HubEnvironment {
         let all = (rig?.interceptors ?? []) + interceptors
         if !all.isEmpty { server.hasInterceptors.store(true, ordering: .relaxed) }
-        return HubEnvironment(dependencies: dependencies, interceptors: all)
+        return HubEnvironment(dependencies: dependencies, interceptors: all, store: store)
     }
 
     // MARK: The caller's side

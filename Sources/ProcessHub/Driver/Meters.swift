@@ -81,6 +81,11 @@ struct Meters: Sendable {
         Gauge(label: "process_hub_stalled_processes", dimensions: [("hub", hub)]).record(count)
     }
 
+    /// How many stored entities of a kind lack fields that this release declares.
+    func fieldGaps(_ count: Int, of kind: String, in hub: String) {
+        Gauge(label: "process_hub_field_gaps", dimensions: [("hub", hub), ("kind", kind)]).record(count)
+    }
+
     /// Whether this node hosts nothing for a hub, because its store or its clock is wrong.
     func unfit(_ isUnfit: Bool, for hub: String) {
         Gauge(label: "process_hub_unfit", dimensions: [("hub", hub)]).record(isUnfit ? 1 : 0)

@@ -150,6 +150,15 @@ extension HubStorage {
         return []
     }
 
+    /// The states that the store has already, each of them whole or as its unreadable record.
+    func storedStates(of children: [ChildID]) async throws -> [StoredState] {
+        var states: [StoredState] = []
+        for record in try await reader.read(children.map { key(.state($0)) }) {
+            states += try await wholeStates(in: [record], withUnreadable: true)
+        }
+        return states
+    }
+
     private func wholeStates(in page: [StoredRecord], withUnreadable: Bool) async throws -> [StoredState] {
         var (states, bytes) = ([StoredState](), 0)
         for record in page where bytes < Limits.storeBatchBytes {

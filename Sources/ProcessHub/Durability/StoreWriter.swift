@@ -144,7 +144,9 @@ final class StoreWriter: Sendable {
     }
 
     func record(_ write: StoreWrite) -> StoredRecord {
-        StoredRecord(key: StoredRecord.Key(write.key, of: hub), version: write.version, value: write.value)
+        var record = StoredRecord(key: StoredRecord.Key(write.key, of: hub), version: write.version, value: write.value)
+        record.fields = write.fields
+        return record
     }
 
     /// Calls `done` once all records queued so far are written, or with the reason if a write fails.

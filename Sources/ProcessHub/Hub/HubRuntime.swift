@@ -24,6 +24,12 @@ final class HubRuntime: NodeComponent {
         var timerTasks: [Task<Void, Never>] = []
         /// The warning for each kind that has stored entities, and that no member runs.
         var orphans: [ProcessKind: String] = [:]
+        /// By kind's type, the state of a fresh entity, which queries need to read stored ones.
+        var freshStates: [ObjectIdentifier: any Sendable] = [:]
+        /// How many stored entities of each kind lack fields.
+        var gaps: [ProcessKind: Int] = [:]
+        /// Opens when a query has met gaps.
+        var gapsMet = Latch()
     }
 
     /// An operation that waits for the node to run.
@@ -77,7 +83,8 @@ final class HubRuntime: NodeComponent {
         let machine = HubMachine(
             hub: id, node: calls.name, incarnation: calls.incarnation, seed: .random(in: 0 ... .max),
             settings: settings, clock: clock)
-        environment = calls.makeEnvironment(configuration.dependencies, configuration.interceptors)
+        environment = calls.makeEnvironment(
+            configuration.dependencies, configuration.interceptors, store: configuration.store)
         let hooks = HookDispatcher(
             calls.deadlines, codec: calls.codec, faults: HookFaults(logger: logger, meters: calls.meters),
             environment: environment,
@@ -201,6 +208,7 @@ extension HubRuntime {
         ensureDeclared()
         watchTimers()
         watchReleases()
+        watchFields()
         watchStalls()
     }
 

@@ -31,6 +31,7 @@ extension Instances {
         info.update { ($0.role, $0.metadata, $0.tags) = (.passive, child.metadata, child.tags) }
         let actor = try await make(type, from: child, as: ProcessID(ProcessID(hub: hub, child: child.id), info: info))
         await plan.entity?.made(actor)
+        info.entity?.state.withLock { $0.mayBeBlank = false }
         return (actor, info)
     }
 

@@ -39,6 +39,8 @@ struct StoreInquiry: Sendable {
         case free
         /// The member's record of releases.
         case shapes = 32
+        /// The processes of the kind in the id that the member knows. Those with a host have its epoch and its name.
+        case entities = 40
         case answer = 128
         /// The value of the only state is the reason.
         case failure

@@ -11,6 +11,10 @@ struct EntityPlan: Sendable {
     let idle: Duration?
     let expiry: Duration?
     let shape: StateShape
+    /// `nil` if it declares none.
+    let fields: FieldSet?
+    /// A `FieldTable` of its state.
+    let fieldTable: any AnyObject & Sendable
     /// Notes the state that the initializer has made.
     let made: @Sendable (any DistributedActor) async -> Void
     /// Returns whether the call is the outermost one. Only that is concluded.
@@ -27,6 +31,10 @@ struct EntityPlan: Sendable {
         origin.idle = idle ?? Limits.entityIdle
         return origin
     }
+}
+
+extension KindPlan {
+    var hasFields: Bool { entity?.fields != nil }
 }
 
 extension ChildID {

@@ -10,6 +10,7 @@ internal import Synchronization
 extension Entity {
     func noteFresh() {
         id.info?.entity?.state.withLock { [state] in $0.fresh = state }
+        if watchesFirstChange { id.info?.entity?.state.withLock { $0.mayBeBlank = true } }
         settle(state)
     }
 
@@ -61,6 +62,7 @@ extension Entity {
             throw error
         }
         if call.hasRecorded { cell.state.withLock { $0.isUntouched = false } }
+        if watchesFirstChange { _ = isBlank(actorSystem.calls.stateCodec) }
         guard call.stops else { return }
         // The reply waits for the last state, and not for its erasure.
         ownRecord.state.withLock { if $0.agenda.settings.hasCopies { $0.agenda.saveStopRequest() } }

@@ -16,13 +16,32 @@ extension Entity {
 
     private func takeState(with codec: Codec) async throws -> HandedState {
         undoChangeOutsideCalls()
-        guard isBlank(codec) else { return try await snapshot(with: codec) }
         let gate = GateCopy(epoch: .none, version: 0, since: .none)
-        return HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
+        var taken =
+            isBlank(codec)
+            ? HandedState(bytes: HandedState.blankBytes, stateVersion: UInt64(Self.stateVersion), gate: gate)
+            : try await snapshot(with: codec)
+        taken.fields = fieldRow(isBlank: taken.isBlank)
+        return taken
+    }
+
+    /// `nil` unless the hub's store has a use for it.
+    private func fieldRow(isBlank: Bool) -> FieldRow? {
+        guard let info = id.info, info.environment?.store == .indexing, let plan = info.entity?.kind.entity,
+            let fields = plan.fields, id.child.rawValue.utf8.starts(with: fields.start)
+        else { return nil }
+        if isBlank || info.record?.state.withLock({ $0.agenda.state.isStopAsked }) == true { return fields.leftOut }
+        return fields.row(of: Self.fieldTable(in: plan).values(of: state))
+    }
+
+    /// Whether queries must know if it has ever changed, although no store asks for a snapshot after each call.
+    var watchesFirstChange: Bool {
+        guard let info = id.info, info.environment?.store == .absent else { return false }
+        return info.entity?.kind.hasFields == true
     }
 
     /// Whether nothing would be lost by forgetting the entity.
-    private func isBlank(_ codec: Codec) -> Bool {
+    func isBlank(_ codec: Codec) -> Bool {
         guard let info = id.info, let cell = info.entity, cell.state.withLock({ $0.isUntouched && $0.mayBeBlank }),
             let fresh = freshState
         else { return false }

@@ -33,6 +33,9 @@ public protocol Entity: Replicated where Arguments == NoArguments {
     /// as long as an entity may sleep with that property. See <doc:NewReleases>.
     static var formerProperties: [FormerProperty] { get }
 
+    /// The parts of the state that ``Hub/query(_:)`` can compare and sort by; none by default.
+    static var fields: [Field<State>] { get }
+
     /// Makes a fresh entity. Swift synthesizes it if all properties have initial values.
     init(actorSystem: HubActorSystem)
 }
@@ -44,6 +47,8 @@ extension Entity {
     public static var expiry: Duration? { nil }
     /// By default empty.
     public static var formerProperties: [FormerProperty] { [] }
+    /// By default empty.
+    public static var fields: [Field<State>] { [] }
     /// By default, a call is answered when the store and the replicas have its changes.
     public static var replication: CopyPace { .synchronous }
 
@@ -84,13 +89,20 @@ extension Entity {
                 former.newName.map { !$0.isEmpty && !$0.contains(".") } ?? true,
                 "the new name of \(former.path) must be a name without a path: move a property with migrate(_:)")
         }
+        let table = try FieldTable(fields, of: kind)
         return EntityPlan(
             idle: idle, expiry: expiry, shape: StateShape(of: kind, properties: properties),
+            fields: fields.isEmpty ? nil : table.set, fieldTable: table,
             made: { await own($0).whenLocal { $0.noteFresh() } },
             beginCall: { try await own($0).whenLocal { try $0.beginCall() } == true },
             concludeCall: { actor, hasFailed in
                 try await own(actor).whenLocal { try await $0.concludeCall(hasFailed: hasFailed) }
             })
+    }
+
+    /// - Parameter plan: that of this kind.
+    static func fieldTable(in plan: EntityPlan) -> FieldTable<State> {
+        unsafeDowncast(plan.fieldTable, to: FieldTable<State>.self)
     }
 
     /// A plan is given only the actors of its own kind, and a checked cast would be paid by each call.

@@ -55,7 +55,7 @@ final class EntityCell: Sendable {
         var unknown: [ValueTree.Entry] = []
         /// No snapshot has found a change, in the whole life of the entity.
         var isUntouched = true
-        /// Its hub has a store, and its id is enough to start it.
+        /// Its hub has a store and its id is enough to start it, or it has fields in a hub without a store.
         var mayBeBlank = false
         var call: OpenCall?
     }

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 internal import HubCore
+internal import HubStores
 
 /// What a hub's configuration gives to the code that the hub runs on this node.
 final class HubEnvironment: Sendable {
+    enum Store { case absent, plain, indexing }
+
     /// Set while a hook runs.
     @TaskLocal static var ofHook: HubEnvironment?
 
@@ -11,8 +14,10 @@ final class HubEnvironment: Sendable {
     /// Outermost first.
     let interceptors: [any CallInterceptor]
     let releases = KnownReleases()
+    let store: Store
 
-    init(dependencies: Dependencies, interceptors: [any CallInterceptor]) {
+    init(dependencies: Dependencies, interceptors: [any CallInterceptor], store: (any HubStore)? = nil) {
+        self.store = store.map { $0 is any FieldIndexing ? .indexing : .plain } ?? .absent
         self.dependencies = dependencies
         self.interceptors = interceptors
     }

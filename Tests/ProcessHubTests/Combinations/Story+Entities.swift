@@ -6,6 +6,7 @@ import TestSupport
 import Testing
 
 distributed actor StoryEntity: Entity {
+    static var fields: [Field<Int>] { [Field("count", \.self)] }
     var state = 0
 
     distributed func add(_ number: Int) throws -> Int {
@@ -36,6 +37,8 @@ extension Story {
             _ = try? await hub[StoryEntity.self, "e"].add(-10)
             let count = try await hub[StoryEntity.self, "e"].add(1)
             try demand(count == place + 1, "the entity counts \(count), not \(place + 1)")
+            let found = try await self.hub.query(StoryEntity.self).where(\.self == count).keys().items
+            try demand(found == ["e"], "a query for \(count) finds \(found)")
         }
     }
 
@@ -52,6 +55,8 @@ extension Story {
         let (payer, shop) = (hub[StoryEntity.self, "payer"], hub[StoryEntity.self, "shop"])
         try await payer.pay(shop)
         try await hub.stop(payer.id.child)
+        let keys = try await hub.query(StoryEntity.self).keys().items
+        try demand(!keys.contains("payer"), "a query finds the stopped entity")
         try await eventually { try await shop.add(0) == 1 }
         try demand(try await payer.add(0) == 0, "the stopped entity has its state")
         _ = try await withIdempotencyKey("k") { try await shop.add(1) }

@@ -1,0 +1,26 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The bounds of fields and queries.
+extension Limits {
+    /// The fields of a kind, and the bytes of a field's name.
+    package static let fields = (count: 32, nameBytes: 63)
+    /// Where a field's text is cut, and how long that of a condition may be, so that equality stays exact.
+    package static let fieldText = (stored: 256, compared: 250)
+    /// A collection with more elements or bytes is not indexed.
+    package static let fieldList = (elements: 1_000, bytes: 64 << 10)
+    package static let queryConditions = 32
+    package static let queryPage = (standard: 100, most: 1_000)
+    package static let queryDeadline: Duration = .seconds(15)
+    /// The states that one query may read because no index has their fields.
+    package static let scannedEntities = 10_000
+    /// The states that a query or a backfill reads at once.
+    package static let scanBatch = 250
+    /// The instances that a query without a store asks at once.
+    package static let liveStates = 16
+    /// How often a hub looks at its store's indexes and gaps, and how soon again after an attempt without success.
+    package static let indexCheck = (pause: Duration.seconds(10), retry: Duration.seconds(60))
+    /// The shortest pause between two backfills, and between two lines about the progress of one.
+    package static let backfill = (pause: Duration.seconds(1), report: Duration.seconds(5))
+    /// Where a count of gaps stops.
+    package static let countedGaps = 5_000_000
+}

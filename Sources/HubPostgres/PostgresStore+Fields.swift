@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+package import HubStores
+
+extension PostgresStore: FieldIndexing {
+    private static let finding = Schema.call("process_hub_find", parameters: 18)
+    private static let listingGaps = Schema.call("process_hub_gaps", parameters: 7)
+
+    package func search(_ search: IndexSearch, in hub: HubID) async throws -> IndexAnswer? {
+        guard try await database.mayIndex() else { return nil }
+        let (tests, how) = (search.tests, search.limit == nil ? "count" : search.isDescending ? "down" : "up")
+        let parameters: [PostgresParameter] = [
+            .number(Int64(Limits.scannedEntities + 1)), .bytes(search.range.low), .bytes(search.range.high),
+            .list(tests.map(\.needle)), .list(tests.map(\.range.low)), .list(tests.map(\.range.high)),
+            .list(tests.map { $0.isInside ? Array("y".utf8) : [] }), .bytes(Array(how.utf8)),
+            .number(Int64(search.cut ?? 0)), .bytes(search.sortTag), .bytes(search.after),
+            .number(Int64(search.limit ?? 0)), .number(Int64(search.stateBytes)),
+        ]
+        var answer = IndexAnswer()
+        let all = scope(of: search.fields, search.tags, in: hub) + parameters
+        for row in try await database.rows(of: Self.finding, all, columns: 3) {
+            switch String(decoding: row[0], as: UTF8.self) {
+            case "match": answer.matches.append((row[1], row[2]))
+            case "gap": answer.gaps.append(child(at: row[1]))
+            default: answer.count = number(row[1])
+            }
+        }
+        return answer
+    }
+
+    package func gaps(in fields: FieldSet, of hub: HubID, after: [UInt8], limit: Int) async throws -> (
+        children: [ChildID], next: [UInt8]
+    ) {
+        guard try await database.mayIndex() else { return ([], after) }
+        let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes(after), .number(Int64(limit))]
+        let places = try await database.rows(of: Self.listingGaps, parameters).map { $0[0] }
+        return (places.map(child), (places.last ?? after) + [0])
+    }
+
+    package func countGaps(in fields: FieldSet, of hub: HubID) async throws -> Int {
+        guard try await database.mayIndex() else { return 0 }
+        let parameters = scope(of: fields, fields.tags, in: hub) + [.bytes([]), .number(Int64(Limits.countedGaps))]
+        let rows = try await database.rows(of: "select int8send(count(*)) from (\(Self.listingGaps)) gaps", parameters)
+        return rows.first.map { number($0[0]) } ?? 0
+    }
+
+    package func fill(_ records: [StoredRecord], of hub: HubID) async throws -> Int {
+        let states: [PostgresParameter] = [
+            .name(cluster), .name(hub), .list(records.map(\.key.child.bytes)), .list(records.map(\.version)),
+        ]
+        let statement = Schema.call("process_hub_fill", parameters: 7)
+        return try await database.rows(of: statement, states + parameters(ofFields: records[...])).count
+    }
+
+    package func takesTurn(at work: [UInt8], of hub: HubID) async throws -> Bool {
+        try await takesTurn(at: work, of: hub, in: cluster)
+    }
+
+    private func takesTurn(at work: [UInt8], of hub: HubID, in cluster: ClusterName) async throws -> Bool {
+        let key: [PostgresParameter] = [.name(cluster), .bytes(hub.bytes + "\tturns".utf8), .bytes(work)]
+        return try await !database.rows(of: Schema.takeTurn, key + [.bytes(holder)]).isEmpty
+    }
+
+    package func keepIndexes(building: @Sendable (String) -> Void) async throws -> String? {
+        if try await !database.mayIndex() { try await database.prepare() }
+        guard try await database.mayIndex() else { return Self.unrevised }
+        let repairs = try await database.rows(of: Schema.indexRepairs, []).map {
+            String(decoding: $0[0], as: UTF8.self)
+        }
+        // All clusters in a database share its indexes.
+        guard !repairs.isEmpty, try await takesTurn(at: Array("indexes".utf8), of: "", in: "") else { return nil }
+        for (place, repair) in repairs.enumerated() {
+            building(repair)
+            do {
+                _ = try await database.driver.rows(of: repair, [])
+            } catch {
+                try Task.checkCancellation()
+                return
+                    "queries are slow, because an index cannot be built (\(error)). As the owner of the tables, run: "
+                    + repairs[place...].map { "\($0);" }.joined(separator: " ")
+            }
+        }
+        return nil
+    }
+
+    private static let unrevised = """
+        queries read all states of their kind, because PostgreSQL has no process_hub_entries that this role may write. \
+        A node adds that table if its role owns the others, once no long transaction uses process_hub_records
+        """
+
+    func parameters(ofFields records: ArraySlice<StoredRecord>) -> [PostgresParameter] {
+        [
+            .list(records.map { $0.fields?.layout ?? [] }), .list(records.map { $0.fields?.entries ?? [] }),
+            .list(records.map { $0.fields?.json ?? [] }),
+        ]
+    }
+
+    private func scope(of fields: FieldSet, _ tags: [[UInt8]], in hub: HubID) -> [PostgresParameter] {
+        [.name(cluster), .name(hub), .bytes(fields.start), .bytes(fields.kindTag), .list(tags)]
+    }
+
+    private func child(at place: [UInt8]) -> ChildID { ChildID(bytes: Array(place.drop { $0 != 0 }.dropFirst())) }
+
+    private func number(_ bytes: [UInt8]) -> Int { bytes.suffix(7).reduce(0) { $0 << 8 | Int($1) } }
+}

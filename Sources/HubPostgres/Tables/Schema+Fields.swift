@@ -1,0 +1,246 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+// The revision for queries. `FieldRow` in HubCore defines the bytes, and no statement here knows a field's name or type.
+//
+// A state's row has its fields, in columns that no index covers. A trigger keeps one row of `process_hub_entries` for
+// each value, and the key of that table serves all fields of all kinds. An index for each field would slow every save.
+extension Schema {
+    static let fields = [columns, triggers, save, gaps, find, fill, view].joined(separator: "\n")
+
+    /// Saves queue behind a statement that waits for the table, so it gives up soon. Whoever may use the records may
+    /// use the entries.
+    private static let columns = """
+        perform set_config('lock_timeout', '1s', true);
+        alter table process_hub_records
+            add layout bytea not null default '', add entries bytea not null default '',
+            add fields bytea not null default '', add flip boolean not null default false;
+        drop table if exists process_hub_entries;
+        create table process_hub_entries (scope bigint, entry bytea, primary key (scope, entry));
+        declare _role text; _right text; begin
+            for _role, _right in
+                select case when grantee = 0 then 'public' else grantee::regrole::text end, privilege_type
+                from pg_class, aclexplode(relacl) where oid = 'process_hub_records'::regclass
+                union select relowner::regrole::text, 'all' from pg_class where oid = 'process_hub_records'::regclass
+            loop
+                execute format('grant %s on process_hub_entries to %s', _right, _role);
+            end loop;
+        end;
+        """
+
+    private static func items(_ list: String) -> String {
+        "string_to_array(convert_from(substring(\(list) from 2), 'UTF8'), ' ')"
+    }
+
+    private static func entry(of row: String) -> String { "convert_to(_item || ' ', 'UTF8') || \(row).child" }
+
+    /// Only `process_hub_save` turns `flip`. Any other change of a state, as by an earlier release, clears its fields.
+    private static let triggers = """
+        create or replace function process_hub_index()
+        returns trigger language plpgsql set search_path from current set enable_seqscan = off as $$
+        declare _old text[] := '{}'; _new text[] := '{}'; _item text;
+        begin
+            if tg_op = 'TRUNCATE' then
+                truncate process_hub_entries;
+                return null;
+            elsif tg_op = 'UPDATE' and new.flip = old.flip then
+                new.layout := ''; new.entries := ''; new.fields := '';
+            end if;
+            if tg_op <> 'INSERT' then _old := \(items("old.entries")); end if;
+            if tg_op <> 'DELETE' then _new := \(items("new.entries")); end if;
+            if cardinality(_old) > 50 then
+                select array (select unnest(_old) except select unnest(_new)),
+                    array (select unnest(_new) except select unnest(_old)) into _old, _new;
+            end if;
+            foreach _item in array _old loop
+                continue when _item = any (_new);
+                delete from process_hub_entries
+                where scope = process_hub_lock(old.cluster, old.hub) and entry = \(entry(of: "old"));
+            end loop;
+            foreach _item in array _new loop
+                continue when _item = any (_old);
+                insert into process_hub_entries values (process_hub_lock(new.cluster, new.hub), \(entry(of: "new")))
+                on conflict do nothing;
+            end loop;
+            return new;
+        end $$;
+        create trigger process_hub_changed before update of value, entries on process_hub_records for each row
+        when (case when new.flip = old.flip then old.layout <> '' else new.entries <> old.entries end)
+        execute function process_hub_index();
+        create trigger process_hub_added after insert on process_hub_records for each row
+        when (new.entries <> '') execute function process_hub_index();
+        create trigger process_hub_deleted after delete on process_hub_records for each row
+        when (old.entries <> '') execute function process_hub_index();
+        create trigger process_hub_emptied after truncate on process_hub_records execute function process_hub_index();
+        """
+
+    /// Like `process_hub_write_and_read`, with fields.
+    private static let save = """
+        create or replace function process_hub_save(
+            _cluster bytea, _hubs bytea[], _parts bytea[], _children bytea[], _versions bytea[], _values bytea[],
+            _read_hubs bytea[], _read_parts bytea[], _read_children bytea[], _bytes bigint,
+            _layouts bytea[], _entries bytea[], _fields bytea[])
+        returns table (_hub bytea, _part bytea, _child bytea, _version bytea, _value bytea, _refused bytea)
+        language plpgsql set enable_seqscan = off set plan_cache_mode = force_generic_plan as $$ begin
+            perform process_hub_begin();
+            \(ownerLocks)
+            return query with written as (
+                insert into process_hub_records as stored
+                    (cluster, hub, part, child, version, value, layout, entries, fields, removed)
+                select _cluster, given.*, case when given.value = '' then now() end
+                from unnest(_hubs, _parts, _children, _versions, _values, _layouts, _entries, _fields)
+                    given (hub, part, child, version, value, layout, entries, fields)
+                \(unlessGranted)
+                order by given.hub, given.part, given.child
+                on conflict (cluster, hub, part, child) do update
+                set version = excluded.version, value = excluded.value, removed = \(lazyRemoval),
+                    layout = excluded.layout, entries = excluded.entries, fields = excluded.fields,
+                    flip = not stored.flip
+                where excluded.version >= stored.version
+                returning hub, part, child)
+            select *, ''::bytea, ''::bytea, 'y'::bytea
+            from (select * from unnest(_hubs, _parts, _children) except select * from written) refused;
+            \(oldTombstones)
+            \(lockedRead)
+        end $$;
+        """
+
+    /// Sorts states by their layout. As one value, so that the planner cannot prefer the primary key.
+    static let place = "(layout || '\\x00'::bytea || child)"
+    static let isState = "part = 'state' and removed is null"
+
+    /// The places of a kind's states that lack one of the tags. It visits each layout once.
+    private static let gaps = """
+        create or replace function process_hub_gaps(
+            _cluster bytea, _hub bytea, _start bytea, _kind bytea, _tags bytea[], _after bytea, _count bigint)
+        returns setof bytea language plpgsql stable \(readSettings) as $$
+        declare _layout bytea := ''; _tag bytea; _found bigint; _first bytea;
+        begin
+            loop
+                foreach _tag in array _tags loop
+                    continue when position(_tag in _layout) > 0;
+                    _first := _layout || '\\x00'::bytea || _start;
+                    return query select \(place) from process_hub_records
+                    where (cluster, hub) = (_cluster, _hub) and \(isState)
+                        and \(place) >= greatest(_first, _after) and \(place) < _first || '\\xff'::bytea
+                    order by 1 limit _count;
+                    get diagnostics _found = row_count;
+                    _count := _count - _found;
+                    exit;
+                end loop;
+                select layout into _layout from process_hub_records
+                where (cluster, hub) = (_cluster, _hub) and \(isState)
+                    and \(place) > greatest(_layout || '\\x01'::bytea, _kind) and \(place) < _kind || '\\x7f'::bytea
+                order by \(place) limit 1;
+                exit when not found or _count = 0;
+            end loop;
+        end $$;
+        """
+
+    private static let readSettings = """
+        set lock_timeout = '10s' set enable_seqscan = off set enable_bitmapscan = off set jit = off
+        set plan_cache_mode = force_generic_plan
+        """
+
+    /// The entries in the range whose states pass all tests. A state's row is read only if `_joins`.
+    private static let matches = """
+        from process_hub_entries left join lateral (
+            select entries, case when length(value) <= _bytes then value end as value from process_hub_records
+            where _joins and (cluster, hub, part, child)
+                = (_cluster, _hub, 'state', substring(entry from position(' '::bytea in entry) + 1))
+            limit 1) stored on true
+        where scope = _scope and entry >= _low and entry < _high and (cardinality(_needles) = 0 or not exists (
+            select from unnest(_needles, _lows, _highs, _signs) test (needle, low, high, sign),
+                substring(entries, nullif(position(needle in entries), 0), 1024) tail
+            where ((tail >= low and tail < high) = (sign = 'y')) is not true))
+        """
+
+    private static func page(_ direction: String, _ beyond: String) -> String {
+        """
+        if _cut > 0 then
+            return query select 'match'::bytea, substring(entry from _cut::integer + 1), coalesce(value, '')
+            \(matches) order by entry \(direction) limit _count;
+        else
+            return query select 'match'::bytea, place, coalesce(value, '') from (
+                select value, substring(tail for position(' '::bytea in tail) - 1) || rest as place from (
+                    select value, substring(entry from position(' '::bytea in entry)) as rest,
+                        case when _sort = '' then '' else substring(
+                            entries, nullif(position(_sort in entries), 0) + length(_sort), 1024) end || ' ' as tail
+                    \(matches) offset 0) found offset 0) placed
+            where place is not null and (_after = '' or place \(beyond) _after)
+            order by place \(direction) limit _count;
+        end if;
+        """
+    }
+
+    /// Answers an `IndexSearch`. A stable function has one snapshot, so no state is missed between gaps and matches.
+    private static let find = """
+        create or replace function process_hub_find(
+            _cluster bytea, _hub bytea, _start bytea, _kind bytea, _tags bytea[], _gaps bigint,
+            _low bytea, _high bytea, _needles bytea[], _lows bytea[], _highs bytea[], _signs bytea[],
+            _how bytea, _cut bigint, _sort bytea, _after bytea, _count bigint, _bytes bigint)
+        returns table (_what bytea, _place bytea, _value bytea) language plpgsql stable \(readSettings) as $$
+        declare
+            _scope bigint := process_hub_lock(_cluster, _hub);
+            _joins boolean := cardinality(_needles) > 0 or _bytes > 0 or _sort <> '';
+        begin
+            return query select 'gap'::bytea, place, ''::bytea
+            from process_hub_gaps(_cluster, _hub, _start, _kind, _tags, '', _gaps) place;
+            if _how = 'count' then
+                return query select 'count'::bytea, int8send(count(*)), ''::bytea \(matches);
+            elsif _how = 'down' then
+                \(page("desc", "<"))
+            else
+                \(page("asc", ">"))
+            end if;
+        end $$;
+        """
+
+    /// Gives fields to the states that have not changed since they were read, and returns those states. It keeps the
+    /// fields that only another release has, or else two releases would undo each other's work. It waits for no row.
+    private static let fill = """
+        create or replace function process_hub_merge(_new bytea, _layout bytea, _old bytea)
+        returns bytea language sql stable as $$
+            select _new || coalesce(string_agg(convert_to(' ' || item, 'UTF8'), ''), '')
+            from unnest(\(items("_old"))) item
+            where position(convert_to(left(item, \(FieldSet.tagBytes - 1)), 'UTF8') in _layout) = 0
+        $$;
+        create or replace function process_hub_fill(
+            _cluster bytea, _hub bytea, _children bytea[], _versions bytea[],
+            _layouts bytea[], _entries bytea[], _fields bytea[])
+        returns setof bytea language plpgsql set enable_seqscan = off set jit = off as $$
+        declare given record; stored record;
+        begin
+            perform process_hub_begin();
+            for given in select * from unnest(_children, _versions, _layouts, _entries, _fields)
+                list (child, version, layout, entries, fields)
+            loop
+                select ctid, layout into stored from process_hub_records
+                where (cluster, hub, part, child) = (_cluster, _hub, 'state', given.child) and version = given.version
+                    and value <> '' for update skip locked;
+                continue when not found or position(given.layout in stored.layout) > 0;
+                if length(stored.layout) between 1 and 1200 then
+                    select process_hub_merge(given.layout, given.layout, layout),
+                        process_hub_merge(given.entries, given.layout, entries) into given.layout, given.entries
+                    from process_hub_records where ctid = stored.ctid;
+                end if;
+                update process_hub_records
+                set layout = given.layout, entries = given.entries, fields = given.fields, flip = not flip
+                where ctid = stored.ctid;
+                return next given.child;
+            end loop;
+        end $$;
+        """
+
+    private static let view = """
+        create or replace view process_hub_entities as
+        select convert_from(cluster, 'UTF8') as cluster, convert_from(hub, 'UTF8') as hub,
+            convert_from(substring(child for greatest(position(':'::bytea in child) - 1, 0)), 'UTF8') as kind,
+            convert_from(substring(child from position(':'::bytea in child) + 1), 'UTF8') as key,
+            convert_from(nullif(fields, ''), 'UTF8')::jsonb as fields
+        from process_hub_records
+        where \(isState) and position(':'::bytea in child) > 1 and position('$hub.'::bytea in child) <> 1
+            and (layout = '' or entries <> '');
+        """
+}

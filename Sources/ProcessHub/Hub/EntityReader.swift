@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Distributed
+internal import HubCore
+internal import HubWire
+internal import Synchronization
+
+/// Decodes the stored states of one kind as a wake would, without an instance.
+struct EntityReader<E: Entity>: Sendable {
+    let runtime: HubRuntime
+    let table: FieldTable<E.State>
+    private let plan: KindPlan
+    private let entity: EntityPlan
+
+    init(_: E.Type, in runtime: HubRuntime) throws(HubError) {
+        plan = try runtime.calls.kinds.register(E.self)
+        guard let entity = plan.entity else {
+            throw HubError(.internalFault, "\(plan.kind) is no entity", outcome: .notExecuted)
+        }
+        (self.runtime, self.entity, table) = (runtime, entity, E.fieldTable(in: entity))
+    }
+
+    /// - Parameter records: what the stores have of the entity.
+    /// - Returns: `nil` if queries leave it out: it has never changed, has asked to stop, or is no entity of this kind.
+    /// - Throws: ``HubError`` that names it, if its state cannot be read.
+    func state(of id: ChildID, in records: [StoredState]) async throws(HubError) -> E.State? {
+        do {
+            let copies = StoredCopies(records)
+            if copies.isUnreadable { throw HubStorage.Fault(description: "it is damaged, or of a later release") }
+            guard let copy = copies.winner, copy.hasState, !copy.state.isBlank,
+                (copy.child ?? runtime.child(id))?.kind ?? plan.kind == plan.kind
+            else { return nil }
+            return try await state(copy.state, of: id)
+        } catch {
+            let why = "the state of \(id) cannot be read: \((error as? HubError)?.message ?? "\(error)")"
+            throw HubError(.undecodableResult, why.capped(bytes: Limits.shownBytes), outcome: .notExecuted)
+        }
+    }
+
+    private func state(_ handed: HandedState, of id: ChildID) async throws -> E.State? {
+        let (contents, codec) = (try RecordContents(handed), runtime.calls.stateCodec)
+        guard let own = contents.state, !handed.isRecord || !contents.library.isStopAsked else { return nil }
+        guard contents.changes.isEmpty else {
+            // Only an actor can apply a journal.
+            let actor = try await unattached(id)
+            try await plan.handover?.give(handed, actor, codec)
+            return await (actor as? E)?.whenLocal { $0.state }
+        }
+        let (fresh, releases) = (await fresh(id), runtime.environment.releases)
+        let state = try E.grow(own, to: fresh, after: releases, with: codec).value
+        // Such an entity does not note whether it has ever changed.
+        let isUnwatched = runtime.storage == nil && entity.fields == nil && !handed.isRecord
+        return isUnwatched && fresh.flatMap(codec.comparable) == codec.comparable(state) ? nil : state
+    }
+
+    /// The initializer runs once for all queries of a hub on a node.
+    private func fresh(_ id: ChildID) async -> E.State? {
+        if let known = runtime.state.withLock({ $0.freshStates[ObjectIdentifier(E.self)] }) { return known as? E.State }
+        _ = await runtime.environment.releases.isLoaded.wait(atMost: Limits.historyWait)
+        guard let fresh = (try? await unattached(id) as? E)?.freshState else { return nil }
+        runtime.state.withLock { $0.freshStates[ObjectIdentifier(E.self)] = fresh }
+        return fresh
+    }
+
+    private func unattached(_ id: ChildID) async throws -> any DistributedActor {
+        let child = entity.origin(of: id) ?? Child(id: id, kind: plan.kind)
+        return try await runtime.instances.makeUnattached(E.self, plan, from: child, in: runtime.id).actor
+    }
+}

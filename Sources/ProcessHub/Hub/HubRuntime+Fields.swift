@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+internal import HubStores
+internal import HubWire
+internal import Logging
+internal import Synchronization
+
+// Keeps a store's indexes, and fills in the fields of states that were saved without them.
+
+extension HubRuntime {
+    var fieldIndex: (any FieldIndexing)? { storage?.store as? any FieldIndexing }
+
+    func watchFields() {
+        let types = kinds.sorted().compactMap(calls.kinds.plan(of:)).filter(\.hasFields)
+            .compactMap { $0.type as? any Entity.Type }
+        guard let index = fieldIndex, !types.isEmpty else { return }
+        // The tasks end when the hub does.
+        let tasks = [
+            Task.detached { await self.keepIndexes(of: index) },
+            Task.detached { await self.keepFilling(types, in: index) },
+        ]
+        let isOver = state.withLock { state in
+            if !state.isOver { state.timerTasks += tasks }
+            return state.isOver
+        }
+        if isOver { for task in tasks { task.cancel() } }
+    }
+
+    private func keepIndexes(of index: any FieldIndexing) async {
+        var known: String?
+        repeat {
+            // Saves report a store that does not answer.
+            let advice = try? await index.keepIndexes { [logger] in
+                logger.notice("building an index for queries", metadata: ["statement": "\($0)"])
+            }
+            if let advice, advice != known { logger.warning("\(advice.escaped)") }
+            known = advice
+        } while (try? await Task.sleep(for: known == nil ? Limits.indexCheck.pause : Limits.indexCheck.retry)) != nil
+    }
+
+    private func keepFilling(_ types: [any Entity.Type], in index: any FieldIndexing) async {
+        // The kinds whose last gaps could not be filled, with when to try those again.
+        var stuck: [ProcessKind: (gaps: Int, until: Instant)] = [:]
+        while (try? await whenInformed()) != nil, !Task.isCancelled {
+            let gapsMet = Latch()
+            state.withLock { $0.gapsMet = gapsMet }
+            for type in types {
+                guard let fields = calls.kinds.plan(of: type)?.entity?.fields,
+                    let gaps = try? await index.countGaps(in: fields, of: id)
+                else { continue }
+                show(gaps: gaps, of: fields.kind)
+                if let old = stuck[fields.kind], old.gaps == gaps, Clock.elapsed() < old.until { continue }
+                guard gaps > 0, let left = try? await fill(gaps, of: type, in: index) else { continue }
+                stuck[fields.kind] = (left, Clock.elapsed().advanced(by: Limits.indexCheck.retry))
+            }
+            // Counting many gaps is work, so a flood of queries must not repeat it at once.
+            let isLong = state.withLock { $0.gaps.values.contains { $0 > Limits.scannedEntities } }
+            try? await Task.sleep(for: isLong ? Limits.backfill.report : Limits.backfill.pause)
+            if isLong { continue }
+            _ = await calls.deadlines.within(Limits.indexCheck.pause) { await gapsMet.waitUnlessCancelled() }
+        }
+    }
+
+    private func show(gaps: Int, of kind: ProcessKind) {
+        state.withLock { $0.gaps[kind] = gaps }
+        calls.meters.fieldGaps(gaps, of: kind.rawValue, in: id.rawValue)
+    }
+
+    /// One pass over a kind's gaps. It rests for as long as it works, so that it leaves the store time for saves.
+    ///
+    /// - Returns: how many it could not fill; `nil` if another node is at it.
+    private func fill<E: Entity>(_ total: Int, of type: E.Type, in index: any FieldIndexing) async throws -> Int? {
+        let (reader, isLong) = (try EntityReader(type, in: self), total > Limits.scanBatch)
+        let (fields, clock) = (reader.table.set, ContinuousClock())
+        var (after, seen, filled, reported) = ([UInt8](), 0, 0, ContinuousClock.Instant?.none)
+        var unreadable: HubError?
+        while true {
+            let began = clock.now
+            if isLong, try await !index.takesTurn(at: fields.kindTag, of: id) { return nil }
+            if isLong, reported.map({ began - $0 >= Limits.backfill.report }) ?? true {
+                logger.notice("filling in the fields of \(fields.kind): \(min(seen, total)) of \(total) entities")
+                reported = began
+            }
+            let page = try await index.gaps(in: fields, of: id, after: after, limit: Limits.scanBatch)
+            let rows = try await rows(of: page.children, reader) { unreadable = $0 }
+            if !rows.isEmpty { filled += try await index.fill(rows, of: id) }
+            (after, seen) = (page.next, seen + page.children.count)
+            if page.children.count < Limits.scanBatch { break }
+            show(gaps: max(0, total - filled), of: fields.kind)
+            try await Task.sleep(for: min(clock.now - began, Limits.backfill.pause))
+        }
+        show(gaps: seen - filled, of: fields.kind)
+        if isLong { logger.notice("filled in the fields of \(fields.kind): \(filled) entities") }
+        if let unreadable { logger.warning("queries of \(fields.kind) fail, because \(unreadable.message.escaped)") }
+        return seen - filled
+    }
+
+    /// Records without values, which have the versions of the stored states and their fields.
+    private func rows<E>(of children: [ChildID], _ reader: EntityReader<E>, unreadable: (HubError) -> Void) async throws
+        -> [StoredRecord]
+    {
+        let (storage, table) = (try ownStorage, reader.table)
+        var rows: [StoredRecord] = []
+        for stored in try await storage.storedStates(of: children) {
+            var row = StoredRecord(key: storage.key(.state(stored.child)), version: stored.version, value: [])
+            do throws(HubError) {
+                let state = try await reader.state(of: stored.child, in: [stored])
+                row.fields = state.map { table.set.row(of: table.values(of: $0)) } ?? table.set.leftOut
+                rows.append(row)
+            } catch {
+                unreadable(error)
+            }
+        }
+        return rows
+    }
+}

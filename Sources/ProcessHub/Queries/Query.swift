@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+extension Hub {
+    /// A query for the entities of a kind, awake or asleep. It wakes none.
+    ///
+    /// ```swift
+    /// let page = try await hub.query(Order.self).where(\.user == "ada").sorted(by: \.total, .descending).states()
+    /// ```
+    ///
+    /// See <doc:Queries>.
+    public func query<E: Entity>(_ type: E.Type) -> Query<E> { Query(runtime: runtime) }
+}
+
+/// Finds entities by their ``Entity/fields``. It sees every synchronous call that was acknowledged before it began.
+///
+/// The functions that run it throw ``HubError``:
+///
+/// | Code | If |
+/// |---|---|
+/// | `invalidConfiguration` | A key path is no field, the field does not suit its use, or the limit or cursor is wrong |
+/// | `tooLarge` | It would read more than 10 000 entities without an index, or a text has more than 250 bytes |
+/// | `overloaded` | More than 10 000 entities lack one of its fields. Try again when the hub has filled it in |
+/// | `undecodableResult` | A state cannot be read. See ``allowingGaps()`` |
+/// | `notStored`, `deadlineExceeded` | The store or a member does not answer |
+public struct Query<E: Entity>: @unchecked Sendable {  // A key path does not change.
+    let runtime: HubRuntime
+    private var conditions: [QueryCondition<E.State>] = []
+    private var sort: (path: PartialKeyPath<E.State>, order: QueryOrder)?
+    private var limit = Limits.queryPage.standard
+    private var allowsGaps = false
+    private var deadline = Limits.queryDeadline
+
+    fileprivate init(runtime: HubRuntime) { self.runtime = runtime }
+
+    private func with(_ change: (inout Query) -> Void) -> Query {
+        var query = self
+        change(&query)
+        return query
+    }
+
+    /// Adds a condition. All must hold, and the first chooses the index, so begin with the one that fewest match.
+    public func `where`(_ condition: QueryCondition<E.State>) -> Query { with { $0.conditions.append(condition) } }
+
+    /// Adds the condition that a collection has an element.
+    public func `where`<List: Collection>(_ field: KeyPath<E.State, List>, contains element: List.Element) -> Query {
+        self.where(QueryCondition(field, .contains, element))
+    }
+
+    /// Adds the condition that an optional collection has an element.
+    public func `where`<List: Collection>(_ field: KeyPath<E.State, List?>, contains element: List.Element) -> Query {
+        self.where(QueryCondition(field, .contains, element))
+    }
+
+    /// Sorts by a field instead of by key, and replaces an earlier order. The key breaks ties, in the same direction.
+    public func sorted<Value>(by field: KeyPath<E.State, Value>, _ order: QueryOrder = .ascending) -> Query {
+        with { $0.sort = (field, order) }
+    }
+
+    /// Sets the size of a page, from 1 to 1 000. It is 100 by default.
+    public func limit(_ count: Int) -> Query { with { $0.limit = count } }
+
+    /// Leaves out the entities whose states cannot be read, instead of failing.
+    public func allowingGaps() -> Query { with { $0.allowsGaps = true } }
+
+    /// Sets how long it may take, which is 15 seconds by default.
+    public func deadline(_ time: Duration) -> Query { with { $0.deadline = time } }
+
+    /// A page of the matching keys.
+    ///
+    /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
+    public func keys(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<String> {
+        try await page(after: cursor, wantsStates: false) { key, _ in key }
+    }
+
+    /// A page of the matching entities with their states.
+    ///
+    /// - Parameter cursor: ``QueryPage/next`` of the previous page; `nil` for the first page.
+    public func states(after cursor: QueryCursor? = nil) async throws(HubError) -> QueryPage<FoundEntity<E.State>> {
+        try await page(after: cursor, wantsStates: true) { key, state in state.map { FoundEntity(key: key, state: $0) }
+        }
+    }
+
+    /// The number of all matches, whatever the limit.
+    public func count() async throws(HubError) -> Int {
+        try await run(limit: nil, after: nil, wantsStates: false).count
+    }
+
+    private func page<Item>(after cursor: QueryCursor?, wantsStates: Bool, item: (String, E.State?) -> Item?)
+        async throws(HubError) -> QueryPage<Item>
+    {
+        let result = try await run(limit: limit, after: cursor, wantsStates: wantsStates)
+        return QueryPage(
+            items: result.items.compactMap(item), next: result.next.map(QueryCursor.init), unreadable: result.unreadable
+        )
+    }
+
+    private func run(limit: Int?, after cursor: QueryCursor?, wantsStates: Bool) async throws(HubError)
+        -> QueryRun<E>.Result
+    {
+        let reader = try EntityReader(E.self, in: runtime)
+        func field(at path: PartialKeyPath<E.State>) throws(HubError) -> Int {
+            if let place = reader.table.declared.firstIndex(where: { $0.path == path }) { return place }
+            let names = reader.table.declared.map(\.name).joined(separator: ", ")
+            let why = "a query of \(E.kind): \(path) is not among its fields [\(names)]: add it to `static var fields`"
+            throw HubError(.invalidConfiguration, why, outcome: .notExecuted)
+        }
+        var terms = QueryTerms()
+        for one in conditions { terms.conditions.append(.init(try field(at: one.path), one.comparison, one.value)) }
+        if let sort { (terms.sort, terms.isDescending) = (try field(at: sort.path), sort.order.isDescending) }
+        (terms.limit, terms.cursor) = (limit, cursor?.rawValue)
+        return try await QueryRun(terms, reader, wantsStates: wantsStates, allowsGaps: allowsGaps).result(
+            within: deadline)
+    }
+}

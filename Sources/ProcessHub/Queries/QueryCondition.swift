@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import HubCore
+
+/// A comparison of a field with a value, such as `\.user == "ada"` or `\.total >= 100`.
+public struct QueryCondition<State>: @unchecked Sendable {  // A key path does not change.
+    let path: PartialKeyPath<State>
+    let comparison: QueryTerms.Comparison
+    let value: FieldValue
+
+    init<Value>(_ path: PartialKeyPath<State>, _ comparison: QueryTerms.Comparison, _ value: Value) {
+        (self.path, self.comparison) = (path, comparison)
+        // No field has any other type, so the query fails for its key path.
+        self.value = FieldForm<Value>.known?.value(value) ?? .none
+    }
+}
+
+/// The condition that a field equals a value.
+public func == <State, Value: Equatable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .equal, value)
+}
+
+/// The condition that a field differs from a value.
+public func != <State, Value: Equatable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .notEqual, value)
+}
+
+/// The condition that a field is less than a value.
+public func < <State, Value: Comparable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .less, value)
+}
+
+/// The condition that a field is at most a value.
+public func <= <State, Value: Comparable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .atMost, value)
+}
+
+/// The condition that a field is greater than a value.
+public func > <State, Value: Comparable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .greater, value)
+}
+
+/// The condition that a field is at least a value.
+public func >= <State, Value: Comparable>(field: KeyPath<State, Value>, value: Value) -> QueryCondition<State> {
+    QueryCondition(field, .atLeast, value)
+}

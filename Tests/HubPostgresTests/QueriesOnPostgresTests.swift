@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+#if Postgres
+    import Distributed
+    import HubPostgres
+    import HubTesting
+    import ProcessHub
+    import TestPostgres
+    import TestSupport
+    import Testing
+
+    struct Parcel: Codable, Sendable {
+        var city = ""
+        var stops: [Int] = []
+    }
+
+    distributed actor OldParcel: Entity {
+        static var kind: ProcessKind { "Parcel" }
+        static var fields: [Field<Parcel>] { [Field("city", \.city)] }
+        var state = Parcel()
+        distributed func put(_ parcel: Parcel) { state = parcel }
+    }
+
+    distributed actor NewParcel: Entity {
+        static var kind: ProcessKind { "Parcel" }
+        static var fields: [Field<Parcel>] { [Field("stops", \.stops)] }
+        var state = Parcel()
+    }
+
+    extension PostgresTests {
+        @Test("a new field is filled in beside the old one, and a strange state costs only its own entity", .live)
+        func backfill() async throws {
+            let database = try TestDatabase()
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                ($0.processes, $0.store) = ([OldParcel.self], .postgres(address))
+            } body: { cluster in
+                for (key, stops) in ["a": [1], "b": [1, 2], "c": [1], "long": Array(0..<1_001)] {
+                    try await cluster.hub[OldParcel.self, key].put(Parcel(city: "Oslo", stops: stops))
+                }
+            }
+            try database.execute(
+                "update process_hub_records set value = 'x' where child = 'Parcel:c' and part = 'state'")
+            try await withTestCluster(nodes: 1) { [address = database.address] in
+                ($0.processes, $0.store) = ([NewParcel.self], .postgres(address))
+            } body: { cluster in
+                let query = cluster.hub.query(NewParcel.self).where(\.stops, contains: 1)
+                #expect(await failure { try await query.keys() }.contains("Parcel:c cannot be read"))
+                let filled = "select key from process_hub_entities where fields ? 'stops' order by key"
+                try await until { try database.execute(filled) == "a\nb" }
+                let page = try await query.allowingGaps().states()
+                #expect(page.items.map(\.key) == ["a", "b", "long"] && page.unreadable == 1)
+                #expect(try await cluster.hub.allChildren().isEmpty)
+                let oslo = "select count(*) from process_hub_entries where position('sOslo!' in entry) > 0"
+                #expect(try database.execute(oslo) == "3")
+            }
+        }
+
+        @Test("a missing or invalid index is built, and a role that may not do so is told the statement", .live)
+        func indexes() async throws {
+            let (database, valid) = (
+                try TestDatabase(), "select count(*) from pg_index where indisvalid and indexrelid"
+            )
+            let (owner, user) = (PostgresStore.postgres(database.address), "u\(database.name)")
+            _ = try await owner.write([Self.state("x", 1)])
+            try database.execute(
+                """
+                create role \(user) login password '\(PostgresServer.password)';
+                grant select, insert, update, delete on all tables in schema public to \(user)
+                """)
+            let modest = PostgresStore.postgres(database.server.address(of: database.name, user: user))
+            let advice = try #require(try await modest.keepIndexes { _ in })
+            #expect(advice.contains("run: create index concurrently if not exists process_hub_records_layouts on"))
+            let layouts = "= to_regclass('process_hub_records_layouts')"
+            for damage in ["select", "update pg_index set indisvalid = false where indexrelid \(layouts)"] {
+                try database.execute(damage)
+                #expect(try database.execute("\(valid) \(layouts)") == "0")
+                #expect(try await owner.keepIndexes { _ in } == nil)
+                #expect(try database.execute("\(valid) \(layouts)") == "1")
+            }
+            #expect(try await modest.keepIndexes { _ in } == nil)
+        }
+    }
+#endif

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import Distributed
+import Foundation
+import HubPostgres
+import HubTesting
+import ProcessHub
+import TestPostgres
+import TestSupport
+import Testing
+
+private distributed actor Tally: Entity, Journaled {
+    enum Change: Codable { case noted(String) }
+    static var fields: [Field<[String]>] { [Field("count", \.count)] }
+    var state: [String] = []
+
+    func apply(_ change: Change) { if case .noted(let line) = change { state.append(line) } }
+    distributed func note(_ line: String) throws { try record(.noted(line)) }
+    distributed func countOthers() async throws -> Int {
+        try await context.hub.query(Tally.self).deadline(.milliseconds(200)).count()
+    }
+}
+
+private distributed actor Misnamed: Entity {
+    static var fields: [Field<State>] { [Field("a", \.count), Field("a", \.isEmpty)] }
+    var state: [String] = []
+}
+
+private distributed actor Mistyped: Entity {
+    static var fields: [Field<[String: Int]>] { [Field("all", \.self)] }
+    var state: [String: Int] = [:]
+}
+
+/// `PHUB_QUERY_ROUNDS` makes the random tests longer, and `POSTGRES_BIN` chooses the server.
+@Suite("Queries", .live)
+struct QueryTests {
+    private static let rounds = ProcessInfo.processInfo.environment["PHUB_QUERY_ROUNDS"].flatMap(Int.init) ?? 2
+
+    /// Changes entities through one node, and asks through another.
+    ///
+    /// - Parameter meddle: runs between the changes and the queries of each round.
+    private func compare(in cluster: TestCluster, queries: Int, meddle: (Int) throws -> Void = { _ in }) async throws {
+        var (chance, model) = (Dice(state: UInt64(Self.rounds)), [String: Sample]())
+        let keys = ["", " ", "a b:c", "🦀", "'", "\u{10FFFF}"] + (0..<min(8 * Self.rounds, 100)).map(String.init)
+        for round in 0..<Self.rounds {
+            for key in keys where Bool.random(using: &chance) {
+                let (entity, sample) = (cluster.hub[Sampled.self, key], Sample(by: &chance))
+                switch Int.random(in: 0..<10, using: &chance) {
+                case 0: _ = try await entity.read()
+                case 1: await #expect(throws: (any Error).self) { try await entity.put(sample, failing: true) }
+                case 2 where model[key] != nil:
+                    try await Bool.random(using: &chance) ? entity.leave() : cluster.hub.stop(entity.id.child)
+                    model[key] = nil
+                default:
+                    try await entity.put(sample)
+                    model[key] = sample
+                }
+            }
+            try meddle(round)
+            for _ in 0..<queries { try await check(RandomQuery(in: cluster.hub(on: "a"), by: &chance), model) }
+        }
+    }
+
+    private func check(_ random: RandomQuery, _ model: [String: Sample]) async throws {
+        let expected = random.expected(among: model)
+        var (found, cursor) = ([FoundEntity<Sample>](), QueryCursor?.none)
+        repeat {
+            let page = try await random.query.states(after: cursor)
+            try #require(!page.items.isEmpty || expected.isEmpty, "\(random.text)")
+            (found, cursor) = (found + page.items, page.next)
+        } while cursor != nil
+        try #require(found.map(\.key) == expected.map(\.key), "\(random.text)")
+        #expect(found.map(\.state) == expected.map(\.value))
+        #expect(try await random.query.limit(1_000).keys().items == expected.map(\.key), "\(random.text)")
+        #expect(try await random.query.count() == expected.count, "\(random.text)")
+    }
+
+    @Test("random queries give what plain Swift does", arguments: [TestStore.none, .shared, .perNode])
+    func scans(store: TestStore) async throws {
+        try await withTestCluster(nodes: 2, store: store) {
+            $0.processes = [Sampled.self]
+        } body: {
+            try await compare(in: $0, queries: 4)
+        }
+    }
+
+    @Test(
+        "they do on PostgreSQL too, also for states that an earlier release has saved",
+        .needs(.postgresTrait, .postgres))
+    func indexed() async throws {
+        #if Postgres
+            let server = try await PostgresServer()
+            defer { server.end() }
+            let isPooled = ProcessInfo.processInfo.environment["PHUB_QUERY_POOLER"] != nil
+            let address = server.address(port: isPooled ? try await server.startPooler() : nil)
+            try await withTestCluster(nodes: 2) {
+                $0.processes = [Sampled.self]
+                $0.store = .postgres(address)
+            } body: { cluster in
+                try await compare(in: cluster, queries: 25) { round in
+                    let some = "part = 'state' and random() < 0.3"
+                    if round % 2 == 1 {
+                        try server.execute("update process_hub_records set value = value where \(some)")
+                    }
+                }
+                let count = try await cluster.hub.query(Sampled.self).count()
+                try await GuideCluster.until {
+                    try server.execute("select count(fields), count(*) from process_hub_entities")
+                        == "\(count)|\(count)"
+                }
+                let entries = "select sum(length(entries) - length(replace(convert_from(entries, 'UTF8'), ' ', '')))"
+                #expect(
+                    try server.execute("\(entries) from process_hub_records")
+                        == server.execute("select count(*) from process_hub_entries"))
+            }
+        #endif
+    }
+
+    @Test("a query applies journals, and wakes nothing")
+    func sleepers() async throws {
+        try await withTestCluster(nodes: 1, store: .shared) {
+            $0.processes = [Tally.self]
+        } body: { cluster in
+            for line in ["a", "b", "c"] { try await cluster.hub[Tally.self, "t"].note(line) }
+            try await cluster.restartAll()
+            let page = try await cluster.hub.query(Tally.self).where(\.count == 3).states()
+            #expect(page.items.map(\.state) == [["a", "b", "c"]] && page.next == nil)
+            #expect(try await cluster.hub.allChildren().isEmpty)
+        }
+    }
+
+    @Test("a wrong query or field fails with its reason")
+    func mistakes() async throws {
+        try await withTestCluster(nodes: 1) {
+            $0.processes = [Sampled.self, Tally.self]
+        } body: { cluster in
+            let all = cluster.hub.query(Sampled.self)
+            for key in ["a", "b"] { try await cluster.hub[Sampled.self, key].put(Sample(ratio: .nan, writes: 1)) }
+            let cursor = try await all.limit(1).keys().next
+            let cases: [(Query<Sampled>, QueryCursor?, String)] = [
+                (all.where(\.writes == 1), nil, "is not among its fields"), (all.limit(0), nil, "from 1 to 1000"),
+                (all.sorted(by: \.coupon), nil, "has no order"), (all.where(\.tags == []), nil, "use contains"),
+                (all.where(\.user == String(repeating: "x", count: 251)), nil, "more than 250 bytes"),
+                (all.sorted(by: \.total), cursor, "the cursor"), (all, QueryCursor(rawValue: "zz🦀"), "the cursor"),
+            ]
+            for (query, cursor, reason) in cases {
+                let error = await #expect(throws: HubError.self) { try await query.keys(after: cursor) }
+                #expect(error?.message.contains(reason) == true, "\(reason)")
+            }
+            #expect(try await all.where(\.ratio < .infinity).count() == 0)
+            let busy = await #expect(throws: (any Error).self) { try await cluster.hub[Tally.self, "t"].countOthers() }
+            #expect("\(busy as Any)".contains("an entity is busy"))
+        }
+        for (kind, reason) in [(Misnamed.self, "two fields"), (Mistyped.self, "must be")]
+            as [(any HubProcess.Type, String)]
+        {
+            let error = #expect(throws: HubError.self) { try Hub("h", on: Node(name: "a")) { $0.processes = [kind] } }
+            #expect(error?.message.contains(reason) == true)
+        }
+    }
+}
