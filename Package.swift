@@ -202,7 +202,7 @@ let package = Package(
             ],
             resources: [
                 "index.html", "dashboard.css", "dashboard.js", "elements.js", "graphs.js", "aside.html", "aside.css",
-                "aside.js",
+                "aside.js", "entities.js",
             ].map { .embedInCode("Dashboard/\($0)") },
             swiftSettings: settings),
         .target(

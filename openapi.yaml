@@ -193,6 +193,8 @@ paths:
                         hub: {type: string}
                         errors: {type: array, items: {type: string}, description: The errors that arrive with their values}
                         crashCost: {type: string, description: "What a process may lose when this node crashes, in words"}
+                        fields: {type: array, description: "Only for an entity, and not for a scoped token", items: {$ref: "#/components/schemas/Field"}}
+                        fieldGaps: {type: integer, description: The stored entities whose fields are not filled in yet}
                         methods:
                           type: array
                           items:
@@ -565,6 +567,67 @@ paths:
       responses:
         "200": {$ref: "#/components/responses/HeldState"}
         default: {$ref: "#/components/responses/Fault"}
+  /v1/entities:
+    get:
+      tags: [state]
+      summary: A page of the entities of a kind, awake or asleep; the read-only token gets only their keys, by key
+      operationId: findEntities
+      parameters:
+        - {$ref: "#/components/parameters/entityKind"}
+        - {$ref: "#/components/parameters/hub"}
+        - {$ref: "#/components/parameters/where"}
+        - {name: sort, in: query, description: The field to sort by instead of the key, schema: {type: string}}
+        - {name: order, in: query, description: The direction of `sort`, schema: {type: string, enum: [ascending, descending], default: ascending}}
+        - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - {name: after, in: query, description: "`next` of the previous page", schema: {type: string}}
+        - {name: states, in: query, description: Whether to include the states, schema: {type: boolean, default: false}}
+      responses:
+        "200":
+          description: The page
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [hub, kind, fields, entities, next, unreadable]
+                properties:
+                  hub: {type: string}
+                  kind: {type: string}
+                  fields: {type: array, items: {$ref: "#/components/schemas/Field"}}
+                  entities:
+                    type: array
+                    items:
+                      type: object
+                      required: [id, key, node]
+                      properties:
+                        id: {type: string}
+                        key: {type: string}
+                        node: {type: [string, "null"], description: Null unless it is awake}
+                        fields: {type: object, description: "By name. Dates are ISO 8601, and integers from 2^63 on are strings"}
+                        state: {description: Any JSON}
+                  next: {type: [string, "null"], description: Null at the end}
+                  unreadable: {type: integer, description: Those left out because their states cannot be read}
+        default: {$ref: "#/components/responses/Fault"}
+  /v1/entities/count:
+    get:
+      tags: [state]
+      summary: The number of entities of a kind that meet the conditions
+      operationId: countEntities
+      parameters:
+        - {$ref: "#/components/parameters/entityKind"}
+        - {$ref: "#/components/parameters/hub"}
+        - {$ref: "#/components/parameters/where"}
+      responses:
+        "200":
+          description: The number
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [count, unreadable]
+                properties:
+                  count: {type: integer}
+                  unreadable: {type: integer, description: Those left out because their states cannot be read}
+        default: {$ref: "#/components/responses/Fault"}
   /v1/set-aside:
     parameters:
       - {$ref: "#/components/parameters/hub"}
@@ -934,6 +997,18 @@ components:
       in: query
       description: Needed only where several hubs may be meant
       schema: {type: string}
+    entityKind:
+      name: kind
+      in: query
+      required: true
+      schema: {type: string, minLength: 1, examples: [Order]}
+    where:
+      name: where
+      in: query
+      description: |
+        Conditions, which need the full token. Each is a field, one of `=`, `!=`, `<`, `<=`, `>`, `>=` or `~` for contains, and a
+        value without quotes. Dates are ISO 8601. In an optional field `null` is no value, and `"null"` is that text.
+      schema: {type: array, items: {type: string}, examples: [["user=ada", "total>=100"]]}
   requestBodies:
     Drain:
       content:
@@ -1013,6 +1088,14 @@ components:
             outcome: {$ref: "#/components/schemas/Outcome"}
             type: {type: string, description: "With the code `thrown`: the type of the method's error"}
             value: {description: "That error, if its kind has registered its type"}
+    Field:
+      type: object
+      required: [name, type, isOptional, isCollection]
+      properties:
+        name: {type: string}
+        type: {type: string, enum: [text, integer, number, bool, date, uuid]}
+        isOptional: {type: boolean}
+        isCollection: {type: boolean}
     Mismatch:
       description: Codes for a kind, method, node or store that the cluster does not have, and for arguments of another type
       enum: [unknownKind, unknownMethod, unknownNode, invalidConfiguration, undecodableArguments]

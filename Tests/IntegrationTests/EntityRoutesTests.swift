@@ -11,6 +11,7 @@ import phubSupport
 @testable import phub
 
 private distributed actor Shelf: Entity {
+    static var fields: [Field<[String]>] { [Field("items", \.self), Field("count", \.count), Field("last", \.last)] }
     var state = ["salt"]
     distributed func count() -> Int { state.count }
     distributed func add(_ item: String) { state.append(item) }
@@ -36,6 +37,41 @@ struct EntityRoutesTests {
             #expect(try await cluster.phub("why", unseen[0]).status == 0)
             #expect(try await cluster.send(.POST, "/v1/processes/\(unseen[1])/move", #"{"to": "a"}"#).status == 200)
             #expect(try await cluster.hubs[0].locate(ChildID(unseen[1]))?.host?.node == "a")
+        }
+    }
+
+    @Test("operators find entities by their fields, which the read-only token does not show")
+    func finding() async throws {
+        try await AdminCluster.run(["a"]) {
+            $0.processes.append(Shelf.self)
+            $0.store = MemoryStore()
+        } _: { cluster async throws in
+            for (key, item) in [("a", "tea"), ("b", "tea"), ("b", "x=\u{1B}&y"), ("c", "rum")] {
+                try await cluster.hubs[0][Shelf.self, key].add(item)
+            }
+            let first = try await cluster.phub(
+                "find", "shelf", "items=tea", "--sort", "count", "--descending", "--limit", "1")
+            #expect(first.output.contains("Shelf:b") && !first.output.contains("\u{1B}"))
+            let cursor = try #require(first.output.split(whereSeparator: \.isWhitespace).last.map(String.init))
+            let rest = try await cluster.phub(
+                "find", "Shelf", "items~tea", "--sort", "count", "--descending", "--after", cursor)
+            #expect(rest.output.split(separator: "\n").map { $0.prefix { $0 != " " } } == ["id", "Shelf:a"])
+            #expect(try await cluster.phub("find", "Shelf", "count>=2", "last=x=\u{1B}&y", "--count").output == "1\n")
+            for (query, reason) in [
+                ("where=size=1", "has items, count, last"), ("where=count=x", "integer"), ("sort=last", "no order"),
+            ] {
+                let answer = try await cluster.send(.GET, "/v1/entities?kind=Shelf&\(query)")
+                #expect(answer.status == 400 && answer.text.contains(reason), "\(answer.text)")
+            }
+            #expect(
+                try await cluster.send(.GET, "/v1/entities?kind=Shelf&states=true").text.contains(
+                    #""state":["salt","rum"]"#))
+            let reader = try await cluster.phub("token", "--read-only").output.trimmingCharacters(in: .newlines)
+            let keys = try await cluster.send(.GET, "/v1/entities?kind=Shelf", token: reader).text
+            #expect(keys.contains("Shelf:c") && !keys.contains("rum"))
+            for path in ["?kind=Shelf&sort=count", "?kind=Shelf&states=true", "/count?kind=Shelf&where=last=rum"] {
+                #expect(try await cluster.send(.GET, "/v1/entities\(path)", token: reader).status == 403)
+            }
         }
     }
 

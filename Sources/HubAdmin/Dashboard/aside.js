@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { exact } from "./elements.js";
+
 // The token leaves the address bar at once. The dashboard keeps it under the same name.
 if (location.hash.length > 1) {
     sessionStorage.setItem("token", decodeURIComponent(location.hash.slice(1)));
@@ -9,9 +11,6 @@ if (location.hash.length > 1) {
 const status = document.getElementById("status");
 /** How many dead letters of each hub are shown. */
 let limit = 100;
-
-/** Numbers keep their digits where the browser allows it: a state may have integers beyond 2^53. */
-const exact = (_, value, context) => typeof value === "number" && context && JSON.rawJSON ? JSON.rawJSON(context.source) : value;
 
 async function ask(method, path, query = {}, { reviver, body } = {}) {
     const headers = { Authorization: `Bearer ${sessionStorage.getItem("token") ?? ""}` };

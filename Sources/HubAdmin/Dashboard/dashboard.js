@@ -2,7 +2,8 @@
 // The page asks one node for the state of the cluster, again and again. It keeps nothing that a reload would lose, and its
 // address says what it shows.
 
-import { $, bytes, choices, clock, digits, distance, facts, make, part, percent, plural, seconds, show, showState, write } from "./elements.js";
+import { $, bytes, choices, clock, digits, distance, exact, facts, make, part, percent, plural, seconds, show, showState, write } from "./elements.js";
+import { entityView } from "./entities.js";
 import { addPoints, forgetPoints, since } from "./graphs.js";
 
 const pageSize = 100;
@@ -11,7 +12,7 @@ const refreshTime = 2000;
 const hot = { factor: 5, least: 50 };
 
 /** `skew` is how far the node's clock is ahead of the browser's. */
-const state = { nodes: [], open: null, skew: 0, isRefused: false, members: "" };
+const state = { nodes: [], open: null, skew: 0, isRefused: false, members: "", access: null };
 const now = () => Date.now() + state.skew;
 
 // MARK: The API
@@ -39,11 +40,12 @@ async function request(method, path, { body, signal } = {}) {
     throw new Refusal(answer.error ?? { message: `the node answered ${response.status}` }, response.status);
 }
 
-async function ask(path, query) {
-    const given = Object.entries(query ?? {}).filter(([, value]) => value !== "" && value != null);
+/** `query` is an object, or a list of pairs. */
+async function ask(path, query, reviver) {
+    const given = (Array.isArray(query) ? query : Object.entries(query ?? {})).filter(([, value]) => value !== "" && value != null);
     const text = query ? `?${new URLSearchParams(given)}` : "";
     const response = await request("GET", path + text, { signal: AbortSignal.timeout(15_000) });
-    return response.json();
+    return JSON.parse(await response.text(), reviver);
 }
 
 /** A process is known by its hub and its id; neither has a line feed. */
@@ -68,6 +70,8 @@ function linkTo(fields) {
     return location.pathname + (String(query) ? `?${query}` : "");
 }
 
+const loadEntities = entityView({ ask, address, linkTo, linkProcess, go });
+
 /** Makes an element the link to a process, which opens above the current view. */
 function linkProcess(element, { hub, id }) {
     element.textContent = id;
@@ -81,10 +85,12 @@ function go(link, replaces = false) {
 
 function showAddress() {
     const fields = address();
-    const isList = fields.view === "processes";
-    $("overview").hidden = isList;
+    const [isList, isData] = [fields.view === "processes", fields.view === "entities"];
+    $("overview").hidden = isList || isData;
+    $("data").hidden = !isData;
+    $("to-entities").ariaCurrent = isData ? "page" : null;
     $("find").hidden = !isList;
-    $("to-overview").ariaCurrent = isList ? null : "page";
+    $("to-overview").ariaCurrent = isList || isData ? null : "page";
     $("to-processes").ariaCurrent = isList ? "page" : null;
     for (const name of filters) {
         const [input, value] = [$("filter")[name], fields[name] ?? ""];
@@ -94,6 +100,7 @@ function showAddress() {
     const key = fields.process ? keyOf({ hub: fields.hub ?? "", id: fields.process }) : null;
     if (key !== state.open) openProcess(key);
     if (isList) loadProcesses().catch((error) => { $("found").textContent = error.message; });
+    else if (isData) loadEntities();
     else refreshGraphs();
 }
 
@@ -106,6 +113,7 @@ async function loadOverview() {
         setLink(false);
         throw error;
     });
+    state.access = overview.access;
     state.skew = Date.parse(overview.time) - Date.now();
     state.nodes = overview.nodes.sort((a, b) => a.name.localeCompare(b.name, "en", { numeric: true }));
     // The members decide which samples there are, and where a process can move.
@@ -131,7 +139,8 @@ async function loadOverview() {
 }
 
 function setLink(isLive) {
-    $("link").textContent = isLive ? "live" : "this node does not answer: what you see is old";
+    const fault = state.isRefused ? "waiting for a token" : `this node does not answer${state.access ? ": what you see is old" : ""}`;
+    $("link").textContent = isLive ? "live" : fault;
     $("link").classList.toggle("live", isLive);
     document.body.classList.toggle("stale", !isLive);
 }
@@ -301,6 +310,7 @@ function openProcess(key) {
     $("process-notice").hidden = true;
     showProcess({}, "");
     showEvents("history", []);
+    $("history-none").hidden = $("process-data").hidden = true;
     if (!$("process").open) $("process").showModal();
     loadProcess();
 }
@@ -313,6 +323,18 @@ async function loadProcess() {
     const missing = { state: process.reason?.status === 404 ? "stopped, or never started" : process.reason?.message };
     showProcess(process.value ?? missing, place.value?.placement ?? "");
     if (past.value) showEvents("history", past.value.events);
+    const isEntity = process.value?.id.startsWith(`${process.value.kind}:`);
+    const text = isEntity && state.access && await stateText(key);
+    if (state.open !== key) return;
+    $("process-data").hidden = !text;
+    // Text that is written again loses its selection.
+    if (text && $("process-state").textContent !== text) $("process-state").textContent = text;
+}
+
+async function stateText(key) {
+    if (state.access === "read") return "This token may not read states.";
+    return ask(processPath(key, "/state"), undefined, exact)
+        .then((answer) => JSON.stringify(answer.state, null, 2), (error) => `Not known: ${error.message}`);
 }
 
 function showProcess(process, placement) {
@@ -327,7 +349,7 @@ function showProcess(process, placement) {
     const lines = pending ? pendingLines(pending) : [];
     $("pending").replaceChildren(...lines.map((text) => make("li", text)));
     $("pending-none").textContent = pendingFault ? `Not known: ${pendingFault}` : "None.";
-    $("pending-none").hidden = lines.length > 0;
+    $("pending-none").hidden = lines.length > 0 || !(pending || pendingFault);
     const targets = state.nodes.filter((other) => other.service === "inService" && other.name !== node);
     choices($("target"), targets.map((other) => other.name));
 }
@@ -377,8 +399,9 @@ const refreshGraphs = paced(2 * refreshTime, async () => {
 function refresh() {
     refreshOverview();
     refreshProcess();
-    if ($("find").hidden) refreshGraphs();
-    else refreshList();
+    if (!$("overview").hidden) refreshGraphs();
+    else if (!$("find").hidden) refreshList();
+    else loadEntities();
 }
 
 // MARK: What people do

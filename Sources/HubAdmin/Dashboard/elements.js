@@ -47,6 +47,9 @@ export function choices(select, names, first) {
 
 export const plural = (count, word, words = `${word}s`) => `${count.toLocaleString("en")} ${count === 1 ? word : words}`;
 
+/** A reviver with which numbers keep their digits where the browser allows it: a state may have integers beyond 2^53. */
+export const exact = (_, value, context) => typeof value === "number" && context && JSON.rawJSON ? JSON.rawJSON(context.source) : value;
+
 /** Any JSON as lines of text. */
 function plain(value, indent = "") {
     if (value === null || typeof value !== "object") return String(value);

@@ -48,6 +48,9 @@ struct AdminRequest: Sendable {
         query.first { $0.name == name }.flatMap { $0.value.isEmpty ? nil : $0.value }
     }
 
+    /// A query parameter that may be repeated.
+    func values(of name: String) -> [String] { query.filter { $0.name == name && !$0.value.isEmpty }.map(\.value) }
+
     /// The child in the path, or in the query if the path has `-` in its place. Browsers and proxies remove `.` and `..`
     /// from a path, even if they are percent-encoded.
     func id() throws -> ChildID {

@@ -11,6 +11,7 @@ enum DashboardRoutes {
         page("/dashboard.css", PackageResources.dashboard_css, "text/css"),
         page("/dashboard.js", PackageResources.dashboard_js, "text/javascript"),
         page("/elements.js", PackageResources.elements_js, "text/javascript"),
+        page("/entities.js", PackageResources.entities_js, "text/javascript"),
         page("/graphs.js", PackageResources.graphs_js, "text/javascript"),
         page("/aside.html", PackageResources.aside_html, "text/html"),
         page("/aside.css", PackageResources.aside_css, "text/css"),

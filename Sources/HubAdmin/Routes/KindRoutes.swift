@@ -13,6 +13,9 @@ package struct KindsAnswer: Codable, Sendable {
         package var errors: [String]
         /// What a process may lose when this node crashes. Earlier releases do not say.
         package var crashCost: String?
+        /// Only for an entity: what queries can use, and how many stored entities still lack some of that.
+        package var fields: [ShownField]?
+        package var fieldGaps: Int?
     }
 
     package struct Method: Codable, Sendable {
@@ -52,9 +55,11 @@ struct KindRoutes: Sendable {
             let methods = (hub.methods(of: kind) ?? []).filter {
                 grant?.allows(calling: $0.name.rawValue, of: name) ?? true
             }
+            let fields = grant == nil ? hub.fields(of: kind) : nil
             return KindsAnswer.Kind(
                 name: name, hub: hub.id.rawValue, methods: methods.compactMap(KindsAnswer.Method.init),
-                errors: (hub.type(of: kind)?.errors ?? []).map { "\($0)" }.sorted(), crashCost: hub.crashCost(of: kind))
+                errors: (hub.type(of: kind)?.errors ?? []).map { "\($0)" }.sorted(), crashCost: hub.crashCost(of: kind),
+                fields: fields?.map(ShownField.init), fieldGaps: fields.map { _ in hub.fieldGaps(of: kind) })
         }
     }
 }

@@ -15,14 +15,16 @@ struct AdminClient: Sendable {
     ///
     /// - Parameters:
     ///   - path: the path components, not yet percent-encoded.
+    ///   - repeated: parameters of the query whose names may repeat, and whose order counts.
     ///   - time: the timeout.
     /// - Throws: ``AdminTarget/Fault`` with the node's error, or the reason why it did not respond.
     func ask(
-        _ method: HTTPMethod, _ path: [String], query: [String: String?] = [:], body: JSONValue? = nil,
+        _ method: HTTPMethod, _ path: [String], query: [String: String?] = [:], repeated: [(String, String)] = [],
+        body: JSONValue? = nil,
         headers: [String: String] = [:], within time: Duration = .seconds(30)
     ) async throws -> Data {
         let request = AdminExchange.Request(
-            method: method, path: Self.path(path, query), body: try body.map { try JSONEncoder().encode($0) },
+            method: method, path: Self.path(path, query, repeated), body: try body.map { try JSONEncoder().encode($0) },
             headers: headers)
         let answer: AdminExchange.Answer
         do {
@@ -73,11 +75,13 @@ struct AdminClient: Sendable {
         }
     }
 
-    static func path(_ parts: [String], _ query: [String: String?]) -> String {
+    static func path(_ parts: [String], _ query: [String: String?], _ repeated: [(String, String)] = []) -> String {
         // Percent-encode everything but unreserved characters, so that any name arrives intact.
         let plain = CharacterSet(charactersIn: "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.~")
         func quoted(_ text: String) -> String { text.addingPercentEncoding(withAllowedCharacters: plain) ?? "" }
-        let items = query.compactMap { name, value in value.map { "\(name)=\(quoted($0))" } }.sorted()
+        let items =
+            query.compactMap { name, value in value.map { "\(name)=\(quoted($0))" } }.sorted()
+            + repeated.map { "\($0)=\(quoted($1))" }
         let question = items.isEmpty ? "" : "?" + items.joined(separator: "&")
         return "/" + parts.map(quoted).joined(separator: "/") + question
     }

@@ -21,6 +21,10 @@ struct KindsCommand: AsyncParsableCommand {
             let errors = kind.errors.isEmpty ? "" : ", with the errors \(kind.errors.joined(separator: ", "))"
             print("\(kind.name) in hub \(kind.hub)\(errors)".escaped)
             if let cost = kind.crashCost { print("  A crash loses \(cost).".escaped) }
+            if let fields = kind.fields, !fields.isEmpty {
+                let gaps = kind.fieldGaps.flatMap { $0 > 0 ? " \($0) entities lack some." : nil } ?? ""
+                print("  Its fields are \(fields.map(\.name).joined(separator: ", ")).\(gaps)".escaped)
+            }
             for method in kind.methods {
                 let parameters = method.parameters.map { "\($0.label): \($0.type)" }.joined(separator: ", ")
                 let result = method.result.map { " -> \($0)" } ?? ""

@@ -1,0 +1,192 @@
+// SPDX-License-Identifier: Apache-2.0
+// @ts-check
+// Lists the entities of a kind by their fields. A query may read many states, so it runs when it is asked for, and is
+// not repeated.
+
+import { exact, make, plural } from "./elements.js";
+
+/**
+ * @typedef {{ name: string, type: string, isOptional: boolean, isCollection: boolean }} Field
+ * @typedef {{ name: string, hub: string, fields?: Field[], fieldGaps?: number }} Kind
+ * @typedef {{ id: string, key: string, node: ?string, fields?: Record<string, unknown> }} Entity
+ * @typedef {{ hub: string, fields: Field[], entities: Entity[], next: ?string, unreadable: unknown }} Answer
+ * @typedef {Record<string, string | undefined>} Address
+ * @typedef {object} Page
+ * @property {(path: string, query?: unknown[][], reviver?: Function) => Promise<any>} ask
+ * @property {() => Address} address
+ * @property {(fields: Address) => string} linkTo
+ * @property {(element: HTMLElement, process: { hub: string, id: string }) => void} linkProcess
+ * @property {(link: string) => void} go
+ */
+
+const pageSize = 50;
+const $ = (/** @type {string} */ id) => /** @type {any} */ (document.getElementById(id));
+
+/**
+ * @param {HTMLSelectElement} select
+ * @param {string[][]} options each a text and a value
+ * @param {string} [chosen]
+ */
+function offer(select, options, chosen) {
+    select.replaceChildren(...options.map(([text, value]) => new Option(text, value, false, value === chosen)));
+}
+
+/** @param {Field} field */
+function comparisons({ isOptional, isCollection }) {
+    if (isCollection) return [["contains", "~"]];
+    return ["=", "!=", ...(isOptional ? [] : ["<", "<=", ">", ">="])].map((sign) => [sign, sign]);
+}
+
+/**
+ * @param {Field[]} fields
+ * @param {string[]} condition a field, a comparison and a value
+ */
+function addCondition(fields, [name, comparison, value = ""]) {
+    const row = $("condition").content.firstElementChild.cloneNode(true);
+    const [field, sign, input, remove] = row.children;
+    offer(field, fields.map((one) => [one.name, one.name]), name);
+    field.onchange = () => {
+        const chosen = fields[field.selectedIndex];
+        offer(sign, comparisons(chosen), comparison);
+        const example = chosen.type === "date" ? "2030-01-31T12:00:00Z" : chosen.type;
+        input.placeholder = chosen.isOptional ? `${example} or null` : example;
+    };
+    field.onchange();
+    input.value = value;
+    remove.onclick = () => {
+        row.remove();
+        $("query-add").focus();
+    };
+    $("conditions").append(row);
+    return field;
+}
+
+/**
+ * The address has a line for each condition, whose parts are separated by tabs.
+ * @param {Address} address
+ */
+const conditionsOf = ({ where }) => where ? where.split("\n").map((line) => line.split("\t")) : [];
+
+/**
+ * @param {Kind[]} kinds
+ * @param {Kind} kind
+ * @param {Address} address
+ */
+function showForm(kinds, kind, address) {
+    const fields = kind.fields || [];
+    const hasHubs = kinds.some(({ hub }) => hub !== kind.hub);
+    const options = kinds.map(({ name, hub }) => [hasHubs ? `${name} in ${hub}` : name, `${hub}\n${name}`]);
+    offer($("query-kind"), options, `${kind.hub}\n${kind.name}`);
+    const ordered = fields.filter((field) => !field.isOptional && !field.isCollection);
+    offer($("query-sort"), [["key", ""], ...ordered.map(({ name }) => [name, name])], address.sort);
+    $("query-order").value = address.order || "";
+    $("query-order").disabled = !$("query-sort").value;
+    $("query-add").hidden = fields.length === 0;
+    $("query-add").onclick = () => addCondition(fields, []).focus();
+    $("conditions").replaceChildren();
+    if (fields.length > 0) for (const condition of conditionsOf(address)) addCondition(fields, condition);
+}
+
+/**
+ * @param {Answer} answer
+ * @param {Page} page
+ */
+function showTable({ hub, fields, entities }, page) {
+    const names = entities.some((entity) => entity.fields) ? fields.map(({ name }) => name) : [];
+    const head = entities.length > 0 ? ["Key", "Node", ...names] : [];
+    $("entities-head").replaceChildren(...head.map((name) => make("th", name, { scope: "col" })));
+    $("entities").replaceChildren(...entities.map((entity) => {
+        const [row, title, link] = [make("tr", ""), make("th", "", { scope: "row" }), make("a", "")];
+        page.linkProcess(link, { hub, id: entity.id });
+        link.textContent = entity.key || entity.id;
+        title.append(link);
+        const values = names.map((name) => (entity.fields || {})[name])
+            .map((value) => make("td", typeof value === "string" ? value : JSON.stringify(value)));
+        row.append(title, make("td", entity.node || "asleep", { className: entity.node ? "" : "quiet" }), ...values);
+        return row;
+    }));
+}
+
+/**
+ * @param {Answer} answer
+ * @param {Kind} kind
+ */
+function summary({ entities, next, unreadable }, { fieldGaps }) {
+    const left = Number(JSON.stringify(unreadable));
+    return [
+        `${plural(entities.length, "entity", "entities")}${next ? ", and more follow" : ""}.`,
+        left > 0 && `${left} left out, because their states cannot be read.`,
+        fieldGaps && `The fields of ${plural(fieldGaps, "entity", "entities")} are not filled in yet.`,
+    ].filter(Boolean).join(" ");
+}
+
+/**
+ * @param {Page} page
+ * @returns {() => Promise<void>} shows what the address asks for, unless that is shown
+ */
+export function entityView(page) {
+    /** @type {?string} */
+    let shown = null;
+
+    async function load() {
+        const { kind, in: hub, where, sort, order, after } = page.address();
+        const address = { view: "entities", kind, in: hub, where, sort, order, after };
+        const wanted = page.linkTo(address);
+        if (wanted === shown) return;
+        shown = wanted;
+        $("query-status").textContent = "Searching…";
+        $("query-more").hidden = true;
+        for (const id of ["entities", "entities-head"]) $(id).replaceChildren();
+        try {
+            const status = await find(address, () => shown === wanted);
+            if (shown === wanted) $("query-status").textContent = status;
+        } catch (/** @type {any} */ error) {
+            if (shown !== wanted) return;
+            $("query-status").textContent = error.message;
+            if (error.status === 401) shown = null;  // It is tried again with the next token.
+        }
+    }
+
+    /**
+     * @param {Address} address
+     * @param {() => boolean} isWanted
+     */
+    async function find(address, isWanted) {
+        const kinds = /** @type {Kind[]} */ ((await page.ask("v1/kinds")).kinds).filter(({ fields }) => fields);
+        if (!isWanted()) return "";
+        const kind = kinds.find(({ name, hub }) => name === address.kind && hub === (address.in || hub));
+        $("query").hidden = kinds.length === 0;
+        if (kinds.length === 0) return "This node runs no kind of entity.";
+        const { name, hub } = kind || kinds[0];
+        showForm(kinds, kind || kinds[0], address);
+        if (address.kind && !kind) return `This node runs no entity of the kind ${address.kind}.`;
+        const query = [
+            ["kind", name], ["hub", hub], ["sort", address.sort], ["order", address.order], ["after", address.after],
+            ["limit", pageSize], ...conditionsOf(address).map((parts) => ["where", parts.join("")]),
+        ];
+        const answer = /** @type {Answer} */ (await page.ask("v1/entities", query, exact));
+        if (!isWanted()) return "";
+        showTable(answer, page);
+        $("query-more").hidden = !answer.next;
+        $("query-more").href = page.linkTo({ ...address, kind: name, in: hub, after: answer.next || undefined });
+        return summary(answer, kind || kinds[0]);
+    }
+
+    /** @param {Address} terms */
+    function submit(terms) {
+        const [hub, kind] = $("query-kind").value.split("\n");
+        shown = null;
+        page.go(page.linkTo({ view: "entities", kind, in: hub, ...terms }));
+    }
+
+    $("query-kind").onchange = () => submit({});
+    $("query-sort").onchange = () => { $("query-order").disabled = !$("query-sort").value; };
+    $("query").onsubmit = (/** @type {Event} */ event) => {
+        event.preventDefault();
+        const where = [...$("conditions").children]
+            .map((row) => [...row.querySelectorAll("select, input")].map((part) => part.value).join("\t")).join("\n");
+        const sort = $("query-sort").value;
+        submit({ where, sort, order: sort && $("query-order").value });
+    };
+    return load;
+}

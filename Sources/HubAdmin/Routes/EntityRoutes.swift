@@ -1,0 +1,114 @@
+// SPDX-License-Identifier: Apache-2.0
+
+internal import Foundation
+internal import Hummingbird
+internal import HummingbirdCore
+internal import ProcessHub
+
+/// Finds the entities of a kind, awake or asleep. Whatever tells of their fields needs the full-access token.
+struct EntityRoutes: Sendable {
+    let hubs: KnownHubs
+
+    var all: [AdminRoute] {
+        let names = ["kind", "hub", "where"]
+        return [
+            .get("/v1/entities", query: names + ["sort", "order", "limit", "after", "states"]) { try await list($0) },
+            .get("/v1/entities/count", query: names) { request in
+                var query = try query(request)
+                query.terms.limit = nil
+                let found = try await query.hub.find(query.kind, query.terms, withStates: false)
+                return .json(CountAnswer(count: found.count, unreadable: found.page.unreadable))
+            },
+        ]
+    }
+
+    private func query(_ request: AdminRequest) throws -> (
+        hub: Hub, kind: ProcessKind, fields: [FieldShape], terms: QueryTerms
+    ) {
+        guard let name = request["kind"] else { throw AdminFault.bad("the parameter \"kind\" is missing") }
+        let conditions = request.values(of: "where")
+        if !conditions.isEmpty || request["sort"] != nil { try request.checkFullAccess() }
+        let (hub, kind) = try hubs.hub(running: name, named: request.hub())
+        guard let fields = hub.fields(of: kind) else { throw mismatch("\(kind) is no entity; `phub ps` lists it") }
+        var terms = QueryTerms()
+        terms.conditions = try conditions.map { try condition($0, among: fields) }
+        return (hub, kind, fields, terms)
+    }
+
+    private func list(_ request: AdminRequest) async throws -> Response {
+        let showsStates = try request.choice("states", ["false", "true"])
+        let isDescending = try request.choice("order", ["ascending", "descending"])
+        if showsStates { try request.checkFullAccess() }
+        var (hub, kind, fields, terms) = try query(request)
+        terms.limit = try request.number("limit", in: 1...Limits.queryPage.most) ?? terms.limit
+        terms.cursor = request["after"]
+        if let name = request["sort"] {
+            guard let field = fields.firstIndex(where: { $0.name == name }) else { throw unknown(name, fields) }
+            (terms.sort, terms.isDescending) = (field, isDescending)
+        } else if isDescending {
+            throw mismatch("a descending order needs a field to sort by")
+        }
+        let needsStates = showsStates || (request.access == .all && !fields.isEmpty)
+        let page = try await hub.find(kind, terms, withStates: needsStates).page
+        let rows = page.items.map { entity in
+            let values = zip(fields.map(\.name), (entity.contents?.fields ?? []).map(JSONValue.init(field:)))
+            // A state that has no JSON form must not cost the others.
+            let state = entity.contents.flatMap { showsStates ? StateAnswer.Value(value: $0.state) : nil }
+                .flatMap { (try? JSONEncoder.admin.encode($0)) == nil ? nil : $0 }
+            return EntitiesAnswer<StateAnswer.Value>.Row(
+                id: entity.id.rawValue, key: entity.id.entityName?.key ?? "", node: entity.node?.rawValue,
+                fields: request.access == .all ? Dictionary(values) { first, _ in first } : nil, state: state)
+        }
+        return .json(
+            EntitiesAnswer(
+                hub: hub.id.rawValue, kind: kind.rawValue, fields: fields.map(ShownField.init), entities: rows,
+                next: page.next?.rawValue, unreadable: page.unreadable))
+    }
+
+    /// Reads `total>=10`. All that follows the comparison is the value.
+    private func condition(_ text: String, among fields: [FieldShape]) throws -> QueryTerms.Condition {
+        let comparisons = QueryTerms.Comparison.allCases.sorted { $0.rawValue.count > $1.rawValue.count }
+        for (place, field) in fields.enumerated().sorted(by: { $0.1.name.utf8.count > $1.1.name.utf8.count }) {
+            guard let comparison = comparisons.first(where: { text.utf8.starts(with: (field.name + $0.rawValue).utf8) })
+            else { continue }
+            let rest = text.utf8.dropFirst(field.name.utf8.count + comparison.rawValue.count)
+            guard let value = Self.value(String(decoding: rest, as: UTF8.self), of: field) else {
+                let example = field.scalar == .date ? ", such as 2030-01-31T12:00:00Z" : ""
+                throw mismatch("\(field.name) needs a value of the type \(field.scalar.rawValue)\(example)")
+            }
+            return .init(place, comparison == .equal && field.isList ? .contains : comparison, value)
+        }
+        let name = text.prefix { !"=!<>~".contains($0) }
+        guard fields.contains(where: { $0.name == name }) else { throw unknown(String(name), fields) }
+        throw mismatch("a condition is a field, one of = != < <= > >= ~, and a value")
+    }
+
+    private static func value(_ text: String, of field: FieldShape) -> FieldValue? {
+        if field.isOptional, text == "null" { return FieldValue.none }
+        return switch field.scalar {
+        case .text: .text(field.isOptional && text == "\"null\"" ? "null" : text)
+        case .integer: Int64(text).map { .integer(Int128($0)) } ?? UInt64(text).map { .integer(Int128($0)) }
+        case .number: Double(text).map(FieldValue.number)
+        case .bool: Bool(text).map(FieldValue.bool)
+        case .date: ShownTime.date(text).map { .date($0.timeIntervalSinceReferenceDate) }
+        case .uuid: UUID(uuidString: text).map { .text($0.uuidString) }
+        }
+    }
+
+    private func unknown(_ name: String, _ fields: [FieldShape]) -> HubError {
+        let known = fields.isEmpty ? "declares none" : "has \(fields.map(\.name).joined(separator: ", "))"
+        return mismatch("there is no field \"\(name.prefix(64))\"; the kind \(known)")
+    }
+
+    private func mismatch(_ why: String) -> HubError { HubError(.invalidConfiguration, why, outcome: .notExecuted) }
+}
+
+extension AdminRequest {
+    /// Whether a parameter has the second of two values. The first is its default.
+    fileprivate func choice(_ name: String, _ values: [String]) throws -> Bool {
+        guard let place = values.firstIndex(of: self[name] ?? values[0]) else {
+            throw AdminFault.bad("\"\(name)\" must be \(values.joined(separator: " or "))")
+        }
+        return place == 1
+    }
+}

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package import HubCore
+internal import Synchronization
+
+// Queries for operators, who know the names of a kind and its fields, and no types.
+
+/// An entity that an operator has found.
+package struct ListedEntity: Sendable {
+    package let id: ChildID
+    /// `nil` unless it is awake.
+    package var node: NodeName?
+    /// Its state and the values of its fields, if they were asked for.
+    package let contents: (state: any Encodable & Sendable, fields: [FieldValue])?
+}
+
+extension Hub {
+    /// `nil` unless the kind is that of an entity.
+    package func fields(of kind: ProcessKind) -> [FieldShape]? {
+        node.calls.kinds.plan(of: kind)?.entity.map { $0.fields?.shapes ?? [] }
+    }
+
+    /// How many stored entities of the kind lacked fields when this node last looked.
+    package func fieldGaps(of kind: ProcessKind) -> Int { runtime.state.withLock { $0.gaps[kind] ?? 0 } }
+
+    /// Leaves out the entities that cannot be read, and counts them.
+    package func find(_ kind: ProcessKind, _ terms: QueryTerms, withStates: Bool) async throws(HubError) -> (
+        page: QueryPage<ListedEntity>, count: Int
+    ) {
+        guard let type = node.calls.kinds.plan(of: kind)?.type as? any Entity.Type else {
+            throw HubError(.invalidConfiguration, "\(kind) is no entity", outcome: .notExecuted)
+        }
+        var found = try await find(type, terms, withStates: withStates)
+        let unlisted = await unlisted(among: found.page.items.map(\.id)).entries
+        let hosts = Dictionary(unlisted.map { ($0.id, $0.host) }) { first, _ in first }
+        for (place, item) in found.page.items.enumerated() {
+            found.page.items[place].node = (lookup(item.id)?.host ?? hosts[item.id] ?? nil)?.node
+        }
+        return found
+    }
+
+    private func find<E: Entity>(_ type: E.Type, _ terms: QueryTerms, withStates: Bool) async throws(HubError) -> (
+        page: QueryPage<ListedEntity>, count: Int
+    ) {
+        let reader = try EntityReader(type, in: runtime)
+        let result = try await QueryRun(terms, reader, wantsStates: withStates, allowsGaps: true)
+            .result(within: Limits.queryDeadline)
+        let items = result.items.map { key, state in
+            ListedEntity(
+                id: ChildID(entity: key, of: reader.table.set.kind),
+                contents: state.map { ($0, reader.table.values(of: $0)) })
+        }
+        let page = QueryPage(items: items, next: result.next.map(QueryCursor.init), unreadable: result.unreadable)
+        return (page, result.count)
+    }
+}
