@@ -50,10 +50,10 @@ struct CrashAtEverySaveTests {
         let failure = try await #require(throws: CrashFailure.self) {
             try await withCrashAtEverySave(logger: log.logger) { try await ringOnce() }
         }
-        #expect(failure.step == .before(save: 1, of: "Porter/p") && failure.error is RangTwice)
-        #expect(log.lines.last?.contains(#"with a crash .before(save: 1, of: "Porter/p")"#) == true)
+        #expect(failure.step == .before(save: 1, of: "Porter:p") && failure.error is RangTwice)
+        #expect(log.lines.last?.contains(#"with a crash .before(save: 1, of: "Porter:p")"#) == true)
 
-        let after = CrashStep.after(save: 1, of: "Porter/p")
+        let after = CrashStep.after(save: 1, of: "Porter:p")
         let reached = try await withCrashAtEverySave(only: after, logger: log.logger) {
             #expect(CrashStep.current == after)
             try await ringOnce()
@@ -73,7 +73,7 @@ struct CrashAtEverySaveTests {
         "a send arrives once at every step",
         arguments: Thorough.extent([.none, .shared, .perNode], otherwise: [TestStore.none]))
     func sends(store: TestStore) async throws {
-        let only = Thorough.extent(nil, otherwise: CrashStep.after(save: 1, of: "Porter/q"))
+        let only = Thorough.extent(nil, otherwise: CrashStep.after(save: 1, of: "Porter:q"))
         try await withCrashAtEverySave(only: only, logger: Logbook().logger) {
             try await withTestCluster(store: store) {
                 ($0.processes, $0.dependencies[Logbook.self]) = ([Porter.self], Logbook())
@@ -108,7 +108,7 @@ struct SlowMethodTests {
     @Test("a timer that sleeps for 7 s is warned of, unless its deadline is longer", arguments: [nil, 30])
     func timer(seconds: Int?) async throws {
         let lines = try await warnings { porter, _ in try await porter.plan(deadline: seconds.map { .seconds($0) }) }
-        #expect(lines.map { $0.hasSuffix("Porter/p nap() 5.0 seconds") } == (seconds == nil ? [true] : []), "\(lines)")
+        #expect(lines.map { $0.hasSuffix("Porter:p nap() 5.0 seconds") } == (seconds == nil ? [true] : []), "\(lines)")
     }
 
     @Test("a send that takes too much real time is warned of, and a call is not")
@@ -117,6 +117,6 @@ struct SlowMethodTests {
             try await porter.ring()
             try await porter.pass(to: cluster.hub[Porter.self, "q"])
         }
-        #expect(lines.map { $0.contains("Porter/q ring()") } == [true], "\(lines)")
+        #expect(lines.map { $0.contains("Porter:q ring()") } == [true], "\(lines)")
     }
 }
